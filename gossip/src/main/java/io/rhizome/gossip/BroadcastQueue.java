@@ -44,7 +44,7 @@ final class BroadcastQueue {
    * Queues an accusation. The alive record that it is about stays queued: who missed that one could
    * not make anything of the accusation.
    */
-  void add(Accusation accusation) {
+  void add(SuspectMessage accusation) {
     add(new Topic(accusation.target(), null, accusation.accuser()), new Message.Accuse(accusation));
     accusers
         .computeIfAbsent(accusation.target(), target -> new ArrayList<>())

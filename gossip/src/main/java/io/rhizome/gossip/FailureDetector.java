@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 
 /**
  * Who answers: asks, answers, helps others ask, and accuses who stays silent. SWIM's probes with
- * Lifeguard's extensions; {@link Probes} says when, {@link MemberTable} what follows.
+ * Lifeguard's extensions; {@link ProbeSchedule} says when, {@link MemberTable} what follows.
  */
 final class FailureDetector {
   /** So many members look for themselves at once when one is accused. */
@@ -26,12 +26,12 @@ final class FailureDetector {
   private final NodeId self;
   private final Random random;
   private final MemberTable table;
-  private final Lines lines;
+  private final PacketSender lines;
   private final AntiEntropy antiEntropy;
   private final LocalHealth health;
-  private final Probes probes;
+  private final ProbeSchedule probes;
   private final RelayedProbes relayed;
-  private final Doorway doorway;
+  private final RelaySelector doorway;
   private final Vivaldi vivaldi;
   private long nextKnockNanos;
 
@@ -40,9 +40,9 @@ final class FailureDetector {
       NodeId self,
       Random random,
       MemberTable table,
-      Lines lines,
+      PacketSender lines,
       AntiEntropy antiEntropy,
-      Doorway doorway,
+      RelaySelector doorway,
       long nowNanos) {
     this.config = config;
     this.self = self;
@@ -53,7 +53,7 @@ final class FailureDetector {
     this.doorway = doorway;
     this.vivaldi = new Vivaldi(new Random(random.nextLong()));
     this.health = new LocalHealth(config.lifeguard().worstHealth());
-    this.probes = new Probes(config, random, table, health, nowNanos);
+    this.probes = new ProbeSchedule(config, random, table, health, nowNanos);
     this.relayed = new RelayedProbes(config);
     this.nextKnockNanos = nowNanos + config.deadProbeIntervalNanos();
   }
@@ -67,9 +67,9 @@ final class FailureDetector {
     return probes.isUnheard(now);
   }
 
-  void onTick(long now, Out out) {
+  void onTick(long now, SwimOutput out) {
     for (RelayedProbes.Relay relay : relayed.unanswered(now)) {
-      lines.send(Lines.back(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
+      lines.send(PacketSender.back(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
     }
     probes.onTick(now, new Acts(now, out));
     if (doorway.isKeepDue(now)) {
@@ -94,7 +94,7 @@ final class FailureDetector {
   }
 
   /** Now and then, a ping to one of the dead, of which no answer is waited for. */
-  void knockOnDead(long now, Out out) {
+  void knockOnDead(long now, SwimOutput out) {
     if (now - nextKnockNanos < 0) {
       return;
     }
@@ -107,11 +107,11 @@ final class FailureDetector {
     }
   }
 
-  void onPing(Sender from, Message.Ping ping, PacketPacker answers) {
+  void onPing(PacketSource from, Message.Ping ping, PacketPacker answers) {
     if (!ping.target().equals(self)) {
       return;
     }
-    if (from.link() == Sender.Link.DATAGRAM) {
+    if (from.link() == PacketSource.Link.DATAGRAM) {
       doorway.onPing();
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
@@ -123,12 +123,12 @@ final class FailureDetector {
     }
   }
 
-  void onAck(long now, Sender from, Message.Ack ack, Out out) {
+  void onAck(long now, PacketSource from, Message.Ack ack, SwimOutput out) {
     Probe probe = probes.find(ack.nonce());
     if (probe != null) {
       if (from.id().equals(probe.peer.id)) {
         probes.onAnswered(now, probe);
-        if (from.link() == Sender.Link.DATAGRAM || probe.pingedOnce()) {
+        if (from.link() == PacketSource.Link.DATAGRAM || probe.pingedOnce()) {
           long sent = probe.sentNanos(ack.nonce());
           onRoundTrip(probe.peer, now - sent, from.link(), ack.coordinate());
         }
@@ -142,14 +142,14 @@ final class FailureDetector {
     RelayedProbes.Relay relay = relayed.end(now, from.id(), ack.nonce());
     if (relay != null) {
       lines.send(
-          Lines.back(relay.asker(), out),
+          PacketSender.back(relay.asker(), out),
           List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
     }
   }
 
-  private void onRoundTrip(Peer peer, long nanos, Sender.Link link, Coordinate theirs) {
+  private void onRoundTrip(Peer peer, long nanos, PacketSource.Link link, Coordinate theirs) {
     peer.coordinate = theirs;
-    if (link == Sender.Link.DATAGRAM) {
+    if (link == PacketSource.Link.DATAGRAM) {
       vivaldi.observe(peer.id, theirs, nanos);
     }
     probes.onRoundTrip(nanos);
@@ -161,11 +161,11 @@ final class FailureDetector {
     return vivaldi.coordinate();
   }
 
-  void onNack(long now, Sender from, Message.Nack nack) {
+  void onNack(long now, PacketSource from, Message.Nack nack) {
     probes.onNack(now, from.id(), nack.nonce());
   }
 
-  void onPingRequest(long now, Sender from, Message.PingRequest request, Out out) {
+  void onPingRequest(long now, PacketSource from, Message.PingRequest request, SwimOutput out) {
     Peer target = table.get(request.target());
     if (target != null && target.status != Member.Status.LEFT) {
       long nonce = random.nextLong();
@@ -174,7 +174,7 @@ final class FailureDetector {
     }
   }
 
-  void onAccusation(long now, Accusation accusation, Out out) {
+  void onAccusation(long now, SuspectMessage accusation, SwimOutput out) {
     Peer peer = table.get(accusation.target());
     if (table.onAccusation(now, accusation, out)
         && peer != null
@@ -196,11 +196,11 @@ final class FailureDetector {
   }
 
   /** What probes ask for, at one moment. */
-  private final class Acts implements Probes.Steps {
+  private final class Acts implements ProbeSchedule.Steps {
     private final long now;
-    private final Out out;
+    private final SwimOutput out;
 
-    Acts(long now, Out out) {
+    Acts(long now, SwimOutput out) {
       this.now = now;
       this.out = out;
     }

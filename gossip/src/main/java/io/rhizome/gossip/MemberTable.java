@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Enough are two, as long as this node hears anybody else: one member's word, whether it is
  * slow, badly linked or hostile, never ends another's membership, nor shows in the view. What a
- * single member says does count at once for {@link PeerLink}, as far as {@link LoneWords} believes
- * it: routing around costs little. A member that is accused and refutes again and again stays
- * SUSPECT, which is in use, so that it does not make the view flap (after the cut detection of L.
- * Suresh et al., "Stable and Consistent Membership at Scale with Rapid", ATC 2018, without its
- * quorum, which split edges do not have).
+ * single member says does count at once for {@link PeerLink}, as far as {@link
+ * UnconfirmedSuspicions} believes it: routing around costs little. A member that is accused and
+ * refutes again and again stays SUSPECT, which is in use, so that it does not make the view flap
+ * (after the cut detection of L. Suresh et al., "Stable and Consistent Membership at Scale with
+ * Rapid", ATC 2018, without its quorum, which split edges do not have).
  *
  * <p>Everything else changes nothing: accusations of another incarnation are about another life,
  * accusations of the departed are pointless, and an alive of the incarnation that is dead or buried
@@ -48,15 +48,15 @@ final class MemberTable {
   private final GossipConfig config;
   private final NodeId self;
   private final RecordAuthority authority;
-  private final Verifier verifier;
-  private final News news;
-  private final Tally tally;
-  private final Peers peers = new Peers();
-  private final InUse inUse = new InUse();
+  private final RecordVerifier verifier;
+  private final Dissemination news;
+  private final MutableSwimCounters tally;
+  private final PeerIndex peers = new PeerIndex();
+  private final UsableMembers inUse = new UsableMembers();
   private final Set<Peer> watched = new LinkedHashSet<>();
-  private final Buried buried = new Buried();
-  private final Company company = new Company();
-  private final LoneWords loneWords = new LoneWords();
+  private final MemberTombstones buried = new MemberTombstones();
+  private final RecentSenders company = new RecentSenders();
+  private final UnconfirmedSuspicions loneWords = new UnconfirmedSuspicions();
   private long nextNanos;
   private boolean nextKnown;
   private long changes;
@@ -65,9 +65,9 @@ final class MemberTable {
       GossipConfig config,
       NodeId self,
       RecordAuthority authority,
-      Verifier verifier,
-      News news,
-      Tally tally) {
+      RecordVerifier verifier,
+      Dissemination news,
+      MutableSwimCounters tally) {
     this.config = config;
     this.self = self;
     this.authority = authority;
@@ -87,12 +87,12 @@ final class MemberTable {
   }
 
   /** All members but this node. */
-  Peers all() {
+  PeerIndex all() {
     return peers;
   }
 
   /** The members in use. */
-  InUse inUse() {
+  UsableMembers inUse() {
     return inUse;
   }
 
@@ -156,7 +156,7 @@ final class MemberTable {
    *
    * @return what its sender should hear of it, if anything
    */
-  @Nullable Message onAlive(long now, SignedRecord record, Out out) {
+  @Nullable Message onAlive(long now, SignedRecord record, SwimOutput out) {
     Peer peer = get(record.owner());
     long known = peer == null ? buriedAt(record.owner().prefix()) : peer.incarnation();
     if (record.version() <= known) {
@@ -180,7 +180,7 @@ final class MemberTable {
     return null;
   }
 
-  private void admit(long now, SignedRecord record, Contact contact, Out out) {
+  private void admit(long now, SignedRecord record, Contact contact, SwimOutput out) {
     if (peers.get(record.owner().prefix()) != null) {
       tally.recordsRejected++;
       return;
@@ -197,7 +197,7 @@ final class MemberTable {
     out.happened(new SwimEvent.Joined(record.owner(), contact.mesh()));
   }
 
-  private void renew(long now, Peer peer, SignedRecord record, Contact contact, Out out) {
+  private void renew(long now, Peer peer, SignedRecord record, Contact contact, SwimOutput out) {
     Status before = peer.status;
     boolean newLife = record.epoch() != peer.epoch();
     if (newLife) {
@@ -228,7 +228,7 @@ final class MemberTable {
   }
 
   /** Another member's leave record. */
-  void onLeave(long now, SignedRecord record, Out out) {
+  void onLeave(long now, SignedRecord record, SwimOutput out) {
     Peer peer = get(record.owner());
     if (peer == null || peer.status == Status.LEFT || record.version() < peer.incarnation()) {
       return;
@@ -249,7 +249,7 @@ final class MemberTable {
    *
    * @return whether this node had nothing against that incarnation before
    */
-  boolean onAccusation(long now, Accusation accusation, Out out) {
+  boolean onAccusation(long now, SuspectMessage accusation, SwimOutput out) {
     Peer peer = get(accusation.target());
     if (peer == null || !peer.status.usable() || peer.incarnation() != accusation.incarnation()) {
       return false;
@@ -280,21 +280,21 @@ final class MemberTable {
    *
    * @param spread whether others shall hear it
    */
-  void accuse(long now, Peer peer, boolean spread, Out out) {
+  void accuse(long now, Peer peer, boolean spread, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (!peer.status.usable()
         || (suspicion != null && !suspicion.isWanted(self))
         || now - peer.refutedNanos < config.suspicionNanos(usableCount())) {
       return;
     }
-    Accusation own = Accusation.sign(peer.id, peer.incarnation(), self, authority);
+    SuspectMessage own = SuspectMessage.sign(peer.id, peer.incarnation(), self, authority);
     hold(now, peer, own, out);
     if (spread) {
       news.add(own);
     }
   }
 
-  private void hold(long now, Peer peer, Accusation accusation, Out out) {
+  private void hold(long now, Peer peer, SuspectMessage accusation, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (suspicion == null) {
       suspicion = Suspicion.raise(now, config, usableCount());
@@ -322,7 +322,7 @@ final class MemberTable {
    *
    * @param call puts an open suspicion to the accused
    */
-  void onTick(long now, Consumer<Peer> call, Out out) {
+  void onTick(long now, Consumer<Peer> call, SwimOutput out) {
     if (now - nextDeadlineNanos(Long.MAX_VALUE) < 0) {
       return;
     }
@@ -345,7 +345,8 @@ final class MemberTable {
     nextKnown = false;
   }
 
-  private void judge(long now, Peer peer, Suspicion suspicion, Consumer<Peer> call, Out out) {
+  private void judge(
+      long now, Peer peer, Suspicion suspicion, Consumer<Peer> call, SwimOutput out) {
     suspicion.heard(peer.link.answeredNanos());
     if (suspicion.isOver(now)) {
       if (suspicion.accusers() >= enough(now, peer)) {
@@ -385,24 +386,24 @@ final class MemberTable {
   }
 
   /** Something genuine came from that member, if it is one. */
-  void onHeard(long now, Sender from) {
+  void onHeard(long now, PacketSource from) {
     Peer peer = get(from.id());
     if (peer != null) {
       company.onHeard(now, peer.id);
-      if (from.link() == Sender.Link.STREAM) {
+      if (from.link() == PacketSource.Link.STREAM) {
         peer.link.onStreamSeen(now);
       }
     }
   }
 
   /** A member answered this node itself. */
-  void onAnswer(long now, Peer peer, Sender.Link how, Out out) {
+  void onAnswer(long now, Peer peer, PacketSource.Link how, SwimOutput out) {
     peer.link.onAnswer(now, how);
     showReachability(peer, out);
   }
 
   /** Tells where what is known of the way to a member has changed. */
-  void showReachability(Peer peer, Out out) {
+  void showReachability(Peer peer, SwimOutput out) {
     Reachability current = peer.link.reachability();
     if (!current.equals(peer.shownReachability)) {
       peer.shownReachability = current;

@@ -72,7 +72,7 @@ public sealed interface Message {
   }
 
   /** That member did not answer. */
-  record Accuse(Accusation accusation) implements Message {
+  record Accuse(SuspectMessage accusation) implements Message {
     @Override
     public int bytes() {
       return 1

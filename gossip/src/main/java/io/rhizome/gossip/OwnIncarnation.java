@@ -17,7 +17,7 @@ final class OwnIncarnation {
   private static final long UNHEARD_NANOS = 3_000_000_000L;
 
   private final OwnRecords own;
-  private final Verifier verifier;
+  private final RecordVerifier verifier;
   private final long probeIntervalNanos;
   private final Announcer announcer;
   private long lastOutlivedNanos;
@@ -33,7 +33,7 @@ final class OwnIncarnation {
   OwnIncarnation(
       long nowNanos,
       OwnRecords own,
-      Verifier verifier,
+      RecordVerifier verifier,
       long probeIntervalNanos,
       Announcer announcer) {
     this.own = own;
@@ -53,14 +53,14 @@ final class OwnIncarnation {
   }
 
   /** Outlives all accusations of the current incarnation. */
-  void outlive(long nowNanos, Out out) {
+  void outlive(long nowNanos, SwimOutput out) {
     lastOutlivedNanos = nowNanos;
     announcer.announce(nowNanos, List.of(own.outlive(own.incarnation())));
     out.happened(new SwimEvent.Refuted(own.incarnation()));
   }
 
   /** Outlives accusations that may be on their way, while no member answers this node. */
-  void outliveUnheard(long nowNanos, Out out) {
+  void outliveUnheard(long nowNanos, SwimOutput out) {
     if (nowNanos - lastOutlivedNanos >= UNHEARD_NANOS) {
       outlive(nowNanos, out);
     }
@@ -71,7 +71,7 @@ final class OwnIncarnation {
    *
    * @return whether it did
    */
-  boolean outrank(long nowNanos, SignedRecord record, Out out) {
+  boolean outrank(long nowNanos, SignedRecord record, SwimOutput out) {
     if (nowNanos - lastRaisedNanos < EPOCH_PAUSE_NANOS
         || !own.isForeign(record)
         || !verifier.isGenuine(record)) {

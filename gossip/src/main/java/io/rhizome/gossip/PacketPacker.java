@@ -6,11 +6,11 @@ import java.util.List;
 
 /** Packs messages to one receiver into as few packets as their order allows. */
 final class PacketPacker {
-  private final Line line;
+  private final PacketSink line;
   private final List<Message> packet = new ArrayList<>();
   private int bytes;
 
-  PacketPacker(Line line) {
+  PacketPacker(PacketSink line) {
     this.line = line;
   }
 

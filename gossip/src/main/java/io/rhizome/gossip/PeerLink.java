@@ -18,10 +18,10 @@ final class PeerLink {
   private long streamSeenNanos = NEVER;
 
   /** It answered this node itself. */
-  void onAnswer(long now, Sender.Link how) {
+  void onAnswer(long now, PacketSource.Link how) {
     answeredNanos = now;
     relay = null;
-    streamed = how == Sender.Link.STREAM;
+    streamed = how == PacketSource.Link.STREAM;
   }
 
   /** It answered that helper, and not this node, since then. */

@@ -27,7 +27,7 @@ final class RelayedProbes {
   private final Map<Long, Relay> silent = new LinkedHashMap<>();
 
   /** Who asked, under which nonce. */
-  record Relay(Sender asker, long nonce, NodeId target, long sentNanos) {}
+  record Relay(PacketSource asker, long nonce, NodeId target, long sentNanos) {}
 
   RelayedProbes(GossipConfig config) {
     this.lifetimeNanos = 2 * config.probeIntervalNanos();
@@ -35,7 +35,7 @@ final class RelayedProbes {
   }
 
   /** Remembers who asked; {@code own} is the nonce of this node's own ping. */
-  void begin(long now, long own, Sender asker, long nonce, NodeId target) {
+  void begin(long now, long own, PacketSource asker, long nonce, NodeId target) {
     if (pending.size() >= MAX_PENDING) {
       long oldest = pending.keySet().iterator().next();
       pending.remove(oldest);

@@ -71,7 +71,7 @@ final class SeedContact {
   }
 
   /** Asks whom it is time to ask, while those members are in use. */
-  void onTick(long now, InUse inUse, OwnRecords own, Out out) {
+  void onTick(long now, UsableMembers inUse, OwnRecords own, SwimOutput out) {
     if (!isDue(now)) {
       return;
     }
@@ -89,7 +89,7 @@ final class SeedContact {
   }
 
   /** Begins an attempt that is due, while those members are in use. */
-  Attempt attempt(long now, InUse inUse) {
+  Attempt attempt(long now, UsableMembers inUse) {
     List<Endpoint> chosen = new ArrayList<>(seeds);
     if (inUse.size() == 0) {
       boolean vain = unanswered;
@@ -111,7 +111,7 @@ final class SeedContact {
   /**
    * Whether a seed is the address of a member in use; as a rule it is that of the same as before.
    */
-  private boolean isMember(Endpoint seed, InUse inUse) {
+  private boolean isMember(Endpoint seed, UsableMembers inUse) {
     Peer before = members.get(seed);
     if (before != null && before.place >= 0 && before.contact.mesh().equals(seed)) {
       return true;

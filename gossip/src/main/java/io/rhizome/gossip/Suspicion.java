@@ -27,7 +27,7 @@ final class Suspicion {
   private final long shortestNanos;
   private final long longestNanos;
   private final int wanted;
-  private final SortedMap<NodeId, Accusation> accusations = new TreeMap<>();
+  private final SortedMap<NodeId, SuspectMessage> accusations = new TreeMap<>();
   private long sinceNanos;
   private long callNanos;
 
@@ -49,7 +49,7 @@ final class Suspicion {
   }
 
   /** Adds what another accuser says, if it is not known and still wanted; whether it was. */
-  boolean add(Accusation accusation) {
+  boolean add(SuspectMessage accusation) {
     return isWanted(accusation.accuser())
         && accusations.put(accusation.accuser(), accusation) == null;
   }
@@ -69,7 +69,7 @@ final class Suspicion {
     return accusations.size() == 1 ? accusations.firstKey() : null;
   }
 
-  Collection<Accusation> accusations() {
+  Collection<SuspectMessage> accusations() {
     return Collections.unmodifiableCollection(accusations.values());
   }
 

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * Membership of one node as a state machine: SWIM (Das, Gupta, Motivala, 2002) with suspicion,
  * voluntary leave, signed records and anti-entropy. It owns no thread, clock, socket or file: its
  * driver passes time in, calls {@link #onTick} at {@link #nextDeadlineNanos} at the latest, and
- * carries out what it says through {@link Out}.
+ * carries out what it says through {@link SwimOutput}.
  *
  * <p>Where what is decided: {@link FailureDetector} who answers, {@link MemberTable} a member's
  * status, {@link PeerLink} how it is reached, {@link OwnRecords} what this node says of itself,
- * {@link OwnIncarnation} its incarnation, {@link Verifier} what others may say, {@link News} what
- * is passed on, {@link AntiEntropy} how losses are repaired, {@link SeedContact} when to ask to be
- * let in, {@link Doorway} how others reach this node. Of these, what is known of others is dropped
- * after a long sleep.
+ * {@link OwnIncarnation} its incarnation, {@link RecordVerifier} what others may say, {@link
+ * Dissemination} what is passed on, {@link AntiEntropy} how losses are repaired, {@link
+ * SeedContact} when to ask to be let in, {@link RelaySelector} how others reach this node. Of
+ * these, what is known of others is dropped after a long sleep.
  *
  * <p>Not thread-safe: one thread at a time.
  */
@@ -33,20 +33,20 @@ public final class Swim {
   private final GossipConfig config;
   private final Random random;
   private final RecordAuthority authority;
-  private final Tally tally = new Tally();
+  private final MutableSwimCounters tally = new MutableSwimCounters();
   private final OwnRecords own;
   private final OwnIncarnation incarnation;
-  private final Verifier verifier;
+  private final RecordVerifier verifier;
   private final SeedContact seeds;
 
   /* What is known of others, and what follows from it: made anew after a long sleep. */
-  private News news;
+  private Dissemination news;
   private MemberTable table;
-  private Lines lines;
+  private PacketSender lines;
   private AntiEntropy antiEntropy;
-  private Doorway doorway;
+  private RelaySelector doorway;
   private FailureDetector detector;
-  private Rounds rounds;
+  private GossipSchedule rounds;
 
   private boolean left;
   private boolean alone = true;
@@ -82,7 +82,7 @@ public final class Swim {
     this.random = random;
     this.authority = authority;
     this.own = new OwnRecords(self, bootEpoch, initial, authority);
-    this.verifier = new Verifier(authority, tally);
+    this.verifier = new RecordVerifier(authority, tally);
     this.incarnation =
         new OwnIncarnation(nowNanos, own, verifier, config.probeIntervalNanos(), this::announce);
     this.seeds = new SeedContact(config, random);
@@ -92,13 +92,13 @@ public final class Swim {
   }
 
   private void knowNobody(long now) {
-    news = new News();
+    news = new Dissemination();
     table = new MemberTable(config, self, authority, verifier, news, tally);
-    lines = new Lines(config, table, news);
+    lines = new PacketSender(config, table, news);
     antiEntropy = new AntiEntropy(self, own, table, random);
-    doorway = new Doorway(table, random, now);
+    doorway = new RelaySelector(table, random, now);
     detector = new FailureDetector(config, self, random, table, lines, antiEntropy, doorway, now);
-    rounds = new Rounds(config, random, table, lines, news, antiEntropy, now);
+    rounds = new GossipSchedule(config, random, table, lines, news, antiEntropy, now);
     alone = true;
     dueNanos = now;
   }
@@ -108,7 +108,7 @@ public final class Swim {
    * what it knows may be gone since and forgotten, and nobody would tell. Those it knew are seeds
    * now, and it outlives what was said of it meanwhile.
    */
-  private void noteSleep(long now, Out out) {
+  private void noteSleep(long now, SwimOutput out) {
     long late = now - dueNanos;
     if (late < config.forgetAfterNanos()) {
       return;
@@ -146,7 +146,7 @@ public final class Swim {
   }
 
   /** Says goodbye: to some members at once, to more while ticks follow. Final. */
-  public void leave(long nowNanos, Out out) {
+  public void leave(long nowNanos, SwimOutput out) {
     left = true;
     ownChanges++;
     say(own.leave());
@@ -170,7 +170,7 @@ public final class Swim {
   }
 
   /** The ids of this node and of those it knows, for what packets carry of them. */
-  public Names names() {
+  public NodeIdResolver names() {
     return this::find;
   }
 
@@ -183,7 +183,7 @@ public final class Swim {
   }
 
   /** A packet that was genuine, message by message; all answers to its sender go back together. */
-  public void onPacket(long nowNanos, Sender from, List<Message> packet, Out out) {
+  public void onPacket(long nowNanos, PacketSource from, List<Message> packet, SwimOutput out) {
     if (left) {
       return;
     }
@@ -193,7 +193,7 @@ public final class Swim {
     }
     noteSleep(nowNanos, out);
     table.onHeard(nowNanos, from);
-    PacketPacker answers = new PacketPacker(Lines.back(from, out));
+    PacketPacker answers = new PacketPacker(PacketSender.back(from, out));
     boolean pinged = false;
     for (Message message : packet) {
       pinged |= message instanceof Message.Ping;
@@ -210,7 +210,8 @@ public final class Swim {
    * A packet of this node, back by another address, or of another process that runs with its key.
    * The latter is answered, so that it learns of this one.
    */
-  private void onPacketInOwnName(long now, Sender from, List<Message> packet, Out out) {
+  private void onPacketInOwnName(
+      long now, PacketSource from, List<Message> packet, SwimOutput out) {
     boolean outranked = false;
     for (Message message : packet) {
       if (message instanceof Message.Join join) {
@@ -221,12 +222,12 @@ public final class Swim {
       }
     }
     if (outranked) {
-      Lines.back(from, out).send(List.of(new Message.Statement(own.alive())));
+      PacketSender.back(from, out).send(List.of(new Message.Statement(own.alive())));
     }
   }
 
   private void onMessage(
-      long nowNanos, Sender from, Message message, PacketPacker answers, Out out) {
+      long nowNanos, PacketSource from, Message message, PacketPacker answers, SwimOutput out) {
     if (message instanceof Message.Ping ping) {
       detector.onPing(from, ping, answers);
     } else if (message instanceof Message.Ack ack) {
@@ -260,7 +261,7 @@ public final class Swim {
   }
 
   /** Does what is due by now. */
-  public void onTick(long nowNanos, Out out) {
+  public void onTick(long nowNanos, SwimOutput out) {
     if (nowNanos - dueNanos >= config.probeTimeoutNanos()) {
       detector.worse(1);
     }
@@ -325,7 +326,7 @@ public final class Swim {
     return tally.snapshot();
   }
 
-  private void onDigest(long now, Message.Digest digest, PacketPacker answers, Out out) {
+  private void onDigest(long now, Message.Digest digest, PacketPacker answers, SwimOutput out) {
     for (Message.Digest.Entry entry : digest.entries()) {
       if (entry.owner() == self.prefix() && entry.status().compareTo(Status.ALIVE) > 0) {
         refute(now, entry.incarnation(), answers, out);
@@ -338,13 +339,14 @@ public final class Swim {
     }
   }
 
-  private void challenge(long now, Peer accused, Out out) {
+  private void challenge(long now, Peer accused, SwimOutput out) {
     lines
         .to(now, accused, out)
         .send(List.of(new Message.Challenge(accused.id, accused.incarnation())));
   }
 
-  private void onAccusation(long now, Accusation accusation, PacketPacker answers, Out out) {
+  private void onAccusation(
+      long now, SuspectMessage accusation, PacketPacker answers, SwimOutput out) {
     if (accusation.target().equals(self)) {
       refute(now, accusation.incarnation(), answers, out);
       return;
@@ -358,14 +360,15 @@ public final class Swim {
     }
   }
 
-  private void onChallenge(long now, Message.Challenge challenge, PacketPacker answers, Out out) {
+  private void onChallenge(
+      long now, Message.Challenge challenge, PacketPacker answers, SwimOutput out) {
     if (challenge.target().equals(self)) {
       refute(now, challenge.incarnation(), answers, out);
     }
   }
 
   /** An accusation of an incarnation not yet reached must not push this node on. */
-  private void refute(long now, long accused, PacketPacker answers, Out out) {
+  private void refute(long now, long accused, PacketPacker answers, SwimOutput out) {
     if (accused == own.incarnation()) {
       if (!incarnation.mayRefute(now)) {
         return;
@@ -390,7 +393,7 @@ public final class Swim {
    * Nobody answers, so accusations are on their way and may not arrive, while what this node says
    * may well be heard: it outlives them unasked.
    */
-  private void noteSilence(long now, Out out) {
+  private void noteSilence(long now, SwimOutput out) {
     if (detector.isUnheard(now) && table.usableCount() > 2) {
       incarnation.outliveUnheard(now, out);
     }
@@ -406,7 +409,7 @@ public final class Swim {
   }
 
   private void onStatement(
-      long now, Sender from, SignedRecord record, PacketPacker answers, Out out) {
+      long now, PacketSource from, SignedRecord record, PacketPacker answers, SwimOutput out) {
     if (record.owner().equals(self)) {
       incarnation.outrank(now, record, out);
       return;
@@ -421,7 +424,8 @@ public final class Swim {
     }
   }
 
-  private void onAlive(long now, Sender from, SignedRecord record, PacketPacker answers, Out out) {
+  private void onAlive(
+      long now, PacketSource from, SignedRecord record, PacketPacker answers, SwimOutput out) {
     Peer before = table.get(record.owner());
     boolean wasGone = before != null && !before.status.usable();
     Message objection = table.onAlive(now, record, out);
@@ -433,7 +437,8 @@ public final class Swim {
     noteSolitude(now);
   }
 
-  private void onJoin(long now, Sender from, Message.Join join, PacketPacker answers, Out out) {
+  private void onJoin(
+      long now, PacketSource from, Message.Join join, PacketPacker answers, SwimOutput out) {
     if (join.alive().key().kind() != RecordKey.Kind.ALIVE
         || !join.alive().owner().equals(from.id())) {
       return;

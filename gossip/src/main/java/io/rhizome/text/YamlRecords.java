@@ -49,7 +49,7 @@ public final class YamlRecords {
           "unknown key '"
               + path
               + "'"
-              + Nearest.suggestion(prefix(path), unknown.getPropertyName(), known(unknown)));
+              + Suggestions.suggestion(prefix(path), unknown.getPropertyName(), known(unknown)));
     }
     String reason = reason(document.root().at(pointer), e);
     // A record refuses its fields once it has all of them. Its complaint begins with the field.

@@ -33,7 +33,7 @@ class BroadcastQueueTest {
 
   @Test
   void whatOneAccuserSaysAnewReplacesWhatItSaidAndNotWhatOthersSay() {
-    Accusation anew = accusation(1, 2L << 32, 0);
+    SuspectMessage anew = accusation(1, 2L << 32, 0);
     queue.add(accusation(1, 0));
     queue.add(accusation(1, 2));
     queue.add(anew);
@@ -80,7 +80,7 @@ class BroadcastQueueTest {
     assertThat(queue.take(ROOM, 9)).doesNotContain(told(accusation(1, 0)));
   }
 
-  private static Message told(Accusation accusation) {
+  private static Message told(SuspectMessage accusation) {
     return new Message.Accuse(accusation);
   }
 }

@@ -20,8 +20,8 @@ public final class Fixtures {
     return new Endpoint("n" + node, 7700);
   }
 
-  public static Sender sender(int node) {
-    return new Sender(id(node), endpoint(node), Sender.Link.DATAGRAM);
+  public static PacketSource sender(int node) {
+    return new PacketSource(id(node), endpoint(node), PacketSource.Link.DATAGRAM);
   }
 
   public static NodeState state(int node, int models) {
@@ -69,12 +69,12 @@ public final class Fixtures {
   }
 
   /** What one node says against the first life of another. */
-  static Accusation accusation(int accused, int accuser) {
+  static SuspectMessage accusation(int accused, int accuser) {
     return accusation(accused, 1L << 32, accuser);
   }
 
-  static Accusation accusation(int accused, long incarnation, int accuser) {
-    return Accusation.sign(id(accused), incarnation, id(accuser), authority(accuser));
+  static SuspectMessage accusation(int accused, long incarnation, int accuser) {
+    return SuspectMessage.sign(id(accused), incarnation, id(accuser), authority(accuser));
   }
 
   /** A record whose signature is wrong. */
@@ -84,7 +84,7 @@ public final class Fixtures {
   }
 
   /** What a state machine said. */
-  static final class Recorder implements Out {
+  static final class Recorder implements SwimOutput {
     final List<Packet> packets = new ArrayList<>();
     final List<Packet> streamed = new ArrayList<>();
     final List<SwimEvent> events = new ArrayList<>();

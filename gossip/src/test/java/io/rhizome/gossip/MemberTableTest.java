@@ -22,9 +22,9 @@ class MemberTableTest {
   private static final long SECOND = 1_000_000_000L;
 
   private final GossipConfig config = GossipConfig.defaults();
-  private final Tally tally = new Tally();
-  private final Verifier verifier = new Verifier(authority(0), tally);
-  private final News news = new News();
+  private final MutableSwimCounters tally = new MutableSwimCounters();
+  private final RecordVerifier verifier = new RecordVerifier(authority(0), tally);
+  private final Dissemination news = new Dissemination();
   private final MemberTable table =
       new MemberTable(config, id(0), authority(0), verifier, news, tally);
   private final Fixtures.Recorder out = new Fixtures.Recorder();
@@ -79,7 +79,7 @@ class MemberTableTest {
   @Test
   void whoAnsweredThisNodeJustNowIsReachedWhateverOthersSay() {
     meet(1, 2, 3);
-    table.onAnswer(10 * SECOND, peer(1), Sender.Link.DATAGRAM, out);
+    table.onAnswer(10 * SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     accuse(10 * SECOND + 1, 2);
     assertThat(reachability()).isEqualTo(Reachability.DIRECT);
   }
@@ -87,8 +87,8 @@ class MemberTableTest {
   @Test
   void aForgedAccusationChangesNothingAndIsCounted() {
     table.onAlive(0, one.alive(), out);
-    Accusation forged =
-        new Accusation(id(1), one.incarnation(), id(2), Bytes.of(new byte[] {1, 2, 3, 4}));
+    SuspectMessage forged =
+        new SuspectMessage(id(1), one.incarnation(), id(2), Bytes.of(new byte[] {1, 2, 3, 4}));
     table.onAccusation(0, forged, out);
     assertThat(status()).isEqualTo(Status.ALIVE);
     assertThat(tally.recordsRejected).isEqualTo(1);
@@ -135,7 +135,7 @@ class MemberTableTest {
   @Test
   void aSuspectThatAnswersThisNodeIsNotBuriedByIt() {
     suspect();
-    table.onAnswer(SECOND, peer(1), Sender.Link.DATAGRAM, out);
+    table.onAnswer(SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     tick(config.suspicionNanos(2));
     assertThat(status()).isEqualTo(Status.SUSPECT);
     tick(config.suspicionNanos(2) + SECOND);
@@ -296,7 +296,7 @@ class MemberTableTest {
   private void meet(int... nodes) {
     for (int node : nodes) {
       table.onAlive(0, node == 1 ? one.alive() : own(node, 1).alive(), out);
-      table.onAnswer(0, peer(node), Sender.Link.DATAGRAM, out);
+      table.onAnswer(0, peer(node), PacketSource.Link.DATAGRAM, out);
       table.onHeard(0, sender(node));
     }
   }

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class RangeSumsTest {
-  private final InUse inUse = new InUse();
+  private final UsableMembers inUse = new UsableMembers();
   private final RangeSums sums = inUse.sums();
   private final OwnRecords one = own(1, 1);
   private final Peer peer = new Peer(one.alive(), RecordFormat.readAlive(one.alive().value()), 0);

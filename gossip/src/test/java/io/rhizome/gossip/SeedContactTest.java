@@ -27,7 +27,7 @@ class SeedContactTest {
     long longest = 0;
     for (int i = 0; i < 50; i++) {
       assertThat(contact.isDue(now)).isTrue();
-      SeedContact.Attempt attempt = contact.attempt(now, new InUse());
+      SeedContact.Attempt attempt = contact.attempt(now, new UsableMembers());
       assertThat(attempt.seeds()).containsExactlyInAnyOrder(endpoint(1), endpoint(2));
       assertThat(attempt.nobodyAnswered()).isEqualTo(i > 0);
       longest = Math.max(longest, attempt.retryNanos());
@@ -47,7 +47,7 @@ class SeedContactTest {
   @Test
   void aSeedWhoseMemberIsGoneIsTriedAgain() {
     contact.join(0, List.of(endpoint(1)));
-    InUse members = inUse(1, 2);
+    UsableMembers members = inUse(1, 2);
     assertThat(contact.attempt(0, members).seeds()).isEmpty();
     members.remove(members.iterator().next());
     assertThat(contact.attempt(0, members).seeds()).containsExactly(endpoint(1));
@@ -61,8 +61,8 @@ class SeedContactTest {
     assertThat(contact.nextDeadlineNanos()).isEqualTo(3 * SECOND);
   }
 
-  private static InUse inUse(int... nodes) {
-    InUse members = new InUse();
+  private static UsableMembers inUse(int... nodes) {
+    UsableMembers members = new UsableMembers();
     for (int node : nodes) {
       SignedRecord alive = own(node, 1).alive();
       members.add(new Peer(alive, RecordFormat.readAlive(alive.value()), 0));

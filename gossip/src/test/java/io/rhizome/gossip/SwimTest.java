@@ -258,7 +258,7 @@ class SwimTest {
     for (; now < 15 * SECOND; now += SECOND / 20) {
       copy.onTick(now, fromCopy);
       swim.onTick(now, out);
-      Sender there = new Sender(id(0), endpoint(9), Sender.Link.DATAGRAM);
+      PacketSource there = new PacketSource(id(0), endpoint(9), PacketSource.Link.DATAGRAM);
       fromCopy.to(0).forEach(message -> swim.onPacket(now, there, List.of(message), out));
       out.to(9).forEach(message -> copy.onPacket(now, sender(0), List.of(message), fromCopy));
       fromCopy.packets.clear();
@@ -480,8 +480,9 @@ class SwimTest {
     throw new AssertionError("node 2 was never asked to ping node 1");
   }
 
-  private Accusation forgedAccusation(int accuser) {
-    return new Accusation(id(1), one.incarnation(), id(accuser), Bytes.of(new byte[] {1, 2, 3}));
+  private SuspectMessage forgedAccusation(int accuser) {
+    return new SuspectMessage(
+        id(1), one.incarnation(), id(accuser), Bytes.of(new byte[] {1, 2, 3}));
   }
 
   private Message.Digest.Entry claimed(int node, Status status) {

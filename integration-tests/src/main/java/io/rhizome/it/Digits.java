@@ -187,7 +187,7 @@ public final class Digits {
 
   /** Whether an answer's largest logit is the true class of image i. */
   public boolean isRight(int i, ModelInferResponse answer) {
-    float[] logits = Answers.floats(answer);
+    float[] logits = InferResponses.floats(answer);
     int best = 0;
     for (int c = 1; c < logits.length; c++) {
       if (logits[c] > logits[best]) {
@@ -203,7 +203,7 @@ public final class Digits {
    */
   public double difference(int i, ModelInferResponse answer) {
     float[] expected = digits.get(i).logits;
-    float[] got = Answers.floats(answer);
+    float[] got = InferResponses.floats(answer);
     if (got.length != expected.length) {
       return Double.POSITIVE_INFINITY;
     }

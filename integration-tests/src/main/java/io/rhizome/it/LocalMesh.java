@@ -24,7 +24,7 @@ public final class LocalMesh implements AutoCloseable {
   private final Path launcher;
   private final Path directory;
   private final List<NodeProcess> nodes = new ArrayList<>();
-  private final List<NodeClient> clients = new ArrayList<>();
+  private final List<PublicPortClient> clients = new ArrayList<>();
   private final Thread atExit = new Thread(this::destroyAll, "local-mesh-at-exit");
 
   private final PortPlan ports;
@@ -64,7 +64,7 @@ public final class LocalMesh implements AutoCloseable {
       throws IOException, InterruptedException {
     LocalMesh mesh = new LocalMesh(checkout, Files.createTempDirectory("rhizome-mesh-"), ports);
     try {
-      Trees.unpack(archive, mesh.directory);
+      Directories.unpack(archive, mesh.directory);
       List<String> seeds = new ArrayList<>();
       for (int i = 1; i <= nodes; i++) {
         seeds.add("127.0.0.1:" + ports.mesh(i));
@@ -104,7 +104,7 @@ public final class LocalMesh implements AutoCloseable {
     NodeProcess node =
         new NodeProcess(launcher, directory.resolve("node-" + i), ports.api(i), ports.http(i));
     nodes.add(node);
-    clients.add(new NodeClient(ports.api(i)));
+    clients.add(new PublicPortClient(ports.api(i)));
     return node;
   }
 
@@ -163,7 +163,7 @@ public final class LocalMesh implements AutoCloseable {
   public Duration restart(int i) throws IOException, InterruptedException {
     node(i).start();
     Duration took = node(i).awaitReady(READY_LIMIT);
-    clients.set(i - 1, new NodeClient(node(i).apiPort())).close();
+    clients.set(i - 1, new PublicPortClient(node(i).apiPort())).close();
     return took;
   }
 
@@ -188,7 +188,7 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /** A client of node i, counted from 1. */
-  public NodeClient client(int i) {
+  public PublicPortClient client(int i) {
     return clients.get(i - 1);
   }
 
@@ -309,12 +309,12 @@ public final class LocalMesh implements AutoCloseable {
 
   /** Returns when every node can use every other. */
   public void awaitMembers() {
-    Agreement.awaitMembers(clients);
+    MeshConvergence.awaitMembers(clients);
   }
 
   /** Returns when every node knows that so many nodes serve a model. */
   public void awaitHolders(String model, int holders) {
-    Agreement.awaitHolders(clients, model, holders);
+    MeshConvergence.awaitHolders(clients, model, holders);
   }
 
   /** The ends of all nodes' logs, for a failure's report. */
@@ -326,7 +326,7 @@ public final class LocalMesh implements AutoCloseable {
   @Override
   public void close() {
     Runtime.getRuntime().removeShutdownHook(atExit);
-    clients.forEach(NodeClient::close);
+    clients.forEach(PublicPortClient::close);
     try {
       List<NodeProcess> running = nodes.stream().filter(NodeProcess::isAlive).toList();
       running.forEach(NodeProcess::terminate);
@@ -342,6 +342,6 @@ public final class LocalMesh implements AutoCloseable {
 
   private void destroyAll() {
     nodes.forEach(NodeProcess::kill);
-    Trees.delete(directory);
+    Directories.delete(directory);
   }
 }

@@ -56,7 +56,7 @@ public final class OperatorKey {
   }
 
   /** Loads the newest version of a model; the progress ends within that limit. */
-  public Iterator<LoadModelProgress> load(NodeClient node, String model, Duration limit) {
+  public Iterator<LoadModelProgress> load(PublicPortClient node, String model, Duration limit) {
     LoadModelRequest request = LoadModelRequest.newBuilder().setName(model).build();
     return node.admin(limit)
         .withInterceptors(proof(node, AdminServiceGrpc.getLoadModelMethod(), request, limit))
@@ -65,7 +65,7 @@ public final class OperatorKey {
 
   /** Proves one call of that method with that request, after asking the node for a challenge. */
   public ClientInterceptor proof(
-      NodeClient node, MethodDescriptor<?, ?> method, MessageLite request, Duration limit) {
+      PublicPortClient node, MethodDescriptor<?, ?> method, MessageLite request, Duration limit) {
     ChallengeResponse challenge =
         node.admin(limit).challenge(ChallengeRequest.getDefaultInstance());
     ByteArrayOutputStream signed = new ByteArrayOutputStream();

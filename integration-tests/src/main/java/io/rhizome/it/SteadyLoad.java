@@ -46,7 +46,7 @@ public final class SteadyLoad implements AutoCloseable {
    * @param endAtFailure whether a thread stops at its first failure, as the clients of a node that
    *     is about to die would have to, or counts it and goes on
    */
-  public Entry enter(NodeClient client, int clients, boolean endAtFailure) {
+  public Entry enter(PublicPortClient client, int clients, boolean endAtFailure) {
     Entry entry = new Entry(client, endAtFailure);
     for (int i = 0; i < clients; i++) {
       Thread thread = new Thread(() -> run(entry), "steady-load");
@@ -98,7 +98,7 @@ public final class SteadyLoad implements AutoCloseable {
 
   /** What happened to the requests that entered at one node. Thread-safe. */
   public static final class Entry {
-    private final NodeClient client;
+    private final PublicPortClient client;
     private final boolean endAtFailure;
     private final AtomicLong answered = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
@@ -106,7 +106,7 @@ public final class SteadyLoad implements AutoCloseable {
     private final ConcurrentSkipListMap<String, LongAdder> paths = new ConcurrentSkipListMap<>();
     private final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
 
-    private Entry(NodeClient client, boolean endAtFailure) {
+    private Entry(PublicPortClient client, boolean endAtFailure) {
       this.client = client;
       this.endAtFailure = endAtFailure;
     }
@@ -122,7 +122,7 @@ public final class SteadyLoad implements AutoCloseable {
           return false;
         }
         answered.incrementAndGet();
-        paths.computeIfAbsent(Answers.path(answer), path -> new LongAdder()).increment();
+        paths.computeIfAbsent(InferResponses.path(answer), path -> new LongAdder()).increment();
         return true;
       } catch (StatusRuntimeException e) {
         fail(e.getStatus().toString());

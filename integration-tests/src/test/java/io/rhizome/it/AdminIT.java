@@ -28,7 +28,7 @@ final class AdminIT {
 
   @Test
   void changesNeedProof(LocalMesh mesh) {
-    NodeClient node = mesh.client(BYSTANDER);
+    PublicPortClient node = mesh.client(BYSTANDER);
     assertThat(code(() -> node.admin(LIMIT).loadModel(LOAD).hasNext()))
         .isEqualTo(Status.Code.UNAUTHENTICATED);
     assertThat(
@@ -49,7 +49,7 @@ final class AdminIT {
 
   @Test
   void aStrangersProofIsNotEnough(LocalMesh mesh) throws GeneralSecurityException {
-    NodeClient node = mesh.client(BYSTANDER);
+    PublicPortClient node = mesh.client(BYSTANDER);
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     OperatorKey stranger = new OperatorKey(generator.generateKeyPair());

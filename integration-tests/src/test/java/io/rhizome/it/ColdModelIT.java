@@ -108,7 +108,7 @@ final class ColdModelIT {
       for (int i = 0; i < REQUESTS; i++) {
         ModelInferResponse answer = answers.get(i).get(LIMIT.toSeconds(), TimeUnit.SECONDS);
         assertThat(digits.difference(i, answer)).isLessThanOrEqualTo(SteadyLoad.TOLERANCE);
-        servers.add(Answers.servedBy(answer));
+        servers.add(InferResponses.servedBy(answer));
       }
     } finally {
       clients.shutdownNow();
@@ -122,7 +122,7 @@ final class ColdModelIT {
   @Test
   void whereTheOnlyNodeThatHadItLoadedIsKilledTheNextLoadsIt() throws Exception {
     unloadAndAllowLoading();
-    String first = Answers.servedBy(infer(1, 0));
+    String first = InferResponses.servedBy(infer(1, 0));
     int killed = 1 + mesh.nodes().stream().map(NodeProcess::name).toList().indexOf(first);
     int entry = 1 + killed % NODES;
     mesh.awaitHolders(Digits.MODEL, 1);
@@ -131,7 +131,7 @@ final class ColdModelIT {
     ModelInferResponse answer = infer(entry, 1);
 
     assertThat(digits.difference(1, answer)).isLessThanOrEqualTo(SteadyLoad.TOLERANCE);
-    assertThat(Answers.servedBy(answer)).isNotEqualTo(first);
+    assertThat(InferResponses.servedBy(answer)).isNotEqualTo(first);
     mesh.restart(killed);
     mesh.awaitMembers();
   }

@@ -49,7 +49,7 @@ final class ContainerMesh implements AutoCloseable {
   private final Network peers = internalNetwork();
   private final Network outside = internalNetwork();
   private final List<GenericContainer<?>> containers = new ArrayList<>();
-  private final List<NodeClient> clients = new ArrayList<>();
+  private final List<PublicPortClient> clients = new ArrayList<>();
 
   private ContainerMesh(Checkout checkout, Path directory) {
     this.checkout = checkout;
@@ -153,8 +153,8 @@ final class ContainerMesh implements AutoCloseable {
     return IMAGE_USER + ":" + IMAGE_USER;
   }
 
-  private NodeClient connect(GenericContainer<?> container) {
-    return new NodeClient(addressOf(container), API_PORT);
+  private PublicPortClient connect(GenericContainer<?> container) {
+    return new PublicPortClient(addressOf(container), API_PORT);
   }
 
   private String addressOf(GenericContainer<?> container) {
@@ -180,7 +180,7 @@ final class ContainerMesh implements AutoCloseable {
   }
 
   /** A client of node i. */
-  NodeClient client(int i) {
+  PublicPortClient client(int i) {
     return clients.get(i - 1);
   }
 
@@ -306,12 +306,12 @@ final class ContainerMesh implements AutoCloseable {
 
   /** Returns when every node can use every other. */
   void awaitMembers() {
-    Agreement.awaitMembers(clients);
+    MeshConvergence.awaitMembers(clients);
   }
 
   /** Returns when every node knows that so many nodes serve a model. */
   void awaitHolders(String model, int holders) {
-    Agreement.awaitHolders(clients, model, holders);
+    MeshConvergence.awaitHolders(clients, model, holders);
   }
 
   /** All nodes' logs, for a failure's report. */
@@ -325,10 +325,10 @@ final class ContainerMesh implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(NodeClient::close);
+    clients.forEach(PublicPortClient::close);
     containers.forEach(GenericContainer::stop);
     peers.close();
     outside.close();
-    Trees.delete(directory);
+    Directories.delete(directory);
   }
 }

@@ -44,7 +44,7 @@ final class ContainersIT {
   void everyContainerAnswersAsPyTorchDoes() {
     List<String> holders = List.of(ContainerMesh.name(PUSHED_TO), ContainerMesh.name(LOADED_ON));
     for (int i = 1; i <= NODES; i++) {
-      Survey survey = Survey.of(digits, mesh().client(i));
+      DigitsAccuracy survey = DigitsAccuracy.of(digits, mesh().client(i));
       assertThat(survey.right()).as("right by way of %s", ContainerMesh.name(i)).isEqualTo(356);
       assertThat(survey.matches(digits)).as("off by %s", survey.difference()).isTrue();
       assertThat(holders).containsAll(survey.servedBy().keySet());
@@ -114,7 +114,8 @@ final class ContainersIT {
         .untilAsserted(
             () ->
                 assertThat(
-                        Answers.nodes(mesh().client(BYSTANDER).infer(digits.rawRequest(0), LIMIT)))
+                        InferResponses.nodes(
+                            mesh().client(BYSTANDER).infer(digits.rawRequest(0), LIMIT)))
                     .startsWith(ContainerMesh.name(BYSTANDER)));
   }
 
@@ -152,7 +153,7 @@ final class ContainersIT {
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->
-                Answers.nodes(mesh().client(i).infer(digits.rawRequest(0), LIMIT))
+                InferResponses.nodes(mesh().client(i).infer(digits.rawRequest(0), LIMIT))
                     .equals(List.of(ContainerMesh.name(i))));
   }
 

@@ -76,10 +76,10 @@ final class DigitsTest {
             .putParameters("rhizome_served_by", text("node-4"))
             .putParameters("rhizome_path", text("node-2,node-4"))
             .build();
-    assertThat(Answers.servedBy(answer)).isEqualTo("node-4");
-    assertThat(Answers.nodes(answer)).containsExactly("node-2", "node-4");
-    assertThat(Answers.path(answer)).isEqualTo("node-2 > node-4");
-    assertThat(Answers.nodes(ModelInferResponse.getDefaultInstance())).isEmpty();
+    assertThat(InferResponses.servedBy(answer)).isEqualTo("node-4");
+    assertThat(InferResponses.nodes(answer)).containsExactly("node-2", "node-4");
+    assertThat(InferResponses.path(answer)).isEqualTo("node-2 > node-4");
+    assertThat(InferResponses.nodes(ModelInferResponse.getDefaultInstance())).isEmpty();
   }
 
   private static InferParameter text(String value) {

@@ -155,7 +155,7 @@ final class FetchIT {
             () -> {
               var answer = mesh.client(node).infer(digits.rawRequest(0), LIMIT);
               assertThat(digits.difference(0, answer)).isLessThan(1e-4);
-              return Answers.servedBy(answer).equals(mesh.node(node).name());
+              return InferResponses.servedBy(answer).equals(mesh.node(node).name());
             });
   }
 

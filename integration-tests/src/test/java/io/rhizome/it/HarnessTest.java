@@ -68,7 +68,7 @@ final class HarnessTest {
 
   @Test
   void alignsATablesColumns() {
-    Table table = new Table("name", "n").row("a", 1).row("longer", 1000);
+    ReportTable table = new ReportTable("name", "n").row("a", 1).row("longer", 1000);
     assertThat(table).hasToString("  name       n\n  a          1\n  longer  1000\n");
     assertThatThrownBy(() -> table.row("alone")).isInstanceOf(IllegalArgumentException.class);
   }

@@ -70,7 +70,7 @@ final class ImagesIT {
   @Test
   void aPictureSentAsCurlSendsItIsAnsweredInJsonByANodeThatHoldsNothing() throws Exception {
     String word =
-        Answers.strings(mesh.client(HOLDER).infer(digits.imageRequest(7), LIMIT), 1).get(0);
+        InferResponses.strings(mesh.client(HOLDER).infer(digits.imageRequest(7), LIMIT), 1).get(0);
     URI infer =
         URI.create(
             "http://127.0.0.1:" + mesh.node(BYSTANDER).httpPort() + "/v2/models/digits/infer");
@@ -99,13 +99,13 @@ final class ImagesIT {
       int right = 0;
       for (int i = 0; i < digits.size(); i++) {
         ModelInferResponse picture = mesh.client(node).infer(digits.imageRequest(i), LIMIT);
-        assertThat(Answers.floats(picture))
+        assertThat(InferResponses.floats(picture))
             .as("digit %d", i)
-            .isEqualTo(Answers.floats(tensors.get(i)));
-        assertThat(Answers.strings(picture, 1))
+            .isEqualTo(InferResponses.floats(tensors.get(i)));
+        assertThat(InferResponses.strings(picture, 1))
             .hasSize(1)
-            .isEqualTo(Answers.strings(tensors.get(i), 1));
-        assertThat(Answers.servedBy(picture)).isEqualTo(mesh.node(HOLDER).name());
+            .isEqualTo(InferResponses.strings(tensors.get(i), 1));
+        assertThat(InferResponses.servedBy(picture)).isEqualTo(mesh.node(HOLDER).name());
         right += digits.isRight(i, picture) ? 1 : 0;
       }
       assertThat(right).as("right by way of node %d", node).isEqualTo(356);
@@ -170,10 +170,11 @@ final class ImagesIT {
 
     assertThat(batch.getOutputs(0).getShapeList()).containsExactly(5L, 10L);
     assertThat(batch.getOutputs(1).getShapeList()).containsExactly(5L, 1L);
-    float[] logits = Answers.floats(batch);
+    float[] logits = InferResponses.floats(batch);
     int row = 0;
     for (int i : new int[] {3, 1, 4, 1, 5}) {
-      float[] alone = Answers.floats(mesh.client(HOLDER).infer(digits.imageRequest(i), LIMIT));
+      float[] alone =
+          InferResponses.floats(mesh.client(HOLDER).infer(digits.imageRequest(i), LIMIT));
       for (int c = 0; c < 10; c++) {
         assertThat(logits[10 * row + c]).isEqualTo(alone[c], within(1e-4f));
       }
@@ -207,7 +208,7 @@ final class ImagesIT {
 
     ModelInferResponse answer = mesh.client(BYSTANDER).infer(encoded, LIMIT);
 
-    assertThat(Answers.nodes(answer))
+    assertThat(InferResponses.nodes(answer))
         .containsExactly(mesh.node(BYSTANDER).name(), mesh.node(HOLDER).name());
     assertThat(answer.getOutputs(0).getShapeList()).containsExactly(1L, 5L);
     ModelInferRequest decoded =

@@ -105,7 +105,7 @@ final class MalformedIT {
         refused(grpc.next(), channel);
       }
       if (i % GOOD_EVERY == 0) {
-        assertThat(Answers.floats(mesh.client(node).infer(good, LIMIT))).hasSize(10);
+        assertThat(InferResponses.floats(mesh.client(node).infer(good, LIMIT))).hasSize(10);
       }
     }
     return null;
@@ -138,7 +138,7 @@ final class MalformedIT {
           .as("%s: %s", request.kind(), refusal)
           .contains(refusal.getStatus().getCode());
       Metadata trailers = refusal.getTrailers();
-      assertThat(trailers != null && trailers.containsKey(Answers.RETRY_HINT))
+      assertThat(trailers != null && trailers.containsKey(InferResponses.RETRY_HINT))
           .as(request.kind())
           .isFalse();
       assertThat(request.names())

@@ -49,7 +49,7 @@ final class MeshIT {
     List<String> holders = List.of(mesh.node(PUSHED_TO).name(), mesh.node(LOADED_ON).name());
     for (int i = 1; i <= NODES; i++) {
       String entry = mesh.node(i).name();
-      Survey survey = Survey.of(digits, mesh.client(i));
+      DigitsAccuracy survey = DigitsAccuracy.of(digits, mesh.client(i));
       assertThat(survey.right()).as("right by way of %s", entry).isEqualTo(356);
       assertThat(survey.matches(digits)).as("%s off by %s", entry, survey.difference()).isTrue();
       assertThat(holders).as("who served %s", entry).containsAll(survey.servedBy().keySet());
@@ -64,17 +64,17 @@ final class MeshIT {
   @Test
   void aNodeWithoutTheModelHopsToOneThatHasIt(LocalMesh mesh, Digits digits) {
     ModelInferResponse answer = mesh.client(BYSTANDER).infer(digits.rawRequest(0), LIMIT);
-    assertThat(Answers.nodes(answer))
+    assertThat(InferResponses.nodes(answer))
         .hasSize(2)
         .startsWith(mesh.node(BYSTANDER).name())
-        .endsWith(Answers.servedBy(answer));
+        .endsWith(InferResponses.servedBy(answer));
   }
 
   @Test
   void typedAndRawContentsGiveTheSameAnswer(LocalMesh mesh, Digits digits) {
     for (int i : new int[] {PUSHED_TO, BYSTANDER}) {
-      assertThat(Answers.floats(mesh.client(i).infer(digits.typedRequest(7), LIMIT)))
-          .isEqualTo(Answers.floats(mesh.client(i).infer(digits.rawRequest(7), LIMIT)));
+      assertThat(InferResponses.floats(mesh.client(i).infer(digits.typedRequest(7), LIMIT)))
+          .isEqualTo(InferResponses.floats(mesh.client(i).infer(digits.rawRequest(7), LIMIT)));
     }
   }
 
@@ -124,7 +124,7 @@ final class MeshIT {
     }
   }
 
-  private static List<String> services(NodeClient node) throws Exception {
+  private static List<String> services(PublicPortClient node) throws Exception {
     CompletableFuture<List<String>> names = new CompletableFuture<>();
     StreamObserver<ServerReflectionRequest> questions =
         ServerReflectionGrpc.newStub(node.channel())
@@ -233,7 +233,7 @@ final class MeshIT {
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
               .modelInfer(digits.rawRequest(3));
       assertThat(digits.difference(3, answer)).isLessThanOrEqualTo(SteadyLoad.TOLERANCE);
-      assertThat(Answers.nodes(answer)).hasSize(2).startsWith(mesh.node(BYSTANDER).name());
+      assertThat(InferResponses.nodes(answer)).hasSize(2).startsWith(mesh.node(BYSTANDER).name());
     }
   }
 

@@ -107,7 +107,7 @@ final class MetricsIT {
     int atHolders = 0;
     for (int i = 0; i < REQUESTS; i++) {
       ModelInferResponse answer = mesh.client(BYSTANDER).infer(digits.rawRequest(i), LIMIT);
-      atHolders += Answers.servedBy(answer).equals(mesh.node(HOLDER).name()) ? 1 : 0;
+      atHolders += InferResponses.servedBy(answer).equals(mesh.node(HOLDER).name()) ? 1 : 0;
     }
     List<Scrape> after = scrapeAll();
 
@@ -217,7 +217,7 @@ final class MetricsIT {
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
             .modelInfer(digits.rawRequest(0));
 
-    assertTwoHops(TRACE + "c", Answers.servedBy(answer));
+    assertTwoHops(TRACE + "c", InferResponses.servedBy(answer));
   }
 
   @Test

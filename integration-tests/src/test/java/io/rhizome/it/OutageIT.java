@@ -72,7 +72,7 @@ final class OutageIT {
       for (int i = 0; i < REQUESTS_DURING_HANG; i++) {
         ModelInferResponse answer =
             mesh.client(BYSTANDER).infer(digits.rawRequest(i), HANG_DEADLINE);
-        assertThat(Answers.nodes(answer)).doesNotContain(mesh.node(LOADED_ON).name());
+        assertThat(InferResponses.nodes(answer)).doesNotContain(mesh.node(LOADED_ON).name());
       }
     } finally {
       mesh.node(LOADED_ON).resume();
@@ -101,7 +101,7 @@ final class OutageIT {
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->
-                Answers.nodes(mesh.client(LOADED_ON).infer(digits.rawRequest(0), LIMIT))
+                InferResponses.nodes(mesh.client(LOADED_ON).infer(digits.rawRequest(0), LIMIT))
                     .equals(alone));
     mesh.awaitHolders(Digits.MODEL, 2);
   }

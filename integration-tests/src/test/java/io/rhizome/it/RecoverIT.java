@@ -56,7 +56,7 @@ final class RecoverIT {
     int follower = 1 + 2 + 3 + 4 - survivor - wiped - returning;
     mesh.node(wiped).kill();
     mesh.node(returning).kill();
-    Trees.delete(mesh.node(wiped).directory().resolve("policy"));
+    Directories.delete(mesh.node(wiped).directory().resolve("policy"));
 
     Command refused = policy.apply(follower, "refused");
     assertThat(refused.exit()).isNotZero();

@@ -28,7 +28,7 @@ final class RepositoryIT {
   @Test
   void everyNodeTellsOfTheModelsOfTheMesh(LocalMesh mesh) {
     for (NodeProcess node : mesh.nodes()) {
-      try (NodeClient client = new NodeClient(node.apiPort())) {
+      try (PublicPortClient client = new PublicPortClient(node.apiPort())) {
         List<ModelIndex> models =
             client
                 .inference(LIMIT)
@@ -106,7 +106,7 @@ final class RepositoryIT {
         .atMost(LIMIT)
         .until(
             () ->
-                Answers.servedBy(mesh.client(CONTROLLED).infer(digits.rawRequest(0), LIMIT))
+                InferResponses.servedBy(mesh.client(CONTROLLED).infer(digits.rawRequest(0), LIMIT))
                         .equals(name)
                     == itself);
   }

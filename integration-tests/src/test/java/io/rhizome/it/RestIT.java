@@ -48,7 +48,7 @@ final class RestIT {
   void answersInJsonAndInBinaryAsGrpcDoes(LocalMesh mesh, Digits digits) throws Exception {
     ModelInferRequest request = digits.rawRequest(3);
     ModelInferResponse expected = mesh.client(BYSTANDER).infer(request, LIMIT);
-    float[] logits = Answers.floats(expected);
+    float[] logits = InferResponses.floats(expected);
     ByteString pixels = request.getRawInputContents(0);
 
     JsonNode fromJson = json(post(mesh, INFER, jsonBody(pixels), ""));

@@ -50,7 +50,7 @@ public final class FileModelStore {
   private final Path manifestFiles;
   private final Path blobs;
   private final Path indexes;
-  private final Incoming incoming;
+  private final IncomingFiles incoming;
   private final Path partial;
   private final Path links;
   private final Path damaged;
@@ -66,7 +66,7 @@ public final class FileModelStore {
     this.manifestFiles = directory.resolve("manifests");
     this.blobs = directory.resolve("blobs");
     this.indexes = directory.resolve("indexes");
-    this.incoming = new Incoming(directory.resolve("incoming"));
+    this.incoming = new IncomingFiles(directory.resolve("incoming"));
     this.partial = directory.resolve("partial");
     this.links = directory.resolve("links");
     this.damaged = directory.resolve("damaged");
@@ -231,18 +231,20 @@ public final class FileModelStore {
    * What belongs to no model here. Files of a push that runs may be among it, and what is fetched
    * right now: ask while there is none of either.
    */
-  public synchronized List<Garbage> garbage() throws IOException {
-    List<Garbage> found = new ArrayList<>();
-    collect(incoming.files(), Garbage.Kind.UNFINISHED, found);
+  public synchronized List<UnreferencedFile> garbage() throws IOException {
+    List<UnreferencedFile> found = new ArrayList<>();
+    collect(incoming.files(), UnreferencedFile.Kind.UNFINISHED, found);
     collect(
-        Files.isDirectory(damaged) ? children(damaged) : List.of(), Garbage.Kind.DAMAGED, found);
-    collect(orphans(), Garbage.Kind.UNUSED, found);
+        Files.isDirectory(damaged) ? children(damaged) : List.of(),
+        UnreferencedFile.Kind.DAMAGED,
+        found);
+    collect(orphans(), UnreferencedFile.Kind.UNUSED, found);
     return found;
   }
 
   /** Deletes what {@link #garbage} found just before. */
-  public synchronized void delete(List<Garbage> garbage) throws IOException {
-    for (Garbage each : garbage) {
+  public synchronized void delete(List<UnreferencedFile> garbage) throws IOException {
+    for (UnreferencedFile each : garbage) {
       DurableFiles.delete(directory.resolve(each.file()));
     }
   }
@@ -298,9 +300,10 @@ public final class FileModelStore {
     return true;
   }
 
-  private void collect(List<Path> files, Garbage.Kind kind, List<Garbage> into) throws IOException {
+  private void collect(List<Path> files, UnreferencedFile.Kind kind, List<UnreferencedFile> into)
+      throws IOException {
     for (Path file : files) {
-      into.add(new Garbage(directory.relativize(file), Files.size(file), kind));
+      into.add(new UnreferencedFile(directory.relativize(file), Files.size(file), kind));
     }
   }
 

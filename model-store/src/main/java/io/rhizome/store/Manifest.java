@@ -37,8 +37,8 @@ public record Manifest(
     List<TensorSpec> inputs,
     List<TensorSpec> outputs,
     SortedMap<String, String> parameters,
-    List<Step> preprocess,
-    List<Step> postprocess,
+    List<ProcessingStep> preprocess,
+    List<ProcessingStep> postprocess,
     @Nullable TaskSpec task) {
   /** The output that {@code postprocess} adds. */
   public static final String CLASSIFICATION = "classification";

@@ -25,9 +25,9 @@ class FileModelStoreTest {
 
   @TempDir private Path directory;
   private final List<String> warnings = new ArrayList<>();
-  private final Manifest.File model = Manifests.file("model.pt", CONTENT);
-  private final Manifest.File labels = Manifests.file("labels.txt", EXTRA);
-  private final SignedManifest digits = Manifests.signed("digits", 1, model, labels);
+  private final Manifest.File model = ManifestFixtures.file("model.pt", CONTENT);
+  private final Manifest.File labels = ManifestFixtures.file("labels.txt", EXTRA);
+  private final SignedManifest digits = ManifestFixtures.signed("digits", 1, model, labels);
   private FileModelStore store;
 
   @BeforeEach
@@ -93,7 +93,7 @@ class FileModelStoreTest {
   @Test
   void refusesAFileBeyondItsSizeBound() throws IOException {
     FileModelStore small =
-        FileModelStore.open(directory, Manifests::parse, CONTENT.length - 1, warnings::add);
+        FileModelStore.open(directory, ManifestFixtures::parse, CONTENT.length - 1, warnings::add);
 
     assertThatIOException().isThrownBy(() -> small.begin(model)).withMessageContaining("7 bytes");
   }
@@ -210,7 +210,7 @@ class FileModelStoreTest {
   @Test
   void removesAModelButNotTheFilesThatAnotherShares() throws IOException {
     storeDigits();
-    SignedManifest second = Manifests.signed("digits", 2, model);
+    SignedManifest second = ManifestFixtures.signed("digits", 2, model);
     store.put(second);
     store.materialise(digits);
 
@@ -225,7 +225,7 @@ class FileModelStoreTest {
   @Test
   void discardsTheFilesOfAModelThatWasRefused() throws IOException {
     write(model, CONTENT);
-    SignedManifest refused = Manifests.signed("digits", 1, model);
+    SignedManifest refused = ManifestFixtures.signed("digits", 1, model);
     store.materialise(refused);
 
     store.discard(refused);
@@ -240,22 +240,25 @@ class FileModelStoreTest {
     storeDigits();
     store.materialise(digits);
     assertThat(store.garbage()).isEmpty();
-    Manifest.File half = Manifests.file("half.pt", "half of it".getBytes(StandardCharsets.UTF_8));
+    Manifest.File half =
+        ManifestFixtures.file("half.pt", "half of it".getBytes(StandardCharsets.UTF_8));
     try (PartialFile partial = store.resume(half)) {
       partial.follow(new ChunkIndex(List.of(new Chunk(0, (int) half.bytes(), half.digest()))));
     }
-    Manifest.File unused = Manifests.file("unused.pt", new byte[] {1, 2});
+    Manifest.File unused = ManifestFixtures.file("unused.pt", new byte[] {1, 2});
     write(unused, new byte[] {1, 2});
     Files.createDirectories(directory.resolve("damaged"));
     Files.writeString(directory.resolve("damaged/rotten"), "rot");
 
-    List<Garbage> garbage = store.garbage();
+    List<UnreferencedFile> garbage = store.garbage();
 
     assertThat(garbage)
         .contains(
-            new Garbage(Path.of("incoming", half.digest().toString()), 0, Garbage.Kind.UNFINISHED),
-            new Garbage(Path.of("damaged/rotten"), 3, Garbage.Kind.DAMAGED),
-            new Garbage(Path.of("blobs", unused.digest().toString()), 2, Garbage.Kind.UNUSED))
+            new UnreferencedFile(
+                Path.of("incoming", half.digest().toString()), 0, UnreferencedFile.Kind.UNFINISHED),
+            new UnreferencedFile(Path.of("damaged/rotten"), 3, UnreferencedFile.Kind.DAMAGED),
+            new UnreferencedFile(
+                Path.of("blobs", unused.digest().toString()), 2, UnreferencedFile.Kind.UNUSED))
         .extracting(each -> String.valueOf(each.file().getFileName()))
         .doesNotContain(model.digest().toString(), labels.digest().toString());
 
@@ -277,7 +280,7 @@ class FileModelStoreTest {
 
   private FileModelStore open() throws IOException {
     return FileModelStore.open(
-        directory, Manifests::parse, FileModelStore.DEFAULT_MAX_FILE_BYTES, warnings::add);
+        directory, ManifestFixtures::parse, FileModelStore.DEFAULT_MAX_FILE_BYTES, warnings::add);
   }
 
   private void storeDigits() throws IOException {

@@ -29,7 +29,7 @@ class PartialFileTest {
   }
 
   @TempDir private Path directory;
-  private final Manifest.File file = Manifests.file("model.pt", CONTENT);
+  private final Manifest.File file = ManifestFixtures.file("model.pt", CONTENT);
   private final ChunkIndex index = index(CONTENT, 300_000);
   private FileModelStore store;
 
@@ -133,7 +133,8 @@ class PartialFileTest {
           .isThrownBy(() -> partial.follow(index(Arrays.copyOf(CONTENT, 999_999), 300_000)))
           .withMessageContaining("999999");
     }
-    FileModelStore small = FileModelStore.open(directory, Manifests::parse, 999_999, warning -> {});
+    FileModelStore small =
+        FileModelStore.open(directory, ManifestFixtures::parse, 999_999, warning -> {});
     assertThatIOException().isThrownBy(() -> small.resume(file)).withMessageContaining("999999");
   }
 
@@ -149,7 +150,8 @@ class PartialFileTest {
   @Test
   void keepsFewUnfinishedFilesAndDropsTheOldest() throws IOException {
     for (int i = 0; i < 20; i++) {
-      Manifest.File other = Manifests.file("f", ("file " + i).getBytes(StandardCharsets.UTF_8));
+      Manifest.File other =
+          ManifestFixtures.file("f", ("file " + i).getBytes(StandardCharsets.UTF_8));
       try (PartialFile partial = store.resume(other)) {
         partial.follow(new ChunkIndex(List.of(new Chunk(0, (int) other.bytes(), other.digest()))));
       }
@@ -207,6 +209,6 @@ class PartialFileTest {
 
   private FileModelStore open() throws IOException {
     return FileModelStore.open(
-        directory, Manifests::parse, FileModelStore.DEFAULT_MAX_FILE_BYTES, warning -> {});
+        directory, ManifestFixtures::parse, FileModelStore.DEFAULT_MAX_FILE_BYTES, warning -> {});
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class SignedManifestTest {
   @Test
   void isNamedByTheDigestOfItsJson() {
-    SignedManifest signed = Manifests.signed("digits", 1);
+    SignedManifest signed = ManifestFixtures.signed("digits", 1);
 
     assertThat(signed.id()).isEqualTo(Digest.sha256(signed.canonicalJson()));
   }
@@ -29,7 +29,7 @@ class SignedManifestTest {
 
   @Test
   void refusesASignerOrSignatureOfTheWrongSize() {
-    Manifest manifest = Manifests.signed("digits", 1).manifest();
+    Manifest manifest = ManifestFixtures.signed("digits", 1).manifest();
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new SignedManifest(manifest, new byte[1], new byte[31], new byte[70]))
@@ -41,10 +41,10 @@ class SignedManifestTest {
 
   @Test
   void aFileNameMayNotBeListedTwice() {
-    Manifest.File file = Manifests.file("model.pt", new byte[1]);
+    Manifest.File file = ManifestFixtures.file("model.pt", new byte[1]);
 
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> Manifests.signed("digits", 1, file, file))
+        .isThrownBy(() -> ManifestFixtures.signed("digits", 1, file, file))
         .withMessageContaining("file 'model.pt' is listed twice");
   }
 }

@@ -86,7 +86,7 @@ public final class Dispatch {
   private final SortedSet<NodeId> tried;
   private final SortedSet<NodeId> silent = new TreeSet<>();
   private final List<Attempt> attempts = new ArrayList<>();
-  private final List<Pending> pending = new ArrayList<>(2);
+  private final List<PendingAttempt> pending = new ArrayList<>(2);
   private @Nullable Decided decided;
   private int made;
 
@@ -156,7 +156,7 @@ public final class Dispatch {
       return NEVER;
     }
     long next = Math.min(deadlineNanos, hedgeNanos);
-    for (Pending attempt : pending) {
+    for (PendingAttempt attempt : pending) {
       next = Math.min(next, attempt.timeoutNanos);
     }
     return next;
@@ -178,7 +178,7 @@ public final class Dispatch {
       deadlineExceeded(view, steps);
       return steps;
     }
-    for (Pending attempt : List.copyOf(pending)) {
+    for (PendingAttempt attempt : List.copyOf(pending)) {
       if (attempt.timeoutNanos <= now) {
         onSilence(view, attempt, steps);
       }
@@ -201,7 +201,7 @@ public final class Dispatch {
     return last == null ? null : Explanation.of(last.asked(), view, router.name(), last.decision());
   }
 
-  private void onSilence(ClusterView view, Pending attempt, List<Step> steps) {
+  private void onSilence(ClusterView view, PendingAttempt attempt, List<Step> steps) {
     long now = view.nowNanos();
     long expected = after(attempt.sentNanos, attempt.expectedNanos(view));
     if (expected > now) {
@@ -220,7 +220,7 @@ public final class Dispatch {
     }
   }
 
-  private void giveUpSilent(ClusterView view, Pending attempt, List<Step> steps) {
+  private void giveUpSilent(ClusterView view, PendingAttempt attempt, List<Step> steps) {
     long now = view.nowNanos();
     String why = "no answer in " + (now - attempt.sentNanos) / 1_000_000 + " ms";
     steps.add(new Step.GiveUp(attempt.number, attempt.heardSince(view) == null));
@@ -246,7 +246,7 @@ public final class Dispatch {
    */
   public List<Step> onHead(ClusterView view, int attempt) {
     List<Step> steps = new ArrayList<>();
-    Pending answering = pending(attempt);
+    PendingAttempt answering = pending(attempt);
     if (answering != null && state == State.PENDING) {
       state = State.STREAMS;
       pending.remove(answering);
@@ -265,7 +265,7 @@ public final class Dispatch {
    */
   public List<Step> onAnswer(ClusterView view, int attempt, @Nullable Load load) {
     List<Step> steps = new ArrayList<>();
-    Pending answered = pending(attempt);
+    PendingAttempt answered = pending(attempt);
     if (answered == null) {
       return steps;
     }
@@ -286,7 +286,7 @@ public final class Dispatch {
    */
   public List<Step> onFailure(ClusterView view, int attempt, Failure failure, @Nullable Load load) {
     List<Step> steps = new ArrayList<>();
-    Pending failed = pending(attempt);
+    PendingAttempt failed = pending(attempt);
     if (failed == null) {
       return steps;
     }
@@ -307,7 +307,7 @@ public final class Dispatch {
     return steps;
   }
 
-  private void over(long now, Pending attempt, Failure failure, @Nullable Load load) {
+  private void over(long now, PendingAttempt attempt, Failure failure, @Nullable Load load) {
     pending.remove(attempt);
     attempts.add(new Attempt(attempt.holder, failure));
     tried.add(attempt.holder);
@@ -320,7 +320,7 @@ public final class Dispatch {
 
   /** Every attempt that was sent has one outcome, also where nobody waited for it any more. */
   private void tell(
-      long now, Pending attempt, Failure.@Nullable Kind failure, @Nullable Load load) {
+      long now, PendingAttempt attempt, Failure.@Nullable Kind failure, @Nullable Load load) {
     long elapsed = now - attempt.sentNanos;
     router.onOutcome(
         now, request, new Outcome(attempt.holder, failure, elapsed, load, attempt.cold));
@@ -375,7 +375,7 @@ public final class Dispatch {
   /** Where another attempt would go: not where one failed, nor where or through whom one is out. */
   private Decided decide(ClusterView view) {
     SortedSet<NodeId> out = new TreeSet<>(tried);
-    for (Pending attempt : pending) {
+    for (PendingAttempt attempt : pending) {
       out.add(attempt.holder);
       if (attempt.relay != null) {
         out.add(attempt.relay);
@@ -394,7 +394,7 @@ public final class Dispatch {
     long left = deadlineNanos - now;
     made++;
     Action action = decision.action();
-    Pending attempt = watched(view, action);
+    PendingAttempt attempt = watched(view, action);
     pending.add(attempt);
     router.onSent(now, request, decision);
     if (action instanceof Action.Forward forward) {
@@ -409,7 +409,7 @@ public final class Dispatch {
   }
 
   /** The attempt that comes of it, with its time; where it is alone, with the time to hedge. */
-  private Pending watched(ClusterView view, Action action) {
+  private PendingAttempt watched(ClusterView view, Action action) {
     long now = view.nowNanos();
     boolean cold = isCold(view, action);
     boolean watch = request.isEntering() && request.repeatable() && !cold;
@@ -417,7 +417,7 @@ public final class Dispatch {
     long allowed = watch ? latencies.timeoutNanos(now, request.model()) : -1;
     long hedge = watch && pending.isEmpty() ? latencies.hedgeNanos(now, request.model()) : -1;
     long patient = allowed < 0 ? NEVER : Math.min(allowed, NEVER / patience) * patience;
-    Pending attempt = new Pending(made, action, view.self(), cold, now, patient);
+    PendingAttempt attempt = new PendingAttempt(made, action, view.self(), cold, now, patient);
     long queue = view.node(attempt.holder).map(there -> there.load().queueNanos()).orElse(0L);
     attempt.timeoutNanos = after(after(now, attempt.allowedNanos), queue);
     hedgeNanos = hedge < 0 ? NEVER : after(after(now, hedge), queue);
@@ -436,8 +436,8 @@ public final class Dispatch {
     return delayNanos > NEVER - Math.max(0, nanos) ? NEVER : nanos + delayNanos;
   }
 
-  private @Nullable Pending pending(int attempt) {
-    for (Pending one : pending) {
+  private @Nullable PendingAttempt pending(int attempt) {
+    for (PendingAttempt one : pending) {
       if (one.number == attempt) {
         return one;
       }
@@ -502,7 +502,7 @@ public final class Dispatch {
   }
 
   private void giveUpAll(long now, Failure.Kind outcome, List<Step> steps) {
-    for (Pending attempt : pending) {
+    for (PendingAttempt attempt : pending) {
       steps.add(new Step.GiveUp(attempt.number, false));
       tell(now, attempt, outcome, null);
     }

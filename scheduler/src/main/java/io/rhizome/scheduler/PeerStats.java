@@ -23,7 +23,7 @@ final class PeerStats {
   private static final double SMOOTHING = 0.2;
 
   /** Has a lock of its own. */
-  final Refusals refusals = new Refusals();
+  final RecentRejections refusals = new RecentRejections();
 
   private long rttNanos;
   private long measuredAtNanos;

@@ -84,7 +84,7 @@ class DispatchPropertyTest {
   }
 
   private static final class Mesh {
-    final VirtualTime time = new VirtualTime();
+    final EventClock time = new EventClock();
     final Random random;
     final int failPercent;
     final int silentPercent;

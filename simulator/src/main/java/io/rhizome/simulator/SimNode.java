@@ -6,15 +6,15 @@ import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Message;
-import io.rhizome.gossip.Names;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeIdResolver;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.Out;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.Sender;
 import io.rhizome.gossip.Swim;
 import io.rhizome.gossip.SwimCounters;
 import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.SwimOutput;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -40,7 +40,7 @@ public final class SimNode {
   private final long startedNanos;
   private final Swim swim;
   private final SimStreams streams;
-  private final Out out = new Driver();
+  private final SwimOutput out = new Driver();
   private final Deque<Arrival> inbox = new ArrayDeque<>();
   private final Deque<Runnable> outbox = new ArrayDeque<>();
   private boolean running = true;
@@ -59,11 +59,11 @@ public final class SimNode {
 
   /** A packet that came. */
   private static final class Arrival {
-    final Sender from;
+    final PacketSource from;
     final byte[] bytes;
     final SimStream.@Nullable Lane lane;
 
-    Arrival(Sender from, byte[] bytes, SimStream.@Nullable Lane lane) {
+    Arrival(PacketSource from, byte[] bytes, SimStream.@Nullable Lane lane) {
       this.from = from;
       this.bytes = bytes;
       this.lane = lane;
@@ -152,7 +152,7 @@ public final class SimNode {
   }
 
   /** Whom it knows by their prefix. */
-  Names names() {
+  NodeIdResolver names() {
     return swim.names();
   }
 
@@ -286,14 +286,14 @@ public final class SimNode {
     settle();
   }
 
-  void onDatagram(Sender from, byte[] bytes) {
+  void onDatagram(PacketSource from, byte[] bytes) {
     if (inbox.size() + served < INBOX_PACKETS) {
       accept(new Arrival(from, bytes, null));
     }
   }
 
   /** A stream holds back what it may not keep here, so nothing is dropped. */
-  void onStream(Sender from, byte[] bytes, SimStream.Lane lane) {
+  void onStream(PacketSource from, byte[] bytes, SimStream.Lane lane) {
     accept(new Arrival(from, bytes, lane));
   }
 
@@ -387,7 +387,7 @@ public final class SimNode {
     }
   }
 
-  private final class Driver implements Out {
+  private final class Driver implements SwimOutput {
     private void post(Runnable deed) {
       if (!stalled) {
         deed.run();

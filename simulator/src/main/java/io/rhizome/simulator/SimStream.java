@@ -3,7 +3,7 @@ package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -256,7 +256,7 @@ final class SimStream {
     private final Deque<Segment> segments = new ArrayDeque<>();
     private @Nullable SimNode sender;
     private @Nullable SimNode receiver;
-    private @Nullable Sender from;
+    private @Nullable PacketSource from;
     private int unreadBytes;
 
     Lane(SimHost source, SimHost sink) {
@@ -285,7 +285,7 @@ final class SimStream {
     private void start(SimNode sends, SimNode receives, Endpoint address) {
       sender = sends;
       receiver = receives;
-      from = new Sender(sends.id(), address, Sender.Link.STREAM);
+      from = new PacketSource(sends.id(), address, PacketSource.Link.STREAM);
       for (Segment segment : segments) {
         transmit(segment, 0, simulation.nowNanos());
       }
@@ -317,7 +317,7 @@ final class SimStream {
 
     private void onSegment(Segment segment) {
       SimNode receives = receiver;
-      Sender known = from;
+      PacketSource known = from;
       if (state != State.OPEN || receives == null || known == null) {
         return;
       }

@@ -3,7 +3,7 @@ package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Message;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.transport.GossipCodec;
 import io.rhizome.gossip.transport.MalformedPacketException;
 import io.rhizome.gossip.transport.PacketSeal;
@@ -147,7 +147,8 @@ final class SimWire {
         }
       }
       receiver.countReceived(size);
-      receiver.onDatagram(new Sender(from.id(), from.endpoint(), Sender.Link.DATAGRAM), bytes);
+      receiver.onDatagram(
+          new PacketSource(from.id(), from.endpoint(), PacketSource.Link.DATAGRAM), bytes);
     }
   }
 }

@@ -6,7 +6,7 @@ import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class Simulation {
   @FunctionalInterface
   public interface PacketObserver {
     /** A node reads a packet that opened; called before the node acts on it. */
-    void onPacket(SimNode reader, Sender from, List<Message> packet);
+    void onPacket(SimNode reader, PacketSource from, List<Message> packet);
   }
 
   /** Sees packets as nodes send them. */
@@ -289,7 +289,7 @@ public final class Simulation {
     }
   }
 
-  void notePacket(SimNode reader, Sender from, List<Message> packet) {
+  void notePacket(SimNode reader, PacketSource from, List<Message> packet) {
     for (PacketObserver observer : packetObservers) {
       observer.onPacket(reader, from, packet);
     }

@@ -9,8 +9,8 @@ import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.DownloadConfig;
+import io.rhizome.store.swarm.DownloadStep;
 import io.rhizome.store.swarm.RateCap;
-import io.rhizome.store.swarm.Step;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -71,7 +71,7 @@ class DownloadSimulationTest {
     final List<NodeId> peers = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
     final BitSet here = new BitSet();
-    final List<Step.Ask> open = new ArrayList<>();
+    final List<DownloadStep.Ask> open = new ArrayList<>();
     List<NodeId> holders;
     Download download;
     String end = "";
@@ -141,15 +141,15 @@ class DownloadSimulationTest {
       tick(life);
     }
 
-    private void act(List<Step> steps) {
-      for (Step step : steps) {
+    private void act(List<DownloadStep> steps) {
+      for (DownloadStep step : steps) {
         trace.add(time.nowNanos() + " " + step);
-        if (step instanceof Step.Ask ask) {
+        if (step instanceof DownloadStep.Ask ask) {
           assertThat(here.get(ask.chunk())).as("asked for what is here").isFalse();
           open.add(ask);
           count(ask.peer());
           send(ask, life);
-        } else if (step instanceof Step.Cancel cancel) {
+        } else if (step instanceof DownloadStep.Cancel cancel) {
           open.remove(cancel.ask());
         } else {
           end = step.toString();
@@ -163,7 +163,7 @@ class DownloadSimulationTest {
       mostOpenAtOnePeer = Math.max(mostOpenAtOnePeer, there);
     }
 
-    private void send(Step.Ask ask, int ofLife) {
+    private void send(DownloadStep.Ask ask, int ofLife) {
       String peer = ask.peer().toString();
       OptionalLong there = network.delayNanos("self", peer);
       OptionalLong back = network.delayNanos(peer, "self");
@@ -173,7 +173,7 @@ class DownloadSimulationTest {
       }
     }
 
-    private void arrive(Step.Ask ask, int ofLife) {
+    private void arrive(DownloadStep.Ask ask, int ofLife) {
       if (ofLife != life || !open.remove(ask)) {
         return;
       }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Message;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ class SimStreamTest {
   private final SimNode a = mesh.start("a", Simulation.stateOf("a"), List.of());
   private final SimNode b = mesh.start("b", Simulation.stateOf("b"), List.of());
   private final List<Integer> read = new ArrayList<>();
-  private final List<Sender> senders = new ArrayList<>();
+  private final List<PacketSource> senders = new ArrayList<>();
   private final List<Long> readMillis = new ArrayList<>();
 
   @BeforeEach
@@ -45,7 +45,7 @@ class SimStreamTest {
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(1));
     assertThat(readMillis).containsExactly(50L);
-    assertThat(senders.get(0).link()).isEqualTo(Sender.Link.STREAM);
+    assertThat(senders.get(0).link()).isEqualTo(PacketSource.Link.STREAM);
     assertThat(senders.get(0).id()).isEqualTo(a.id());
   }
 

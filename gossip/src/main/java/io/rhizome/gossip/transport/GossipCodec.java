@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
-import io.rhizome.gossip.Accusation;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Message;
-import io.rhizome.gossip.Names;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeIdResolver;
 import io.rhizome.gossip.RecordKey;
 import io.rhizome.gossip.SignedRecord;
+import io.rhizome.gossip.SuspectMessage;
 import io.rhizome.gossip.VarInt;
 import io.rhizome.gossip.coordinate.Coordinate;
 import java.nio.BufferUnderflowException;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Messages as bytes: one after the other, each a type byte and its fields, big-endian, lengths as
- * unsigned integers. Stateless; any thread (that the {@link Names} allow).
+ * unsigned integers. Stateless; any thread (that the {@link NodeIdResolver} allow).
  */
 public final class GossipCodec {
   private static final int PING = 1;
@@ -62,7 +62,8 @@ public final class GossipCodec {
    * Reads what {@link #encode} wrote. What is about somebody whom this node does not know is left
    * out: it could do nothing with it.
    */
-  public static List<Message> decode(ByteBuffer in, Names names) throws MalformedPacketException {
+  public static List<Message> decode(ByteBuffer in, NodeIdResolver names)
+      throws MalformedPacketException {
     if (in.remaining() > Message.PACKET_BYTES) {
       throw new MalformedPacketException("a packet of " + in.remaining() + " bytes");
     }
@@ -116,7 +117,7 @@ public final class GossipCodec {
   }
 
   /** The next message; null where it names somebody whom this node does not know. */
-  private static @Nullable Message read(ByteBuffer in, Names names)
+  private static @Nullable Message read(ByteBuffer in, NodeIdResolver names)
       throws MalformedPacketException {
     int type = in.get() & 0xff;
     return switch (type) {
@@ -138,19 +139,19 @@ public final class GossipCodec {
   }
 
   private static @Nullable Message readNamed(
-      ByteBuffer in, Names names, BiFunction<Long, NodeId, Message> make) {
+      ByteBuffer in, NodeIdResolver names, BiFunction<Long, NodeId, Message> make) {
     long nonce = in.getLong();
     NodeId target = names.find(in.getLong());
     return target == null ? null : make.apply(nonce, target);
   }
 
-  private static @Nullable Message readChallenge(ByteBuffer in, Names names) {
+  private static @Nullable Message readChallenge(ByteBuffer in, NodeIdResolver names) {
     NodeId target = names.find(in.getLong());
     long incarnation = VarInt.getVersion(in);
     return target == null ? null : new Message.Challenge(target, incarnation);
   }
 
-  private static void writeAccusation(ByteBuffer out, Accusation accusation) {
+  private static void writeAccusation(ByteBuffer out, SuspectMessage accusation) {
     out.putLong(accusation.target().prefix());
     VarInt.putVersion(out, accusation.incarnation());
     out.putLong(accusation.accuser().prefix());
@@ -158,14 +159,14 @@ public final class GossipCodec {
     accusation.signature().write(out);
   }
 
-  private static @Nullable Message readAccusation(ByteBuffer in, Names names) {
+  private static @Nullable Message readAccusation(ByteBuffer in, NodeIdResolver names) {
     NodeId target = names.find(in.getLong());
     long incarnation = VarInt.getVersion(in);
     NodeId accuser = names.find(in.getLong());
     Bytes signature = Bytes.read(in, in.get() & 0xff);
     return target == null || accuser == null
         ? null
-        : new Message.Accuse(new Accusation(target, incarnation, accuser, signature));
+        : new Message.Accuse(new SuspectMessage(target, incarnation, accuser, signature));
   }
 
   private static void writeRecord(ByteBuffer out, SignedRecord record) {
@@ -189,7 +190,7 @@ public final class GossipCodec {
   }
 
   private static @Nullable Message readRecord(
-      ByteBuffer in, Names names, Function<SignedRecord, Message> make)
+      ByteBuffer in, NodeIdResolver names, Function<SignedRecord, Message> make)
       throws MalformedPacketException {
     RecordKey.Kind kind = RecordKey.Kind.of(in.get() & 0xff);
     NodeId owner = kind == RecordKey.Kind.ALIVE ? introduced(in, names) : names.find(in.getLong());
@@ -221,7 +222,7 @@ public final class GossipCodec {
   }
 
   /** An id in full; the same object as before where it is known. */
-  private static NodeId introduced(ByteBuffer in, Names names) {
+  private static NodeId introduced(ByteBuffer in, NodeIdResolver names) {
     NodeId id = NodeId.of(readBytes(in, NodeId.BYTES));
     NodeId known = names.find(id.prefix());
     return known != null && known.equals(id) ? known : id;

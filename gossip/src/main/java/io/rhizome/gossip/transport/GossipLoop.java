@@ -15,11 +15,11 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.Out;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.RecordAuthority;
-import io.rhizome.gossip.Sender;
 import io.rhizome.gossip.Swim;
 import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.SwimOutput;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link Swim} on a thread, a clock and a UDP socket of its own, and on {@link Streams}
- * that it is given. All methods may be called from any thread.
+ * Runs one {@link Swim} on a thread, a clock and a UDP socket of its own, and on {@link
+ * StreamTransport} that it is given. All methods may be called from any thread.
  */
 public final class GossipLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GossipLoop.class);
@@ -52,11 +52,11 @@ public final class GossipLoop implements AutoCloseable {
   private final PacketSeal seal;
   private final Swim swim;
   private final RecordAuthority authority;
-  private final Streams streams;
+  private final StreamTransport streams;
   private final Consumer<SwimEvent> observer;
   private final EventLog events = new EventLog(log);
   private final AtomicInteger streamedWaiting = new AtomicInteger();
-  private final Out out = new Wire();
+  private final SwimOutput out = new Wire();
   private final List<Consumer<MembershipView>> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> departure = new CompletableFuture<>();
   private volatile MembershipView view;
@@ -93,7 +93,7 @@ public final class GossipLoop implements AutoCloseable {
       List<Endpoint> seeds,
       Random random,
       String mesh,
-      Streams streams,
+      StreamTransport streams,
       Consumer<SwimEvent> observer) {
     public Settings {
       seeds = List.copyOf(seeds);
@@ -325,12 +325,12 @@ public final class GossipLoop implements AutoCloseable {
           streamedWaiting.decrementAndGet();
           PacketSeal.Opened opened = seal.openStreamed(packet, peer);
           if (opened != null) {
-            deliver(new Sender(peer, from, Sender.Link.STREAM), opened.content());
+            deliver(new PacketSource(peer, from, PacketSource.Link.STREAM), opened.content());
           }
         });
   }
 
-  private void deliver(Sender sender, Bytes content) {
+  private void deliver(PacketSource sender, Bytes content) {
     if (!authority.admits(sender.id())) {
       return;
     }
@@ -349,7 +349,8 @@ public final class GossipLoop implements AutoCloseable {
     public void onDatagram(Endpoint from, byte[] content) {
       PacketSeal.Opened opened = seal.open(content);
       if (opened != null) {
-        deliver(new Sender(opened.sender(), from, Sender.Link.DATAGRAM), opened.content());
+        deliver(
+            new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM), opened.content());
       }
     }
 
@@ -359,7 +360,7 @@ public final class GossipLoop implements AutoCloseable {
     }
   }
 
-  private final class Wire implements Out {
+  private final class Wire implements SwimOutput {
     @Override
     public void send(Endpoint to, List<Message> packet) {
       transport.send(to, seal.seal(GossipCodec.encode(packet)));

@@ -85,7 +85,7 @@ public final class PacketSeal {
   private final class MeshKey {
     final byte[] bytes;
     final Hkdf subkeys;
-    final Senders senders = new Senders();
+    final SenderSessions senders = new SenderSessions();
 
     MeshKey(byte[] bytes) {
       if (bytes.length != KEY_BYTES) {
@@ -224,10 +224,10 @@ public final class PacketSeal {
 
   private @Nullable Genuine genuine(byte[] packet, NodeId sender, byte[] senderBoot, long number) {
     for (MeshKey key : keys) {
-      Senders.Source known = key.senders.find(sender, senderBoot);
-      Senders.Source source =
+      SenderSessions.Source known = key.senders.find(sender, senderBoot);
+      SenderSessions.Source source =
           known == null
-              ? new Senders.Source(sender, senderBoot, key.subkey(sender, senderBoot))
+              ? new SenderSessions.Source(sender, senderBoot, key.subkey(sender, senderBoot))
               : known;
       byte[] content = decrypted(packet, source.key, number);
       if (content == null) {

@@ -4,15 +4,15 @@ package io.rhizome.gossip.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.gossip.Accusation;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Fixtures;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.Message;
-import io.rhizome.gossip.Names;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeIdResolver;
 import io.rhizome.gossip.RecordKey;
 import io.rhizome.gossip.SignedRecord;
+import io.rhizome.gossip.SuspectMessage;
 import io.rhizome.gossip.coordinate.Coordinate;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import net.jqwik.api.constraints.Size;
 class GossipCodecTest {
   private static final int KNOWN = 1_000;
   private static final NavigableMap<Long, NodeId> IDS = new TreeMap<>();
-  private static final Names NAMES = IDS::get;
+  private static final NodeIdResolver NAMES = IDS::get;
 
   static {
     for (int node = 0; node <= KNOWN; node++) {
@@ -114,7 +114,7 @@ class GossipCodecTest {
         longs.map(Message.Nack::new),
         Combinators.combine(longs, ids()).as(Message.PingRequest::new),
         Combinators.combine(ids(), longs, ids(), blobs(80))
-            .as(Accusation::new)
+            .as(SuspectMessage::new)
             .map(Message.Accuse::new),
         Combinators.combine(ids(), longs).as(Message.Challenge::new),
         numbers.list().ofMaxSize(60).map(Message.Have::new),

@@ -12,9 +12,9 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.Out;
 import io.rhizome.gossip.Swim;
 import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.SwimOutput;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.DatagramPacket;
@@ -159,7 +159,13 @@ class GossipLoopTest {
   void aNodeOfAnotherMeshWithTheSameKeyIsNotLetIn() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
-    start(2, freePort(), KEY, List.of(new Endpoint("127.0.0.1", port)), "other", new NoStreams());
+    start(
+        2,
+        freePort(),
+        KEY,
+        List.of(new Endpoint("127.0.0.1", port)),
+        "other",
+        new NoStreamTransport());
     await(() -> one.stats().droppedNotAuthentic() > 0, one);
     assertThat(one.view().members()).hasSize(1);
   }
@@ -214,11 +220,11 @@ class GossipLoopTest {
   }
 
   private GossipLoop start(int node, int port, Bytes key, List<Endpoint> seeds) throws IOException {
-    return start(node, port, key, seeds, MESH, new NoStreams());
+    return start(node, port, key, seeds, MESH, new NoStreamTransport());
   }
 
   private GossipLoop start(
-      int node, int port, Bytes key, List<Endpoint> seeds, String mesh, Streams streams)
+      int node, int port, Bytes key, List<Endpoint> seeds, String mesh, StreamTransport streams)
       throws IOException {
     GossipLoop loop =
         GossipLoop.start(
@@ -274,7 +280,7 @@ class GossipLoopTest {
   }
 
   /** Streams from which the test says what comes. */
-  private static final class HeldStreams implements Streams {
+  private static final class HeldStreams implements StreamTransport {
     private final CompletableFuture<Receiver> receiver = new CompletableFuture<>();
 
     void deliver(NodeId peer, byte[] packet) {
@@ -294,7 +300,7 @@ class GossipLoopTest {
   }
 
   /** Keeps the first packet. */
-  private record FirstPacket(List<Message> said) implements Out {
+  private record FirstPacket(List<Message> said) implements SwimOutput {
     @Override
     public void send(Endpoint to, List<Message> packet) {
       if (said.isEmpty()) {

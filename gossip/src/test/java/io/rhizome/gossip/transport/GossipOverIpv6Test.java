@@ -68,7 +68,7 @@ class GossipOverIpv6Test {
                 seeds,
                 new Random(node),
                 "mesh",
-                new NoStreams(),
+                new NoStreamTransport(),
                 event -> {})));
   }
 

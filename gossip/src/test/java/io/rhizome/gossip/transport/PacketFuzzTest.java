@@ -8,10 +8,10 @@ import io.rhizome.gossip.Fixtures;
 import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Out;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.Swim;
 import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.SwimOutput;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -112,8 +112,9 @@ class PacketFuzzTest {
 
   private void take(byte[] content) throws MalformedPacketException {
     NodeId id = Fixtures.id(1 + random.nextInt(8));
-    Sender.Link link = random.nextInt(4) == 0 ? Sender.Link.STREAM : Sender.Link.DATAGRAM;
-    Sender sender = new Sender(id, Fixtures.endpoint(1 + random.nextInt(8)), link);
+    PacketSource.Link link =
+        random.nextInt(4) == 0 ? PacketSource.Link.STREAM : PacketSource.Link.DATAGRAM;
+    PacketSource sender = new PacketSource(id, Fixtures.endpoint(1 + random.nextInt(8)), link);
     victim.onPacket(
         now, sender, GossipCodec.decode(ByteBuffer.wrap(content), victim.names()), answers);
   }
@@ -133,7 +134,7 @@ class PacketFuzzTest {
   }
 
   /** Whatever is answered must fit into packets. */
-  private static final class Answers implements Out {
+  private static final class Answers implements SwimOutput {
     long count;
 
     @Override

@@ -6,10 +6,10 @@ import io.rhizome.gossip.Fixtures;
 import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Out;
-import io.rhizome.gossip.Sender;
+import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.Swim;
 import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.SwimOutput;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -87,7 +87,7 @@ final class SmallMesh {
         new Random(seed + node));
   }
 
-  private final class Wire implements Out {
+  private final class Wire implements SwimOutput {
     private final int from;
 
     Wire(int from) {
@@ -96,24 +96,24 @@ final class SmallMesh {
 
     @Override
     public void send(Endpoint to, List<Message> packet) {
-      pass(to, packet, Sender.Link.DATAGRAM);
+      pass(to, packet, PacketSource.Link.DATAGRAM);
     }
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      pass(at, packet, Sender.Link.STREAM);
+      pass(at, packet, PacketSource.Link.STREAM);
     }
 
     @Override
     public void streamToSeed(Endpoint at, List<Message> packet) {
-      pass(at, packet, Sender.Link.STREAM);
+      pass(at, packet, PacketSource.Link.STREAM);
     }
 
-    private void pass(Endpoint to, List<Message> packet, Sender.Link link) {
+    private void pass(Endpoint to, List<Message> packet, PacketSource.Link link) {
       packets.add(GossipCodec.encode(packet));
       int node = Integer.parseInt(to.host().substring(1));
       if (from <= MEMBERS && node <= MEMBERS && runs(node, now / 1_000_000_000)) {
-        Sender sender = new Sender(Fixtures.id(from), Fixtures.endpoint(from), link);
+        PacketSource sender = new PacketSource(Fixtures.id(from), Fixtures.endpoint(from), link);
         underWay.add(() -> members.get(node - 1).onPacket(now, sender, packet, new Wire(node)));
       }
     }

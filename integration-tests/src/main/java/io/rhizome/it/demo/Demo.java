@@ -5,11 +5,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.Digits;
+import io.rhizome.it.DigitsAccuracy;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.Survey;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
@@ -102,7 +102,7 @@ public final class Demo {
     start();
     spreadTheModel();
     boolean accurate = askEveryNode(summary);
-    Outage outage = Outage.of(mesh, digits, LOADED_ON, narrator);
+    HolderOutage outage = HolderOutage.of(mesh, digits, LOADED_ON, narrator);
     summary.put("answers_at_survivors", outage.answers());
     summary.put("failures_at_survivors", outage.failures());
     summary.put("lost_through_killed_node", outage.lost());
@@ -136,7 +136,7 @@ public final class Demo {
             .getNodesList()) {
       known.put(node.getApiAddress(), node);
     }
-    Table table = new Table("node", "site", "clients call", "id", "pid");
+    ReportTable table = new ReportTable("node", "site", "clients call", "id", "pid");
     for (NodeProcess node : mesh.nodes()) {
       NodeInfo info = known.getOrDefault(node.address(), NodeInfo.getDefaultInstance());
       table.row(
@@ -165,15 +165,15 @@ public final class Demo {
     narrator.step(
         "asking every node for all %d held-out digits; PyTorch itself gets %d right",
         digits.size(), digits.correctInPyTorch());
-    Map<String, Survey> surveys = new LinkedHashMap<>();
+    Map<String, DigitsAccuracy> surveys = new LinkedHashMap<>();
     for (int i = 1; i <= NODES; i++) {
-      Survey survey = Survey.of(digits, mesh.client(i));
+      DigitsAccuracy survey = DigitsAccuracy.of(digits, mesh.client(i));
       surveys.put(mesh.node(i).name(), survey);
       narrator.line(
           "%s  %d of %d right, logits at most %.1e from PyTorch's",
           mesh.node(i).name(), survey.right(), digits.size(), survey.difference());
     }
-    Table paths = new Table("by way of", "answers");
+    ReportTable paths = new ReportTable("by way of", "answers");
     Map<String, Integer> right = new LinkedHashMap<>();
     Map<String, Integer> served = new TreeMap<>();
     surveys.forEach(
@@ -182,7 +182,7 @@ public final class Demo {
           survey.paths().forEach(paths::row);
           survey.servedBy().forEach((by, count) -> served.merge(by, count, Integer::sum));
         });
-    Table engines = new Table("served by", "answers");
+    ReportTable engines = new ReportTable("served by", "answers");
     served.forEach(engines::row);
     narrator.text("\n" + paths + "\n" + engines);
     summary.put("images", digits.size());
@@ -190,7 +190,7 @@ public final class Demo {
     summary.put("right", right);
     summary.put(
         "max_logit_difference",
-        surveys.values().stream().mapToDouble(Survey::difference).max().orElse(0));
+        surveys.values().stream().mapToDouble(DigitsAccuracy::difference).max().orElse(0));
     summary.put("served_by", served);
     return surveys.values().stream().allMatch(survey -> survey.matches(digits));
   }

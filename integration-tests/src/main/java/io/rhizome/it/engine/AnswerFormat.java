@@ -16,11 +16,11 @@ interface AnswerFormat {
   String streamType();
 
   /** The event with one token of a stream. */
-  String event(Answer answer, int i);
+  String event(MockAnswer answer, int i);
 
   /** The end of a stream, after its last token. */
-  String end(Answer answer, Usage usage);
+  String end(MockAnswer answer, Usage usage);
 
   /** An answer that is no stream. */
-  String whole(Answer answer, Usage usage);
+  String whole(MockAnswer answer, Usage usage);
 }

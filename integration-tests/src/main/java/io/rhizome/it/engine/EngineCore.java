@@ -127,8 +127,8 @@ final class EngineCore {
     }
     AnswerFormat format = format(path, model, request);
     if (format == null) {
-      if (Embeddings.isRoute(path)) {
-        Replies.send(channel, 200, Embeddings.answer(path, request));
+      if (MockEmbeddings.isRoute(path)) {
+        Replies.send(channel, 200, MockEmbeddings.answer(path, request));
       } else {
         Replies.send(channel, 200, body);
       }

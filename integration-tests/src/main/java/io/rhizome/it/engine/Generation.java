@@ -20,7 +20,7 @@ final class Generation {
   private final Channel channel;
   private final boolean stream;
   private final AnswerFormat format;
-  private final Answer answer;
+  private final MockAnswer answer;
   private final String prompt;
   private int cachedTokens;
   private int sent;
@@ -31,7 +31,7 @@ final class Generation {
     this.channel = channel;
     this.stream = stream;
     this.format = format;
-    this.answer = Answer.to(request, tokenChars);
+    this.answer = MockAnswer.to(request, tokenChars);
     this.prompt = prompt(request);
   }
 

@@ -17,7 +17,7 @@ record OllamaFormat(boolean chat, String model) implements AnswerFormat {
   }
 
   @Override
-  public String event(Answer answer, int i) {
+  public String event(MockAnswer answer, int i) {
     if (answer.isToolCall()) {
       // Ollama sends a tool call whole, with the last piece.
       boolean last = i == answer.tokens() - 1;
@@ -27,16 +27,16 @@ record OllamaFormat(boolean chat, String model) implements AnswerFormat {
   }
 
   @Override
-  public String end(Answer answer, Usage usage) {
-    return put(usage, body(new Answer("", 0, 0), "", true)) + "\n";
+  public String end(MockAnswer answer, Usage usage) {
+    return put(usage, body(new MockAnswer("", 0, 0), "", true)) + "\n";
   }
 
   @Override
-  public String whole(Answer answer, Usage usage) {
+  public String whole(MockAnswer answer, Usage usage) {
     return put(usage, body(answer, answer.whole(), true)).toString();
   }
 
-  private ObjectNode body(Answer answer, String text, boolean done) {
+  private ObjectNode body(MockAnswer answer, String text, boolean done) {
     ObjectNode body = JsonNodeFactory.instance.objectNode().put("model", model);
     body.put("created_at", "2026-01-01T00:00:00.000000000Z");
     if (!chat) {

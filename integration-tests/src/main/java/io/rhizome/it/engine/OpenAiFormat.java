@@ -23,7 +23,7 @@ record OpenAiFormat(boolean chat, String model, String engine, boolean includeUs
   }
 
   @Override
-  public String event(Answer answer, int i) {
+  public String event(MockAnswer answer, int i) {
     ObjectNode body = body(true);
     ObjectNode choice = choice(body, null);
     if (!chat) {
@@ -49,7 +49,7 @@ record OpenAiFormat(boolean chat, String model, String engine, boolean includeUs
   }
 
   @Override
-  public String end(Answer answer, Usage usage) {
+  public String end(MockAnswer answer, Usage usage) {
     ObjectNode last = body(true);
     ObjectNode choice = choice(last, answer);
     if (chat) {
@@ -68,7 +68,7 @@ record OpenAiFormat(boolean chat, String model, String engine, boolean includeUs
   }
 
   @Override
-  public String whole(Answer answer, Usage usage) {
+  public String whole(MockAnswer answer, Usage usage) {
     ObjectNode body = body(false);
     ObjectNode choice = choice(body, answer);
     if (!chat) {
@@ -100,7 +100,7 @@ record OpenAiFormat(boolean chat, String model, String engine, boolean includeUs
   }
 
   /** Adds the only choice; one that is finished says so. */
-  private static ObjectNode choice(ObjectNode body, @Nullable Answer of) {
+  private static ObjectNode choice(ObjectNode body, @Nullable MockAnswer of) {
     ObjectNode choice = body.putArray("choices").addObject().put("index", 0).putNull("logprobs");
     if (of == null) {
       return choice.putNull("finish_reason");

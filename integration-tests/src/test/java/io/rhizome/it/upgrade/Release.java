@@ -3,9 +3,9 @@ package io.rhizome.it.upgrade;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
+import io.rhizome.it.Directories;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ record Release(Checkout checkout, String commit) {
   /** Puts its distribution into a new directory, and returns its launcher. */
   Path unpackInto(Path directory) throws IOException, InterruptedException {
     Files.createDirectory(directory);
-    Trees.unpack(file("distribution.tar.gz"), directory);
+    Directories.unpack(file("distribution.tar.gz"), directory);
     for (String library : Files.readAllLines(file("libraries.txt"))) {
       Path jar = jar(library);
       Files.createSymbolicLink(directory.resolve("lib").resolve(jar.getFileName()), jar);

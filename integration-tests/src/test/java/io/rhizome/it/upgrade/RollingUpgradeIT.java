@@ -30,7 +30,7 @@ final class RollingUpgradeIT {
       mesh.nodes().forEach(node -> node.useLauncher(earlier));
       mesh.startAll();
       awaitWhole(mesh);
-      Traffic traffic = Traffic.start(mesh, image);
+      UpgradeTraffic traffic = UpgradeTraffic.start(mesh, image);
       try (traffic) {
         restart(mesh, traffic, 1, checkout.launcher());
         // Node 3, of the earlier release, is the only one that holds this model.
@@ -58,7 +58,7 @@ final class RollingUpgradeIT {
   }
 
   /** Restarts node i by that launcher in the midst of a job of its neighbour's. */
-  private void restart(LocalMesh mesh, Traffic traffic, int i, Path launcher)
+  private void restart(LocalMesh mesh, UpgradeTraffic traffic, int i, Path launcher)
       throws IOException, InterruptedException {
     String lines =
         (Files.readString(Checkout.find().seven()).replace("\n", "") + "\n").repeat(ITEMS);

@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  * with the fewest open asks is asked next, ties drawn. Requests come first: while they wait at this
  * node one chunk is asked for at a time, while they wait at a peer one at a time of that peer.
  *
- * <p>Each method returns what to do, in order; after {@link Step.Complete} or {@link Step.Failed}
- * nothing more. One thread; {@link #onTick} is due at {@link #nextDeadlineNanos}.
+ * <p>Each method returns what to do, in order; after {@link DownloadStep.Complete} or {@link
+ * DownloadStep.Failed} nothing more. One thread; {@link #onTick} is due at {@link
+ * #nextDeadlineNanos}.
  */
 public final class Download {
   private static final int FIRST_WINDOW = 2;
@@ -67,7 +68,7 @@ public final class Download {
     }
   }
 
-  private record Open(Step.Ask ask, long stallsAt) {}
+  private record Open(DownloadStep.Ask ask, long stallsAt) {}
 
   /**
    * A download that asks for nothing until its first {@link #onPeers}.
@@ -106,8 +107,8 @@ public final class Download {
   }
 
   /** These are the peers that have the file now; who was put out before stays out. */
-  public List<Step> onPeers(long nowNanos, Collection<NodeId> peers) {
-    List<Step> steps = new ArrayList<>();
+  public List<DownloadStep> onPeers(long nowNanos, Collection<NodeId> peers) {
+    List<DownloadStep> steps = new ArrayList<>();
     for (NodeId peer : List.copyOf(sources.keySet())) {
       if (!peers.contains(peer)) {
         lastFailure = peer.shortName() + " left";
@@ -128,7 +129,7 @@ public final class Download {
    *
    * @param requestsWait whether the peer said that requests wait there
    */
-  public List<Step> onChunk(long nowNanos, Step.Ask ask, boolean requestsWait) {
+  public List<DownloadStep> onChunk(long nowNanos, DownloadStep.Ask ask, boolean requestsWait) {
     if (!close(ask)) {
       return List.of();
     }
@@ -143,11 +144,11 @@ public final class Download {
   }
 
   /** Other bytes than the chunk's arrived. */
-  public List<Step> onWrongBytes(long nowNanos, Step.Ask ask) {
+  public List<DownloadStep> onWrongBytes(long nowNanos, DownloadStep.Ask ask) {
     if (!close(ask)) {
       return List.of();
     }
-    List<Step> steps = new ArrayList<>();
+    List<DownloadStep> steps = new ArrayList<>();
     lastFailure = ask.peer().shortName() + " sent wrong bytes";
     out.add(ask.peer());
     drop(ask.peer(), steps);
@@ -156,7 +157,7 @@ public final class Download {
   }
 
   /** A peer could not give a chunk. */
-  public List<Step> onFailure(long nowNanos, Step.Ask ask, String why) {
+  public List<DownloadStep> onFailure(long nowNanos, DownloadStep.Ask ask, String why) {
     if (!close(ask)) {
       return List.of();
     }
@@ -165,36 +166,36 @@ public final class Download {
   }
 
   /** Time has passed. */
-  public List<Step> onTick(long nowNanos) {
-    List<Step> steps = new ArrayList<>();
+  public List<DownloadStep> onTick(long nowNanos) {
+    List<DownloadStep> steps = new ArrayList<>();
     step(nowNanos, steps);
     return steps;
   }
 
-  private void step(long nowNanos, List<Step> steps) {
+  private void step(long nowNanos, List<DownloadStep> steps) {
     if (ended) {
       return;
     }
     stall(nowNanos, steps);
     if (here.cardinality() == index.chunks().size()) {
-      end(new Step.Complete(), steps);
+      end(new DownloadStep.Complete(), steps);
     } else if (sources.isEmpty()) {
-      end(new Step.Failed(lastFailure), steps);
+      end(new DownloadStep.Failed(lastFailure), steps);
     } else {
       issue(nowNanos, steps);
       wakeNanos = deadline(nowNanos);
     }
   }
 
-  private void end(Step last, List<Step> steps) {
-    open.values().forEach(left -> steps.add(new Step.Cancel(left.ask())));
+  private void end(DownloadStep last, List<DownloadStep> steps) {
+    open.values().forEach(left -> steps.add(new DownloadStep.Cancel(left.ask())));
     open.clear();
     steps.add(last);
     ended = true;
     wakeNanos = Long.MAX_VALUE;
   }
 
-  private void issue(long nowNanos, List<Step> steps) {
+  private void issue(long nowNanos, List<DownloadStep> steps) {
     int places = requestsWait ? 1 : config.maxInFlight();
     while (open.size() < places && cap.waitNanos(nowNanos) == 0) {
       int chunk = nextMissing();
@@ -203,7 +204,7 @@ public final class Download {
       if (peer == null || source == null) {
         return;
       }
-      Step.Ask ask = new Step.Ask(nextNumber++, peer, chunk);
+      DownloadStep.Ask ask = new DownloadStep.Ask(nextNumber++, peer, chunk);
       open.put(ask.number(), new Open(ask, nowNanos + config.stallNanos()));
       asked.set(chunk);
       source.asks++;
@@ -241,10 +242,10 @@ public final class Download {
     return best.isEmpty() ? null : best.get(random.nextInt(best.size()));
   }
 
-  private void stall(long nowNanos, List<Step> steps) {
+  private void stall(long nowNanos, List<DownloadStep> steps) {
     for (Open late : List.copyOf(open.values())) {
       if (nowNanos >= late.stallsAt() && close(late.ask())) {
-        steps.add(new Step.Cancel(late.ask()));
+        steps.add(new DownloadStep.Cancel(late.ask()));
         penalise(nowNanos, late.ask().peer(), "stalled");
       }
     }
@@ -268,17 +269,17 @@ public final class Download {
     }
   }
 
-  private void drop(NodeId peer, List<Step> steps) {
+  private void drop(NodeId peer, List<DownloadStep> steps) {
     sources.remove(peer);
     for (Open left : List.copyOf(open.values())) {
       if (left.ask().peer().equals(peer) && close(left.ask())) {
-        steps.add(new Step.Cancel(left.ask()));
+        steps.add(new DownloadStep.Cancel(left.ask()));
       }
     }
   }
 
   /** Ends an ask; false where it had ended before. */
-  private boolean close(Step.Ask ask) {
+  private boolean close(DownloadStep.Ask ask) {
     if (open.remove(ask.number()) == null) {
       return false;
     }

@@ -24,15 +24,15 @@ class DownloadTest {
   void asksWithinTheBoundsPerPeerAndInAll() {
     assertThat(asks(download(9).onPeers(0, List.of(one)))).hasSize(2);
 
-    List<Step.Ask> asks = asks(download(9).onPeers(0, List.of(one, two)));
-    assertThat(asks).extracting(Step.Ask::chunk).containsExactly(0, 1, 2);
-    assertThat(asks).extracting(Step.Ask::peer).contains(one, two);
+    List<DownloadStep.Ask> asks = asks(download(9).onPeers(0, List.of(one, two)));
+    assertThat(asks).extracting(DownloadStep.Ask::chunk).containsExactly(0, 1, 2);
+    assertThat(asks).extracting(DownloadStep.Ask::peer).contains(one, two);
   }
 
   @Test
   void asksMoreOfAPeerThatDeliversUpToTheBound() {
     Download download = download(new BitSet(), 20, new DownloadConfig(4, 16, 1000, 100, 2), 0);
-    List<Step.Ask> open = new ArrayList<>(asks(download.onPeers(0, List.of(one))));
+    List<DownloadStep.Ask> open = new ArrayList<>(asks(download.onPeers(0, List.of(one))));
     for (int expected : new int[] {3, 4, 4}) {
       open.addAll(asks(download.onChunk(1, open.remove(0), false)));
       assertThat(open).hasSize(expected);
@@ -43,13 +43,14 @@ class DownloadTest {
   @Test
   void asksForTheNextChunkWhenOneArrivesAndCompletesWithTheLast() {
     Download download = download(4);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one)));
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
 
-    List<Step> next = download.onChunk(1, asks.get(1), false);
-    assertThat(asks(next)).extracting(Step.Ask::chunk).containsExactly(2, 3);
+    List<DownloadStep> next = download.onChunk(1, asks.get(1), false);
+    assertThat(asks(next)).extracting(DownloadStep.Ask::chunk).containsExactly(2, 3);
     assertThat(download.onChunk(2, asks.get(0), false)).isEmpty();
     assertThat(download.onChunk(3, asks(next).get(0), false)).isEmpty();
-    assertThat(download.onChunk(3, asks(next).get(1), false)).containsExactly(new Step.Complete());
+    assertThat(download.onChunk(3, asks(next).get(1), false))
+        .containsExactly(new DownloadStep.Complete());
     assertThat(download.onTick(4)).isEmpty();
   }
 
@@ -58,27 +59,27 @@ class DownloadTest {
     BitSet here = new BitSet();
     here.set(0, 2);
     assertThat(asks(download(here, 3, CONFIG, 0).onPeers(0, List.of(one))))
-        .extracting(Step.Ask::chunk)
+        .extracting(DownloadStep.Ask::chunk)
         .containsExactly(2);
     here.set(2);
     assertThat(download(here, 3, CONFIG, 0).onPeers(0, List.of()))
-        .containsExactly(new Step.Complete());
-    assertThat(download(0).onTick(0)).containsExactly(new Step.Complete());
+        .containsExactly(new DownloadStep.Complete());
+    assertThat(download(0).onTick(0)).containsExactly(new DownloadStep.Complete());
   }
 
   @Test
   void aPeerThatLiesIsAskedNoMoreAndItsChunksAreAskedElsewhere() {
     Download download = download(new BitSet(), 4, new DownloadConfig(4, 2, 1000, 100, 2), 0);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
-    Step.Ask lie = asks.get(0);
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
+    DownloadStep.Ask lie = asks.get(0);
 
-    List<Step> steps = download.onWrongBytes(1, lie);
+    List<DownloadStep> steps = download.onWrongBytes(1, lie);
 
-    assertThat(asks(steps)).extracting(Step.Ask::chunk).contains(lie.chunk());
-    assertThat(asks(steps)).extracting(Step.Ask::peer).doesNotContain(lie.peer());
-    for (Step.Ask other : asks) {
+    assertThat(asks(steps)).extracting(DownloadStep.Ask::chunk).contains(lie.chunk());
+    assertThat(asks(steps)).extracting(DownloadStep.Ask::peer).doesNotContain(lie.peer());
+    for (DownloadStep.Ask other : asks) {
       if (!other.equals(lie) && other.peer().equals(lie.peer())) {
-        assertThat(steps).contains(new Step.Cancel(other));
+        assertThat(steps).contains(new DownloadStep.Cancel(other));
       }
     }
     assertThat(download.onPeers(2, List.of(one, two))).isEmpty();
@@ -87,31 +88,31 @@ class DownloadTest {
   @Test
   void failsWhenTheOnlyPeerLiesAndSaysSo() {
     Download download = download(4);
-    Step.Ask ask = asks(download.onPeers(0, List.of(one))).get(0);
+    DownloadStep.Ask ask = asks(download.onPeers(0, List.of(one))).get(0);
 
     assertThat(download.onWrongBytes(1, ask))
         .last()
-        .isEqualTo(new Step.Failed(one.shortName() + " sent wrong bytes"));
+        .isEqualTo(new DownloadStep.Failed(one.shortName() + " sent wrong bytes"));
   }
 
   @Test
   void aPeerThatFailsRestsAndIsOutAfterItsLastFailure() {
     Download download = download(1);
-    Step.Ask first = asks(download.onPeers(0, List.of(one))).get(0);
+    DownloadStep.Ask first = asks(download.onPeers(0, List.of(one))).get(0);
 
     assertThat(download.onFailure(10, first, "reset")).isEmpty();
     assertThat(download.nextDeadlineNanos()).isEqualTo(110);
-    Step.Ask again = asks(download.onTick(110)).get(0);
+    DownloadStep.Ask again = asks(download.onTick(110)).get(0);
     assertThat(again.chunk()).isZero();
 
     assertThat(download.onFailure(120, again, "reset"))
-        .containsExactly(new Step.Failed(one.shortName() + ": reset"));
+        .containsExactly(new DownloadStep.Failed(one.shortName() + ": reset"));
   }
 
   @Test
   void allThatFailsAtOnceCountsOnce() {
     Download download = download(9);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one)));
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
 
     download.onFailure(10, asks.get(0), "connection lost");
     assertThat(download.onFailure(11, asks.get(1), "connection lost")).isEmpty();
@@ -121,10 +122,10 @@ class DownloadTest {
   @Test
   void aChunkThatArrivesForgivesEarlierFailures() {
     Download download = download(3);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one)));
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
     download.onFailure(1, asks.get(0), "reset");
     download.onChunk(2, asks.get(1), false);
-    Step.Ask again = asks(download.onTick(200)).get(0);
+    DownloadStep.Ask again = asks(download.onTick(200)).get(0);
 
     assertThat(download.onFailure(201, again, "reset")).isEmpty();
   }
@@ -132,38 +133,41 @@ class DownloadTest {
   @Test
   void aStalledChunkIsCancelledAndAskedElsewhereAndItsLateAnswerIsNotUsed() {
     Download download = download(1);
-    Step.Ask first = asks(download.onPeers(0, List.of(one, two))).get(0);
+    DownloadStep.Ask first = asks(download.onPeers(0, List.of(one, two))).get(0);
     assertThat(download.onTick(999)).isEmpty();
 
-    List<Step> steps = download.onTick(1000);
+    List<DownloadStep> steps = download.onTick(1000);
 
-    assertThat(steps.get(0)).isEqualTo(new Step.Cancel(first));
-    assertThat(asks(steps)).singleElement().extracting(Step.Ask::peer).isNotEqualTo(first.peer());
+    assertThat(steps.get(0)).isEqualTo(new DownloadStep.Cancel(first));
+    assertThat(asks(steps))
+        .singleElement()
+        .extracting(DownloadStep.Ask::peer)
+        .isNotEqualTo(first.peer());
     assertThat(download.onChunk(1001, first, false)).isEmpty();
     assertThat(download.onChunk(1002, asks(steps).get(0), false))
-        .containsExactly(new Step.Complete());
+        .containsExactly(new DownloadStep.Complete());
   }
 
   @Test
   void whatWasAskedOfAPeerThatLeftIsAskedElsewhereAndOneThatComesIsAsked() {
     Download download = download(2);
-    Step.Ask orphan = asks(download.onPeers(0, List.of(one))).get(0);
+    DownloadStep.Ask orphan = asks(download.onPeers(0, List.of(one))).get(0);
 
-    List<Step> steps = download.onPeers(1, List.of(two));
+    List<DownloadStep> steps = download.onPeers(1, List.of(two));
 
-    assertThat(steps).contains(new Step.Cancel(orphan));
-    assertThat(asks(steps)).extracting(Step.Ask::chunk).containsExactly(0, 1);
-    assertThat(asks(steps)).extracting(Step.Ask::peer).containsOnly(two);
+    assertThat(steps).contains(new DownloadStep.Cancel(orphan));
+    assertThat(asks(steps)).extracting(DownloadStep.Ask::chunk).containsExactly(0, 1);
+    assertThat(asks(steps)).extracting(DownloadStep.Ask::peer).containsOnly(two);
     assertThat(download.onPeers(2, List.of()))
         .last()
-        .isEqualTo(new Step.Failed(two.shortName() + " left"));
+        .isEqualTo(new DownloadStep.Failed(two.shortName() + " left"));
   }
 
   @Test
   void asksForOneChunkAtATimeWhileRequestsWaitHere() {
     Download download = download(9);
     download.requestsWait(true);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
     assertThat(asks).hasSize(1);
     assertThat(asks(download.onChunk(1, asks.get(0), false))).hasSize(1);
 
@@ -174,11 +178,11 @@ class DownloadTest {
   @Test
   void asksOneAtATimeOfAPeerWhereRequestsWait() {
     Download download = download(9);
-    List<Step.Ask> asks = asks(download.onPeers(0, List.of(one)));
+    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
     assertThat(asks).hasSize(2);
 
     assertThat(download.onChunk(1, asks.get(0), true)).isEmpty();
-    Step.Ask next = asks(download.onChunk(2, asks.get(1), true)).get(0);
+    DownloadStep.Ask next = asks(download.onChunk(2, asks.get(1), true)).get(0);
     assertThat(asks(download.onChunk(3, next, false))).hasSizeGreaterThan(1);
   }
 
@@ -188,10 +192,10 @@ class DownloadTest {
     Download download = download(new BitSet(), 100, wide, 10_000);
     long now = 0;
     int arrived = 0;
-    List<Step> steps = download.onPeers(now, List.of(one));
+    List<DownloadStep> steps = download.onPeers(now, List.of(one));
     while (arrived < 50) {
-      List<Step> next = new ArrayList<>();
-      for (Step.Ask ask : asks(steps)) {
+      List<DownloadStep> next = new ArrayList<>();
+      for (DownloadStep.Ask ask : asks(steps)) {
         next.addAll(download.onChunk(now, ask, false));
         arrived++;
       }
@@ -222,7 +226,10 @@ class DownloadTest {
     return NodeId.of(bytes);
   }
 
-  private static List<Step.Ask> asks(List<Step> steps) {
-    return steps.stream().filter(Step.Ask.class::isInstance).map(Step.Ask.class::cast).toList();
+  private static List<DownloadStep.Ask> asks(List<DownloadStep> steps) {
+    return steps.stream()
+        .filter(DownloadStep.Ask.class::isInstance)
+        .map(DownloadStep.Ask.class::cast)
+        .toList();
   }
 }

@@ -15,7 +15,7 @@ final class BlockingThreads {
 
   private BlockingThreads() {}
 
-  static ExecutorService start(Teardown teardown, String name) {
+  static ExecutorService start(ShutdownSequence teardown, String name) {
     ThreadPoolExecutor threads =
         new ThreadPoolExecutor(
             THREADS,

@@ -7,7 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.access.Door;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.ServedModels;
@@ -16,11 +16,11 @@ import io.rhizome.node.api.grpc.AccessGuard;
 import io.rhizome.node.api.grpc.AdminService;
 import io.rhizome.node.api.grpc.ApiServer;
 import io.rhizome.node.api.grpc.EngineService;
-import io.rhizome.node.api.grpc.Explaining;
 import io.rhizome.node.api.grpc.InferenceService;
 import io.rhizome.node.api.grpc.JobService;
+import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
-import io.rhizome.node.api.grpc.Recoveries;
+import io.rhizome.node.api.grpc.RouteExplainer;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
@@ -41,11 +41,11 @@ import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Signing;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.Belonging;
-import io.rhizome.node.identity.admission.JoinDesk;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
-import io.rhizome.node.mesh.AcquaintanceService;
+import io.rhizome.node.identity.admission.InitialAdmissions;
+import io.rhizome.node.identity.admission.JoinHandler;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import io.rhizome.node.mesh.BlockingCalls;
+import io.rhizome.node.mesh.EpochExchangeService;
 import io.rhizome.node.mesh.EventLoops;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.GrpcForwarder;
@@ -57,7 +57,7 @@ import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PolicyFeedService;
 import io.rhizome.node.mesh.RaftService;
 import io.rhizome.node.mesh.VotingEpoch;
-import io.rhizome.node.models.Manifests;
+import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
@@ -65,7 +65,7 @@ import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.quorum.QuorumMember;
 import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
-import io.rhizome.node.serving.Gate;
+import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.LoadSurvey;
 import io.rhizome.node.serving.ModelNames;
@@ -110,7 +110,7 @@ public final class Node implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(250);
 
   private final NodeConfig config;
-  private final Teardown teardown;
+  private final ShutdownSequence teardown;
   private final NodeId id;
   private final NodeAdvertisement presence;
   private final LocalExecutor executor;
@@ -132,7 +132,7 @@ public final class Node implements AutoCloseable {
    * @throws IOException naming the file, directory or port that is in the way
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
-    Teardown teardown = new Teardown();
+    ShutdownSequence teardown = new ShutdownSequence();
     try {
       return new Node(config, teardown);
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -141,7 +141,8 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private Node(NodeConfig config, Teardown teardown) throws IOException, InterruptedException {
+  private Node(NodeConfig config, ShutdownSequence teardown)
+      throws IOException, InterruptedException {
     this.config = config;
     this.teardown = teardown;
     LogFormat.apply(config.telemetry().jsonLogs());
@@ -150,15 +151,16 @@ public final class Node implements AutoCloseable {
     PrivateDirectory.create(config.data().resolve("jobs"));
     ExecutorConfig capacity = capacity();
     executor = teardown.add(LocalExecutor.start(capacity));
-    Gate gate =
-        new Gate(
+    AdmissionDriver gate =
+        new AdmissionDriver(
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
 
     Identity identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"));
     AdmissionFile admissionFile = new AdmissionFile(config.data().resolve("policy"));
-    Belonging belonging =
-        Belonging.load(admissionFile, config.identity().roster(), config.identity().meshKey());
-    PolicyAdmitted admitted = new PolicyAdmitted(belonging.known());
+    InitialAdmissions belonging =
+        InitialAdmissions.load(
+            admissionFile, config.identity().roster(), config.identity().meshKey());
+    PolicyAdmittedMembers admitted = new PolicyAdmittedMembers(belonging.known());
     id = identity.nodeId();
     if (!admitted.isNode(id)) {
       String why =
@@ -262,11 +264,11 @@ public final class Node implements AutoCloseable {
     loops.every(TICK, serving::tick);
     loops.every(TICK, engines::tick);
     ModelNames names = ModelNames.over(policies.store(), serving::holders);
-    SiteParts site =
+    JobsModule site =
         teardown.add(
-            new SiteParts(
+            new JobsModule(
                 config,
-                new SiteParts.Ports(
+                new JobsModule.Ports(
                     id,
                     config.mesh().onAny() ? address.host() : config.mesh().bind(),
                     presence.labels(),
@@ -307,13 +309,13 @@ public final class Node implements AutoCloseable {
                         policies.store(),
                         new VotingEpoch(epochs, policies::votesIn),
                         policies.thread()),
-                    new AcquaintanceService(epochs, policies.store()::status),
+                    new EpochExchangeService(epochs, policies.store()::status),
                     new RaftService(voters, policies::invited),
                     site.service(),
                     site.exchange(),
                     streams),
                 new JoinService(
-                    new JoinDesk(id, policies.store(), System::nanoTime),
+                    new JoinHandler(id, policies.store(), System::nanoTime),
                     admitted,
                     policies.store()),
                 loops,
@@ -324,7 +326,7 @@ public final class Node implements AutoCloseable {
     ServedModels served =
         new ServedModels(
             models,
-            new Manifests(
+            new ManifestResolver(
                 models,
                 source,
                 signing,
@@ -368,7 +370,7 @@ public final class Node implements AutoCloseable {
                         certificates::warnings,
                         this::pauseWarnings))
                 ::now,
-            new Explaining(
+            new RouteExplainer(
                 serving, served.names(), id, presence.labels().getOrDefault("region", "")),
             new LoadSurvey(forwarder),
             serving::nodeLoad,
@@ -383,10 +385,13 @@ public final class Node implements AutoCloseable {
                 admin,
                 new EngineService(engines),
                 new PolicyService(
-                    meshId, policies.store(), new Recoveries(epochs::current, policies::recover)),
+                    meshId,
+                    policies.store(),
+                    new PolicyRecoveryPort(epochs::current, policies::recover)),
                 new JobService(jobs, loops::timers, jobThreads),
                 new AccessGuard(
-                    new Door(access, !config.api().onLoopback()), new AdminGuard(proofs)),
+                    new PortAuthenticator(access, !config.api().onLoopback()),
+                    new AdminGuard(proofs)),
                 loops,
                 new BlockingCalls(blocking, jobThreads, jobThreads),
                 inFlight,
@@ -404,7 +409,7 @@ public final class Node implements AutoCloseable {
                     config.http().plaintext()
                         ? null
                         : certificates.of(config.http().certificate())),
-                new Door(access, !config.http().onLoopback()),
+                new PortAuthenticator(access, !config.http().onLoopback()),
                 serving,
                 served,
                 control,

@@ -8,9 +8,9 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Belonging;
+import io.rhizome.node.identity.admission.InitialAdmissions;
 import io.rhizome.node.identity.admission.MeshRules;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import io.rhizome.node.mesh.EventLoops;
 import io.rhizome.node.mesh.GrpcEpochExchange;
 import io.rhizome.node.mesh.GrpcPolicySource;
@@ -40,15 +40,15 @@ final class PolicyWiring {
 
   private final NodeConfig config;
   private final Identity self;
-  private final PolicyAdmitted admitted;
-  private final Belonging belonging;
+  private final PolicyAdmittedMembers admitted;
+  private final InitialAdmissions belonging;
   private final ExecutorService blocking;
 
   PolicyWiring(
       NodeConfig config,
       Identity self,
-      PolicyAdmitted admitted,
-      Belonging belonging,
+      PolicyAdmittedMembers admitted,
+      InitialAdmissions belonging,
       ExecutorService blocking) {
     this.config = config;
     this.self = self;

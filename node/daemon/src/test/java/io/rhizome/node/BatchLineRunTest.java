@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class BatchLineRunTest {
   private static final BatchLine LINE = new BatchLine("a", "/v1/completions", new byte[0]);
 
-  private final BatchLineRun run = new BatchLineRun(LINE, "m", 5, ServingItems::outcome);
+  private final BatchLineRun run = new BatchLineRun(LINE, "m", 5, InferenceItemRunner::outcome);
 
   @Test
   void keepsAnAnswerWithItsStatus() {

@@ -9,9 +9,9 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.PacketSeal;
-import io.rhizome.gossip.transport.Streams;
-import io.rhizome.node.identity.Admits;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.gossip.transport.StreamTransport;
+import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.Roster;
 import io.rhizome.node.identity.Signing;
@@ -53,7 +53,7 @@ public final class GossipMembers implements AutoCloseable {
   private final List<Identity> identities = new ArrayList<>();
   private final List<GossipLoop> loops = new ArrayList<>();
   private final List<SwimEvent> events = new CopyOnWriteArrayList<>();
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
 
   /** That many, all admitted, their keys in that directory; none gossips yet. */
   public GossipMembers(Path dir, int nodes) throws IOException {
@@ -63,7 +63,7 @@ public final class GossipMembers implements AutoCloseable {
       identities.add(identity);
       entries.add(Roster.Entry.of("n" + node, identity, new TreeMap<>()));
     }
-    admitted = Admits.of(new Roster(entries, List.of()));
+    admitted = AdmissionFixtures.of(new Roster(entries, List.of()));
   }
 
   public Identity identity(int node) {
@@ -74,13 +74,13 @@ public final class GossipMembers implements AutoCloseable {
     return identities.get(node).nodeId();
   }
 
-  public Admitted admitted() {
+  public AdmittedMembers admitted() {
     return admitted;
   }
 
   /** Lets a node gossip from a UDP socket that is bound there. */
   public GossipLoop start(
-      int node, Endpoint bind, NodeState state, List<Endpoint> seeds, Streams streams)
+      int node, Endpoint bind, NodeState state, List<Endpoint> seeds, StreamTransport streams)
       throws IOException {
     GossipLoop loop =
         GossipLoop.start(

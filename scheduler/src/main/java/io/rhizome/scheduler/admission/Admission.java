@@ -30,8 +30,8 @@ import java.util.stream.Stream;
  * another makes room there: the newest of the tenant with most waiting in the least urgent class
  * below its own, or in its own class, where that tenant has more waiting than its own. While
  * requests of a more urgent class come, one in {@value #KEPT_FREE} places stays free for them, and
- * the starts of the less urgent are spread over time ({@link Spacing}): runs that began together
- * end together, and who comes just after would wait for a whole run.
+ * the starts of the less urgent are spread over time ({@link StartRateLimiter}): runs that began
+ * together end together, and who comes just after would wait for a whole run.
  *
  * <p><b>Batches.</b> Requests never wait for others to share a call of their model. Those that wait
  * anyway for lack of a place share one, if larger calls pay for that model: a call takes one place.
@@ -72,7 +72,7 @@ public final class Admission<W> {
   private final Map<Priority, ClassQueue<W>> queues = new EnumMap<>(Priority.class);
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
   private final StartRates rates = new StartRates();
-  private final Spacing spacing = new Spacing();
+  private final StartRateLimiter spacing = new StartRateLimiter();
   private int waiting;
   private int running;
   private final RunTimes runTimes = new RunTimes();

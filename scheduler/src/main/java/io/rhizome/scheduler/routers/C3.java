@@ -43,7 +43,7 @@ public final class C3 implements Router {
 
   private final int clients;
   private final double alpha;
-  private final ByHolder<Averages> averages = new ByHolder<>(Averages.NONE);
+  private final PerHolderState<Averages> averages = new PerHolderState<>(Averages.NONE);
 
   /** What is known of a holder; negative where nothing is. */
   private record Averages(double responseNanos, double serviceNanos, double inFlight) {
@@ -94,7 +94,7 @@ public final class C3 implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
-    return Least.of(
+    return LeastCost.of(
         candidates,
         candidates.draw(MAX_LOOKED_AT, random),
         node -> score(request, node, view.self()),

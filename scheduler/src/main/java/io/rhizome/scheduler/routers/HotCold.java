@@ -73,7 +73,7 @@ public final class HotCold implements Router {
   private static final long ASK_AGE_NANOS = 250_000_000L;
 
   private final double hotQuantile;
-  private final ByModel<ProbePool> pools = new ByModel<>(ProbePool::new);
+  private final PerModelState<ProbePool> pools = new PerModelState<>(ProbePool::new);
 
   /** With the quantile of the paper. */
   public HotCold() {

@@ -53,7 +53,7 @@ public final class LeastRequest implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
-    return Least.of(
+    return LeastCost.of(
         candidates,
         candidates.draw(choices, random),
         node -> outstanding(node, view.self()),

@@ -44,7 +44,7 @@ public final class PeakEwma implements Router {
   private static final double UNTRIED = 1e18;
 
   private final double decayNanos;
-  private final ByHolder<Average> averages = new ByHolder<>(Average.NONE);
+  private final PerHolderState<Average> averages = new PerHolderState<>(Average.NONE);
 
   /**
    * An average and when it was last moved.
@@ -94,7 +94,7 @@ public final class PeakEwma implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
-    return Least.of(
+    return LeastCost.of(
         candidates,
         candidates.draw(2, random),
         node -> cost(request, node, view),

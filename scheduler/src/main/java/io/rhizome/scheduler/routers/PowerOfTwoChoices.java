@@ -25,7 +25,7 @@ public final class PowerOfTwoChoices implements Router {
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
     long bytes = request.bytes();
-    return Least.of(
+    return LeastCost.of(
         candidates,
         candidates.draw(2, random),
         node -> node.estimate(bytes).totalNanos(),

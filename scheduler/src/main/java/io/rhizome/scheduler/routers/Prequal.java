@@ -60,7 +60,7 @@ public final class Prequal implements Router {
   private final double quantile;
   private final int probes;
   private final int maxAgeMillis;
-  private final ByModel<Heard> models;
+  private final PerModelState<Heard> models;
 
   /** What was heard of one model's holders. */
   private static final class Heard {
@@ -94,7 +94,7 @@ public final class Prequal implements Router {
     this.quantile = quantile;
     this.probes = probes;
     this.maxAgeMillis = maxAgeMillis;
-    this.models = new ByModel<>(() -> new Heard(maxAgeMillis * NANOS_PER_MILLI));
+    this.models = new PerModelState<>(() -> new Heard(maxAgeMillis * NANOS_PER_MILLI));
   }
 
   @Override

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * decided at the very same moment may share a turn.
  */
 public final class RoundRobin implements Router {
-  private final ByModel<AtomicReference<@Nullable NodeId>> lastTurns =
-      new ByModel<>(AtomicReference::new);
+  private final PerModelState<AtomicReference<@Nullable NodeId>> lastTurns =
+      new PerModelState<>(AtomicReference::new);
 
   @Override
   public String name() {

@@ -41,7 +41,7 @@ public final class Weighted implements Router {
       return candidates.refuse();
     }
     NodeView drawn = nodes.get(draw(weights(nodes), random));
-    return candidates.choose(drawn, Least.others(candidates, nodes, drawn, "not drawn"));
+    return candidates.choose(drawn, LeastCost.others(candidates, nodes, drawn, "not drawn"));
   }
 
   private static double[] weights(List<NodeView> nodes) {

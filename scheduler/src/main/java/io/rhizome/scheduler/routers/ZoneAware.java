@@ -103,6 +103,7 @@ public final class ZoneAware implements Router {
   private static RouteDecision sooner(
       Candidates candidates, List<NodeView> two, RandomGenerator random) {
     long bytes = candidates.request().bytes();
-    return Least.of(candidates, two, node -> node.estimate(bytes).totalNanos(), "slower", random);
+    return LeastCost.of(
+        candidates, two, node -> node.estimate(bytes).totalNanos(), "slower", random);
   }
 }

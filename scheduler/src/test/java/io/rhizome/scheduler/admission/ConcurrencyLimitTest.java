@@ -3,7 +3,7 @@ package io.rhizome.scheduler.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.scheduler.VirtualTime;
+import io.rhizome.scheduler.EventClock;
 import java.util.IntSummaryStatistics;
 import java.util.Random;
 import java.util.function.LongSupplier;
@@ -17,18 +17,18 @@ class ConcurrencyLimitTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long RUN = 20 * MILLI;
 
-  private final VirtualTime time = new VirtualTime();
+  private final EventClock time = new EventClock();
 
   /** As many requests as the limit lets through, always. */
   private final class Saturation {
-    final Workers executor;
+    final FakeWorkers executor;
     final ConcurrencyLimit limit;
     int running;
     long ranNanos;
     int changes;
 
     Saturation(int workers, ConcurrencyLimit limit, LongSupplier runNanos) {
-      this.executor = new Workers(time, workers, runNanos);
+      this.executor = new FakeWorkers(time, workers, runNanos);
       this.limit = limit;
       fill();
     }

@@ -3,8 +3,8 @@ package io.rhizome.scheduler.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.scheduler.EventClock;
 import io.rhizome.scheduler.Priority;
-import io.rhizome.scheduler.VirtualTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -33,8 +33,8 @@ class OverloadTest {
   private static final int SECONDS = 30;
   private static final double CAPACITY = WORKERS * SECOND / (double) RUN;
 
-  private final VirtualTime time = new VirtualTime();
-  private final Workers executor = new Workers(time, WORKERS, () -> RUN);
+  private final EventClock time = new EventClock();
+  private final FakeWorkers executor = new FakeWorkers(time, WORKERS, () -> RUN);
   private final Map<Priority, List<Long>> answered = new EnumMap<>(Priority.class);
   private final Map<Priority, Integer> refused = new EnumMap<>(Priority.class);
   private int offered;

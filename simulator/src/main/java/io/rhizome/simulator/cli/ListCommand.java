@@ -17,8 +17,8 @@ final class ListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    for (String name : Shipped.NAMES) {
-      spec.commandLine().getOut().printf("%-16s %s%n", name, Shipped.find(name).about());
+    for (String name : ScenarioFiles.NAMES) {
+      spec.commandLine().getOut().printf("%-16s %s%n", name, ScenarioFiles.find(name).about());
     }
     return 0;
   }

@@ -3,10 +3,10 @@ package io.rhizome.simulator.cli;
 
 import io.rhizome.simulator.routing.PolicyRun;
 import io.rhizome.simulator.routing.RequestLines;
+import io.rhizome.simulator.routing.RequestObserver;
+import io.rhizome.simulator.routing.RequestStatistics;
 import io.rhizome.simulator.routing.RoutingMesh.RouterSource;
-import io.rhizome.simulator.routing.Tally;
 import io.rhizome.simulator.routing.Trial;
-import io.rhizome.simulator.routing.Watch;
 import io.rhizome.simulator.scenario.RoutingScenario;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -80,19 +80,19 @@ final class PolicyRuns {
     return all;
   }
 
-  private Tally tally(String policy, long seed) throws IOException {
+  private RequestStatistics tally(String policy, long seed) throws IOException {
     RouterSource source = sources.get(policy);
     if (source == null) {
       throw new IllegalStateException("no routers of policy " + policy);
     }
     if (csv == null) {
-      return trial.run(seed, seed, source, new Watch() {});
+      return trial.run(seed, seed, source, new RequestObserver() {});
     }
     String file = RunCommand.fileName(scenario.name() + "-" + policy + "-" + seed);
     Path path = csv.resolve(file + ".csv");
     try (BufferedWriter out = Files.newBufferedWriter(path)) {
       write(out, RequestLines.HEADER);
-      Watch lines = new RequestLines(trial.warmUpNanos(), line -> write(out, line));
+      RequestObserver lines = new RequestLines(trial.warmUpNanos(), line -> write(out, line));
       return trial.run(seed, seed, source, lines);
     } catch (UncheckedIOException e) {
       throw e.getCause();

@@ -4,14 +4,14 @@ package io.rhizome.simulator.cli;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.simulator.invariant.InvariantViolation.Origin;
-import io.rhizome.simulator.routing.Policies;
 import io.rhizome.simulator.routing.RoutingMesh.RouterSource;
+import io.rhizome.simulator.routing.RoutingPolicies;
 import io.rhizome.simulator.scenario.AnyScenario;
 import io.rhizome.simulator.scenario.RoutingScenario;
-import io.rhizome.simulator.scenario.Row;
 import io.rhizome.simulator.scenario.Scenario;
 import io.rhizome.simulator.scenario.ScenarioRun;
 import io.rhizome.simulator.scenario.ScenarioRun.Outcome;
+import io.rhizome.simulator.scenario.TimelineSample;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -79,7 +79,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    AnyScenario found = Shipped.find(file);
+    AnyScenario found = ScenarioFiles.find(file);
     if (csv != null) {
       Files.createDirectories(csv);
     }
@@ -120,7 +120,7 @@ final class RunCommand implements Callable<Integer> {
   private SortedMap<String, RouterSource> sources(List<String> chosen) {
     SortedMap<String, RouterSource> sources = new TreeMap<>();
     try {
-      Policies known = new Policies();
+      RoutingPolicies known = new RoutingPolicies();
       for (String policy : chosen) {
         if (sources.put(policy, known.find(policy)) != null) {
           throw new IllegalArgumentException("'" + policy + "' is given twice");
@@ -144,7 +144,7 @@ final class RunCommand implements Callable<Integer> {
     };
   }
 
-  private Consumer<Row> listener(long seed) {
+  private Consumer<TimelineSample> listener(long seed) {
     Consumer<String> progress = progress();
     return row -> progress.accept("seed " + seed + ", " + row.second() + " s");
   }
@@ -192,7 +192,7 @@ final class RunCommand implements Callable<Integer> {
         new StringBuilder(
             "second,running,alive,suspect,dead,joined,suspected,died,false_deaths,packets,"
                 + "sent_bytes\n");
-    for (Row row : outcome.rows()) {
+    for (TimelineSample row : outcome.rows()) {
       text.append(row.second()).append(',').append(row.running()).append(',');
       text.append(row.alive()).append(',').append(row.suspect()).append(',');
       text.append(row.dead()).append(',').append(row.joined()).append(',');

@@ -63,7 +63,7 @@ public final class DayExperiment implements Experiment {
     population.mesh().network().loss(plan.loss());
     ResidencyLoad.begin(population);
     Resurrections resurrections = new Resurrections(population);
-    Traffic traffic = new Traffic(population);
+    TrafficMeter traffic = new TrafficMeter(population);
     Random random = new Random(seed);
     int replaced = Math.max(1, Math.round(plan.nodes() / (float) plan.replacedEvery()));
     population.every(

@@ -59,7 +59,7 @@ public final class HourExperiment implements Experiment {
     population.mesh().run(SETTLE);
 
     FalseDeaths falseDeaths = new FalseDeaths(population, number -> true);
-    Traffic traffic = new Traffic(population);
+    TrafficMeter traffic = new TrafficMeter(population);
     List<CrashWatch> crashes = new ArrayList<>();
     Random random = new Random(seed);
     Duration between = plan.length().dividedBy(plan.crashes());
@@ -98,7 +98,7 @@ public final class HourExperiment implements Experiment {
   }
 
   private static List<Reading> readings(
-      List<CrashWatch> crashes, FalseDeaths falseDeaths, Traffic.Rates rates) {
+      List<CrashWatch> crashes, FalseDeaths falseDeaths, TrafficMeter.Rates rates) {
     List<Reading> readings = new ArrayList<>();
     add(readings, "avoid_first", crashes, CrashWatch::avoidFirstSeconds);
     add(readings, "avoid_all", crashes, CrashWatch::avoidAllSeconds);

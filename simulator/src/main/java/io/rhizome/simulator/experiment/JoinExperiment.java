@@ -36,7 +36,7 @@ public final class JoinExperiment implements Experiment {
   public List<Reading> run(long seed, Consumer<String> progress) {
     Population population = new Population(seed, config, 1);
     population.startMany(plan.nodes());
-    Traffic traffic = new Traffic(population);
+    TrafficMeter traffic = new TrafficMeter(population);
     int steps = 0;
     while (!population.allInUse() && population.nowNanos() < plan.limit().toNanos()) {
       population.mesh().run(STEP);

@@ -36,7 +36,7 @@ public final class InvariantChecker {
 
   /** What every membership keeps, whatever goes wrong. */
   public static List<Invariant> membership() {
-    return List.of(new IncarnationsGrow(), new NoGhosts());
+    return List.of(new IncarnationsGrow(), new NoResurrection());
   }
 
   private void onEvent(SimNode observer, SwimEvent event) {

@@ -24,6 +24,6 @@ public record Antagonist(double minShare, double maxShare, long meanNanos) {
   }
 
   long drawNanos(SplittableRandom random) {
-    return Math.round(meanNanos * Streams.exponential(random));
+    return Math.round(meanNanos * RandomStreams.exponential(random));
   }
 }

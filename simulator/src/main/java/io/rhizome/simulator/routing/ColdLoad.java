@@ -14,7 +14,7 @@ final class ColdLoad {
   static final int MAX_WAITING = 1_024;
 
   private final RoutedNode node;
-  private final List<LocalRun> waiting = new ArrayList<>();
+  private final List<SimulatedRun> waiting = new ArrayList<>();
   private boolean loaded;
   private boolean loading;
 
@@ -29,7 +29,7 @@ final class ColdLoad {
   }
 
   /** Runs that once the model is loaded, for which it is loaded if it is not. */
-  void await(LocalRun run) {
+  void await(SimulatedRun run) {
     if (loaded) {
       node.offer(run);
     } else if (waiting.size() >= MAX_WAITING) {
@@ -41,7 +41,7 @@ final class ColdLoad {
   }
 
   /** That one does not wait any more; says whether it did. */
-  boolean leave(LocalRun run) {
+  boolean leave(SimulatedRun run) {
     return waiting.remove(run);
   }
 
@@ -61,7 +61,7 @@ final class ColdLoad {
     }
     loaded = true;
     node.mesh.announceLoaded(node);
-    List<LocalRun> runs = List.copyOf(waiting);
+    List<SimulatedRun> runs = List.copyOf(waiting);
     waiting.clear();
     runs.forEach(node::offer);
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * ones, meet the same. Single-threaded.
  */
 public final class Demand {
-  private final Arrivals.Plan plan;
+  private final RequestGenerator.Plan plan;
   private final long serviceNanos;
   private final SplittableRandom gaps;
   private final SplittableRandom entries;
@@ -36,8 +36,8 @@ public final class Demand {
    * @param serviceNanos mean run time
    * @param fromNanos none comes before that
    */
-  public Demand(long seed, Arrivals.Plan plan, long serviceNanos, long fromNanos) {
-    Streams streams = new Streams(seed);
+  public Demand(long seed, RequestGenerator.Plan plan, long serviceNanos, long fromNanos) {
+    RandomStreams streams = new RandomStreams(seed);
     this.plan = plan;
     this.serviceNanos = serviceNanos;
     this.gaps = streams.of("arrivals", 0);
@@ -53,11 +53,11 @@ public final class Demand {
   /** The next one; null where no more come. */
   public @Nullable Item next() {
     double perSecond = plan.perSecond().at(Math.round(atNanos));
-    atNanos += Streams.exponential(gaps) * 1e9 / perSecond;
+    atNanos += RandomStreams.exponential(gaps) * 1e9 / perSecond;
     if (atNanos >= plan.untilNanos()) {
       return null;
     }
-    double work = serviceNanos * (plan.exponential() ? Streams.exponential(works) : 1);
+    double work = serviceNanos * (plan.exponential() ? RandomStreams.exponential(works) : 1);
     return new Item(count++, drawEntry(), Math.round(atNanos), work);
   }
 

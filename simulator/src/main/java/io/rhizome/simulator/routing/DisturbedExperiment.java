@@ -101,12 +101,12 @@ public final class DisturbedExperiment implements Experiment {
 
   @Override
   public List<Reading> run(long seed, Consumer<String> progress) {
-    SortedMap<String, Policy> best = tuned(seed, progress);
-    best.put(HOT_COLD, Policy.of(HOT_COLD));
-    best.put(Policy.OMNISCIENT, Policy.of(Policy.OMNISCIENT));
+    SortedMap<String, RoutingPolicy> best = tuned(seed, progress);
+    best.put(HOT_COLD, RoutingPolicy.of(HOT_COLD));
+    best.put(RoutingPolicy.OMNISCIENT, RoutingPolicy.of(RoutingPolicy.OMNISCIENT));
     SortedMap<String, List<Double>> all = new TreeMap<>();
     Trial trial = trial(plan.countedSeconds());
-    for (Map.Entry<String, Policy> entry : best.entrySet()) {
+    for (Map.Entry<String, RoutingPolicy> entry : best.entrySet()) {
       List<Double> values = new ArrayList<>();
       for (int i = 0; i < plan.seeds(); i++) {
         values.add(trial.run(seed + i, entry.getValue()).quantileNanos(P99) / PER_MILLI);
@@ -125,15 +125,15 @@ public final class DisturbedExperiment implements Experiment {
     return readings(all);
   }
 
-  private SortedMap<String, Policy> tuned(long seed, Consumer<String> progress) {
-    SortedMap<String, Policy> tuned = new TreeMap<>();
+  private SortedMap<String, RoutingPolicy> tuned(long seed, Consumer<String> progress) {
+    SortedMap<String, RoutingPolicy> tuned = new TreeMap<>();
     Trial trial = trial(plan.tunedSeconds());
-    for (Map.Entry<String, List<Policy>> grid : Rivals.grids().entrySet()) {
-      Policy best = grid.getValue().get(0);
+    for (Map.Entry<String, List<RoutingPolicy>> grid : BaselineRouters.grids().entrySet()) {
+      RoutingPolicy best = grid.getValue().get(0);
       double least = Double.POSITIVE_INFINITY;
       List<String> tried = new ArrayList<>();
       if (grid.getValue().size() > 1) {
-        for (Policy policy : grid.getValue()) {
+        for (RoutingPolicy policy : grid.getValue()) {
           double p99 = trial.run(TUNING_SEED + seed, policy).quantileNanos(P99);
           tried.add("%s %.0f".formatted(policy.parameters(), p99 / PER_MILLI));
           if (p99 < least) {
@@ -166,13 +166,14 @@ public final class DisturbedExperiment implements Experiment {
       Interval ratio = ratio(own, entry.getValue());
       readings.add(new Reading("ratio_" + name + at, ratio.mean()));
       readings.add(new Reading("ratio_half_" + name + at, ratio.half()));
-      if (!name.equals(Policy.OMNISCIENT)) {
+      if (!name.equals(RoutingPolicy.OMNISCIENT)) {
         bestRatio = Math.max(bestRatio, ratio.mean());
         notApart += name.equals("prequal") || ownInterval.isBelow(interval) ? 0 : 1;
       }
     }
     readings.add(
-        new Reading("omniscient_ratio" + at, ratio(own, values(all, Policy.OMNISCIENT)).mean()));
+        new Reading(
+            "omniscient_ratio" + at, ratio(own, values(all, RoutingPolicy.OMNISCIENT)).mean()));
     readings.add(new Reading("best_rival_ratio" + at, bestRatio));
     readings.add(new Reading("rivals_not_apart" + at, notApart));
     return readings;

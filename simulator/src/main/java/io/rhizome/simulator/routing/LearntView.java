@@ -12,7 +12,7 @@ import java.util.Optional;
 /** What one node has from gossip and policy, and what requests have taught it, at one moment. */
 final class LearntView implements ClusterView {
   private final RoutedNode node;
-  private final Beliefs beliefs;
+  private final NodeKnowledge beliefs;
   private final long nowNanos;
 
   LearntView(RoutedNode node) {

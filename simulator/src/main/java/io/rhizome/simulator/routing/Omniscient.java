@@ -61,7 +61,7 @@ public final class Omniscient implements Router {
 
   /** How long until a worker would be free for one more. */
   private static double waitNanos(RoutedNode node, Workers workers) {
-    List<Job> running = workers.running();
+    List<WorkerTask> running = workers.running();
     int ahead = node.expected.size();
     if (running.size() + ahead < workers.count()) {
       return 0;
@@ -71,7 +71,7 @@ public final class Omniscient implements Router {
       free[i] = workers.leftNanos(running.get(i));
     }
     Arrays.sort(free);
-    for (Job job : node.expected) {
+    for (WorkerTask job : node.expected) {
       put(free, free[0] + job.workNanos / workers.speed());
     }
     return free[0];

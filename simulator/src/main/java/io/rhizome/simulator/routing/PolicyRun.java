@@ -27,7 +27,7 @@ public record PolicyRun(
   private static final double P99 = 0.99;
 
   /** What that found. */
-  public static PolicyRun of(String policy, long seed, Tally found) {
+  public static PolicyRun of(String policy, long seed, RequestStatistics found) {
     return new PolicyRun(
         policy,
         seed,

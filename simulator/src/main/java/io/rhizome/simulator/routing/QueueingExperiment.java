@@ -63,16 +63,16 @@ public final class QueueingExperiment implements Experiment {
     double worst = 0;
     double random = 0;
     for (int age : AGES) {
-      double found = mean(seed + age, Policy.of("random"), plan.servers(), 1, age);
+      double found = mean(seed + age, RoutingPolicy.of("random"), plan.servers(), 1, age);
       random += found / AGES.length;
       readings.add(new Reading("random_t" + age, found));
     }
     // Random choice does not look at the board: the four are one sample of M/M/1.
     worst = Math.max(worst, told(progress, readings, "mm1", random, 1 / (1 - RHO)));
-    double mmc = mean(seed, Policy.of("random"), plan.servers() * 2 / 5, 4, 0);
+    double mmc = mean(seed, RoutingPolicy.of("random"), plan.servers() * 2 / 5, 4, 0);
     worst = Math.max(worst, told(progress, readings, "mm4", mmc, erlang(4)));
     for (int i = 0; i < AGES.length; i++) {
-      double two = mean(seed, Policy.of("power_of_two"), plan.servers(), 1, AGES[i]);
+      double two = mean(seed, RoutingPolicy.of("power_of_two"), plan.servers(), 1, AGES[i]);
       worst = Math.max(worst, told(progress, readings, "two_t" + AGES[i], two, TWO_CHOICES[i]));
     }
     for (int age : AGES) {
@@ -84,11 +84,17 @@ public final class QueueingExperiment implements Experiment {
 
   /** No bar: the two derivations stand beside each other. */
   private void leastLoaded(long seed, int age, List<Reading> readings, Consumer<String> progress) {
-    double events = mean(seed, Policy.of(Policy.LEAST_LOADED), plan.servers(), 1, age);
+    double events =
+        mean(seed, RoutingPolicy.of(RoutingPolicy.LEAST_LOADED), plan.servers(), 1, age);
     int counted = Math.max(plan.counted(), 100 * age);
     double chain =
-        BoardChain.meanTime(
-            new Streams(seed).of("chain", age), plan.servers(), RHO, age, plan.warmUp(), counted);
+        LoadBoardChain.meanTime(
+            new RandomStreams(seed).of("chain", age),
+            plan.servers(),
+            RHO,
+            age,
+            plan.warmUp(),
+            counted);
     readings.add(new Reading("least_t" + age + "_events", events));
     readings.add(new Reading("least_t" + age + "_chain", chain));
     progress.accept(
@@ -104,7 +110,7 @@ public final class QueueingExperiment implements Experiment {
   }
 
   /** Over the seeds, in mean run times. */
-  private double mean(long seed, Policy policy, int servers, int workers, int age) {
+  private double mean(long seed, RoutingPolicy policy, int servers, int workers, int age) {
     double sum = 0;
     for (int i = 0; i < plan.seeds(); i++) {
       sum += one(seed + i, policy, servers, workers, age);
@@ -112,7 +118,7 @@ public final class QueueingExperiment implements Experiment {
     return sum / plan.seeds();
   }
 
-  private double one(long seed, Policy policy, int servers, int workers, int age) {
+  private double one(long seed, RoutingPolicy policy, int servers, int workers, int age) {
     List<Setup.Spec> nodes =
         new ArrayList<>(Collections.nCopies(servers, new Setup.Spec(workers, 1, Antagonist.NONE)));
     nodes.add(new Setup.Spec(0, 1, Antagonist.NONE));
@@ -120,14 +126,14 @@ public final class QueueingExperiment implements Experiment {
         new Setup(nodes, (from, to) -> 0, 0, 0, false, 0, SERVICE_NANOS, age * SERVICE_NANOS);
     long from = plan.warmUp() * SERVICE_NANOS;
     long until = from + plan.counted() * SERVICE_NANOS;
-    Tally tally = new Tally(from, until);
-    RoutingMesh mesh = new RoutingMesh(seed, setup, new Held(setup), policy, tally);
+    RequestStatistics tally = new RequestStatistics(from, until);
+    RoutingMesh mesh = new RoutingMesh(seed, setup, new AccurateKnowledge(setup), policy, tally);
     List<Double> weights = new ArrayList<>(Collections.nCopies(servers, 0.0));
     weights.add(1.0);
     double perSecond = RHO * servers * workers;
-    Arrivals.Plan arrivals =
-        new Arrivals.Plan(REQUEST, weights, now -> perSecond, until, Long.MAX_VALUE, true);
-    Arrivals unused = new Arrivals(mesh, arrivals, seed);
+    RequestGenerator.Plan arrivals =
+        new RequestGenerator.Plan(REQUEST, weights, now -> perSecond, until, Long.MAX_VALUE, true);
+    RequestGenerator unused = new RequestGenerator(mesh, arrivals, seed);
     mesh.queue().runUntil(until + 1_000 * SERVICE_NANOS);
     return tally.meanNanos() / SERVICE_NANOS;
   }

@@ -108,7 +108,7 @@ public final class RampExperiment implements Experiment {
         long failedHere = 0;
         List<Double> p99s = new ArrayList<>();
         for (int i = 0; i < (isLast ? plan.lastSeeds() : plan.seeds()); i++) {
-          Tally tally = trial(step).run(seed + i, Policy.of(name));
+          RequestStatistics tally = trial(step).run(seed + i, RoutingPolicy.of(name));
           failedHere += tally.failed();
           p99s.add(tally.quantileNanos(P99) / PER_MILLI);
         }

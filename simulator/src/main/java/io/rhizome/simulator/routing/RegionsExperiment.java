@@ -97,8 +97,8 @@ public final class RegionsExperiment implements Experiment {
     List<Double> oracle = new ArrayList<>();
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < plan.seeds(); i++) {
-      Tally found = trial.run(seed + i, Policy.of(DisturbedExperiment.HOT_COLD));
-      Tally best = trial.run(seed + i, Policy.of(Policy.OMNISCIENT));
+      RequestStatistics found = trial.run(seed + i, RoutingPolicy.of(DisturbedExperiment.HOT_COLD));
+      RequestStatistics best = trial.run(seed + i, RoutingPolicy.of(RoutingPolicy.OMNISCIENT));
       own.add(found.quantileNanos(P99) / PER_MILLI);
       oracle.add(best.quantileNanos(P99) / PER_MILLI);
       ratios.add(own.get(i) / oracle.get(i));

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Tells of each request that counts when it ends, as a line of CSV. */
-public final class RequestLines implements Watch {
+public final class RequestLines implements RequestObserver {
   /**
    * What the columns are: its number in the order of arrival, the same by any policy; the node that
    * it entered at; when; its run time at full speed; how long until it ended, and how.
@@ -26,7 +26,7 @@ public final class RequestLines implements Watch {
   }
 
   @Override
-  public void onEnded(long nowNanos, Call call, Failure.@Nullable Kind failure) {
+  public void onEnded(long nowNanos, ClientRequest call, Failure.@Nullable Kind failure) {
     if (call.arrivedNanos() >= fromNanos) {
       out.accept(
           String.format(

@@ -29,10 +29,10 @@ final class RoutedNode {
   final List<SimulatedRequest> open = new ArrayList<>();
 
   /** Jobs decided for this node that have not begun to run, for those who know all. */
-  final List<Job> expected = new ArrayList<>();
+  final List<WorkerTask> expected = new ArrayList<>();
 
   private final ColdLoad model;
-  private final @Nullable Admission<LocalRun> admission;
+  private final @Nullable Admission<SimulatedRun> admission;
   private final List<Runnable> held = new ArrayList<>();
   private boolean hung;
   boolean down;
@@ -123,7 +123,7 @@ final class RoutedNode {
   }
 
   /** Something is to run here, for which the model may have to be loaded. */
-  void run(LocalRun run, boolean cold) {
+  void run(SimulatedRun run, boolean cold) {
     if (cold) {
       model.await(run);
     } else if (model.isLoaded()) {
@@ -134,7 +134,7 @@ final class RoutedNode {
   }
 
   /** Something is to run here, where the model is loaded. */
-  void offer(LocalRun run) {
+  void offer(SimulatedRun run) {
     if (admission == null) {
       run.begin();
     } else {
@@ -142,21 +142,21 @@ final class RoutedNode {
     }
   }
 
-  void ended(LocalRun run, long ranNanos) {
+  void ended(SimulatedRun run, long ranNanos) {
     if (admission != null) {
       follow(admission.onEnd(now(), run.ticket(), ranNanos));
     }
   }
 
   /** Whether it only waited, and does no more. */
-  boolean cancel(LocalRun run) {
+  boolean cancel(SimulatedRun run) {
     if (model.leave(run)) {
       return true;
     }
     return admission == null ? workers.cancel(run.job()) : admission.cancel(run.ticket());
   }
 
-  private static void follow(Admission.Change<LocalRun> change) {
+  private static void follow(Admission.Change<SimulatedRun> change) {
     change.refused().forEach(out -> out.ticket().work().failed(Failure.Kind.OVERLOADED, out.why()));
     change.expired().forEach(out -> out.work().failed(Failure.Kind.EXPIRED, "waited too long"));
     change.run().forEach(ticket -> ticket.work().begin());

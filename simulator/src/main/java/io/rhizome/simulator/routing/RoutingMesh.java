@@ -24,13 +24,13 @@ public final class RoutingMesh {
   private final VirtualTime time = new VirtualTime();
   private final EventQueue queue = new EventQueue(time);
   private final Setup setup;
-  private final Beliefs beliefs;
+  private final NodeKnowledge beliefs;
   private final RouterSource routers;
-  private final Watch watch;
-  private final Streams streams;
-  private final Links links;
+  private final RequestObserver watch;
+  private final RandomStreams streams;
+  private final SimulatedLinks links;
   private final RoutedNode[] nodes;
-  private final @Nullable Board board;
+  private final @Nullable LoadBoard board;
   private int started;
 
   /** Where nodes get their routers. */
@@ -40,13 +40,14 @@ public final class RoutingMesh {
   }
 
   /** A mesh at moment 0. */
-  public RoutingMesh(long seed, Setup setup, Beliefs beliefs, RouterSource routers, Watch watch) {
+  public RoutingMesh(
+      long seed, Setup setup, NodeKnowledge beliefs, RouterSource routers, RequestObserver watch) {
     this.setup = setup;
     this.beliefs = beliefs;
     this.routers = routers;
     this.watch = watch;
-    this.streams = new Streams(seed);
-    this.links = new Links(time, queue, setup, streams.of("links", 0));
+    this.streams = new RandomStreams(seed);
+    this.links = new SimulatedLinks(time, queue, setup, streams.of("links", 0));
     this.nodes = new RoutedNode[setup.nodes().size()];
     for (int i = 0; i < nodes.length; i++) {
       nodes[i] = started(i);
@@ -55,7 +56,7 @@ public final class RoutingMesh {
       }
       tick(i);
     }
-    this.board = setup.board() < 0 ? null : new Board(this, setup.board());
+    this.board = setup.board() < 0 ? null : new LoadBoard(this, setup.board());
     if (board != null) {
       board.begin();
     }
@@ -117,15 +118,15 @@ public final class RoutingMesh {
     return time.nowNanos();
   }
 
-  Beliefs beliefs() {
+  NodeKnowledge beliefs() {
     return beliefs;
   }
 
-  Watch watch() {
+  RequestObserver watch() {
     return watch;
   }
 
-  @Nullable Board board() {
+  @Nullable LoadBoard board() {
     return board;
   }
 
@@ -139,7 +140,7 @@ public final class RoutingMesh {
   }
 
   /** A client's request comes in; where its entry is down, it fails at once. */
-  public void enter(Call call) {
+  public void enter(ClientRequest call) {
     RoutedNode node = nodes[call.entry()];
     if (node.down) {
       watch.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);

@@ -26,9 +26,9 @@ final class SimulatedRequest implements DispatchDriver.Port {
   private static final long NEVER = Long.MAX_VALUE;
 
   private final RoutedNode node;
-  private final Call call;
+  private final ClientRequest call;
   private final Request request;
-  private final Job job;
+  private final WorkerTask job;
   private final long deadlineNanos;
   private final @Nullable Remote sender;
   private final DispatchDriver driver;
@@ -38,9 +38,9 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
   private SimulatedRequest(
       RoutedNode node,
-      Call call,
+      ClientRequest call,
       Request request,
-      Job job,
+      WorkerTask job,
       long deadlineNanos,
       @Nullable Remote sender) {
     this.node = node;
@@ -64,8 +64,8 @@ final class SimulatedRequest implements DispatchDriver.Port {
   }
 
   /** A client's request at that node. */
-  static void begin(RoutedNode node, Call call) {
-    Job job = new Job(call.workNanos());
+  static void begin(RoutedNode node, ClientRequest call) {
+    WorkerTask job = new WorkerTask(call.workNanos());
     new SimulatedRequest(node, call, call.request(), job, call.deadlineNanos(), null)
         .driver.start();
   }
@@ -94,11 +94,11 @@ final class SimulatedRequest implements DispatchDriver.Port {
   }
 
   /** The job for an attempt: that which came with the request, unless another attempt had it. */
-  private Job jobAt(RoutedNode holder) {
+  private WorkerTask jobAt(RoutedNode holder) {
     if (job.line == holder.expected && driver.isIdle()) {
       return job;
     }
-    Job fresh = new Job(call.workNanos());
+    WorkerTask fresh = new WorkerTask(call.workNanos());
     fresh.expect(holder.expected);
     return fresh;
   }
@@ -200,12 +200,12 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
   /** An attempt on this node's own workers. */
   final class Local extends Attempt {
-    private final LocalRun run;
+    private final SimulatedRun run;
     private final boolean cold;
 
-    private Local(Step.RunHere step, Job job) {
+    private Local(Step.RunHere step, WorkerTask job) {
       super(step);
-      this.run = new LocalRun(node, SimulatedRequest.this, this, job);
+      this.run = new SimulatedRun(node, SimulatedRequest.this, this, job);
       this.cold = step.cold();
     }
 
@@ -241,10 +241,10 @@ final class SimulatedRequest implements DispatchDriver.Port {
   private final class Remote extends Attempt {
     private final Step.Forward step;
     private final int peer;
-    private final Job run;
+    private final WorkerTask run;
     private @Nullable SimulatedRequest there;
 
-    private Remote(Step.Forward step, Job run) {
+    private Remote(Step.Forward step, WorkerTask run) {
       super(step);
       this.step = step;
       this.peer = RoutingMesh.number(step.to());

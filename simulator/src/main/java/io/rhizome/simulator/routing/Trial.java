@@ -34,8 +34,8 @@ public record Trial(
   }
 
   /** What comes. */
-  public Arrivals.Plan plan() {
-    return new Arrivals.Plan(
+  public RequestGenerator.Plan plan() {
+    return new RequestGenerator.Plan(
         repeatable ? REQUEST : REQUEST.once(),
         entryWeights,
         now -> perSecond,
@@ -50,13 +50,13 @@ public record Trial(
   }
 
   /** Those that come while it counts; empty. */
-  public Tally tally() {
-    return new Tally(warmUpNanos, untilNanos());
+  public RequestStatistics tally() {
+    return new RequestStatistics(warmUpNanos, untilNanos());
   }
 
   /** What becomes of the requests by that policy. */
-  public Tally run(long seed, RoutingMesh.RouterSource policy) {
-    return run(seed, seed, policy, new Watch() {});
+  public RequestStatistics run(long seed, RoutingMesh.RouterSource policy) {
+    return run(seed, seed, policy, new RequestObserver() {});
   }
 
   /**
@@ -66,11 +66,12 @@ public record Trial(
    * @param meshSeed of all else
    * @param beside sees all that happens too
    */
-  public Tally run(long demandSeed, long meshSeed, RoutingMesh.RouterSource policy, Watch beside) {
-    Tally tally = tally();
-    Watch both = new Both(tally, beside);
-    RoutingMesh mesh = new RoutingMesh(meshSeed, setup, new Held(setup), policy, both);
-    Arrivals arrivals = new Arrivals(mesh, plan(), demandSeed);
+  public RequestStatistics run(
+      long demandSeed, long meshSeed, RoutingMesh.RouterSource policy, RequestObserver beside) {
+    RequestStatistics tally = tally();
+    RequestObserver both = new Both(tally, beside);
+    RoutingMesh mesh = new RoutingMesh(meshSeed, setup, new AccurateKnowledge(setup), policy, both);
+    RequestGenerator arrivals = new RequestGenerator(mesh, plan(), demandSeed);
     mesh.queue().runUntil(untilNanos() + deadlineNanos + SLACK_NANOS);
     if (tally.ends() != arrivals.count()) {
       throw new IllegalStateException(
@@ -80,15 +81,15 @@ public record Trial(
     return tally;
   }
 
-  private record Both(Watch first, Watch second) implements Watch {
+  private record Both(RequestObserver first, RequestObserver second) implements RequestObserver {
     @Override
-    public void onPayload(int node, Request request, Call call) {
+    public void onPayload(int node, Request request, ClientRequest call) {
       first.onPayload(node, request, call);
       second.onPayload(node, request, call);
     }
 
     @Override
-    public void onRun(int node, Request request, Call call) {
+    public void onRun(int node, Request request, ClientRequest call) {
       first.onRun(node, request, call);
       second.onRun(node, request, call);
     }
@@ -100,7 +101,7 @@ public record Trial(
     }
 
     @Override
-    public void onEnded(long nowNanos, Call call, Failure.@Nullable Kind failure) {
+    public void onEnded(long nowNanos, ClientRequest call, Failure.@Nullable Kind failure) {
       first.onEnded(nowNanos, call, failure);
       second.onEnded(nowNanos, call, failure);
     }

@@ -70,7 +70,7 @@ public final class WildExperiment implements Experiment {
     long relayed = 0;
     long hash = 7;
     for (int mesh = 0; mesh < plan.meshes(); mesh++) {
-      Wardens wardens = new Life(seed, mesh).live();
+      RoutingInvariants wardens = new Life(seed, mesh).live();
       forbidden += wardens.forbidden();
       loops += wardens.loops();
       late += wardens.late(plan.requests());
@@ -98,18 +98,18 @@ public final class WildExperiment implements Experiment {
   private final class Life {
     private final SplittableRandom random;
     private final int nodes;
-    private final WildWorld world;
-    private final Wardens wardens;
+    private final InconsistentKnowledge world;
+    private final RoutingInvariants wardens;
     private final RoutingMesh mesh;
     private final int entries;
     private int victim = -1;
 
     Life(long seed, int number) {
-      random = new Streams(seed).of("wild", number);
+      random = new RandomStreams(seed).of("wild", number);
       nodes = 3 + random.nextInt(10);
       entries = 1 + nodes / 2;
-      world = new WildWorld(nodes, random.split());
-      wardens = new Wardens(world);
+      world = new InconsistentKnowledge(nodes, random.split());
+      wardens = new RoutingInvariants(world);
       long[] rtts = random.longs((long) nodes * nodes, 0, 40 * MILLI).toArray();
       List<Setup.Spec> specs = new ArrayList<>();
       for (int i = 0; i < nodes; i++) {
@@ -126,15 +126,15 @@ public final class WildExperiment implements Experiment {
               random.nextInt(40),
               10 * MILLI,
               Setup.NO_BOARD);
-      Policy policy = Policy.of(POLICIES.get(number % POLICIES.size()));
+      RoutingPolicy policy = RoutingPolicy.of(POLICIES.get(number % POLICIES.size()));
       mesh = new RoutingMesh(random.nextLong(), setup, world, policy, wardens);
     }
 
-    Wardens live() {
+    RoutingInvariants live() {
       long at = 0;
       for (int i = 0; i < plan.requests(); i++) {
         at += random.nextLong(12 * MILLI);
-        Call call = drawCall(i, at);
+        ClientRequest call = drawCall(i, at);
         mesh.queue().at(at, () -> enter(call));
       }
       for (long moment = 0; moment < at; moment += 50 * MILLI) {
@@ -144,17 +144,19 @@ public final class WildExperiment implements Experiment {
       return wardens;
     }
 
-    private Call drawCall(int number, long at) {
+    private ClientRequest drawCall(int number, long at) {
       Request.Client client =
           new Request.Client(
-              "tenant-" + random.nextInt(WildWorld.TENANTS + 1), "", "" + random.nextInt(5));
+              "tenant-" + random.nextInt(InconsistentKnowledge.TENANTS + 1),
+              "",
+              "" + random.nextInt(5));
       Request request =
           Request.entering("m", random.nextInt(3), 100)
               .withClient(client)
               .withPriority(PRIORITIES.get(random.nextInt(3)));
       long deadline = at + 1 + random.nextLong(1_000 * MILLI);
-      double work = 10 * MILLI * Streams.exponential(random);
-      return new Call(
+      double work = 10 * MILLI * RandomStreams.exponential(random);
+      return new ClientRequest(
           number,
           random.nextInt(entries),
           random.nextInt(4) == 0 ? request.once() : request,
@@ -164,11 +166,11 @@ public final class WildExperiment implements Experiment {
     }
 
     /** A client whose entry does not answer goes to the next. */
-    private void enter(Call call) {
+    private void enter(ClientRequest call) {
       if (call.entry() == victim) {
         int next = (call.entry() + 1) % entries;
         mesh.enter(
-            new Call(
+            new ClientRequest(
                 call.number(),
                 next,
                 call.request(),

@@ -16,8 +16,8 @@ final class Workers {
   private final VirtualTime time;
   private final EventQueue queue;
   private final int workers;
-  private final List<Job> running = new ArrayList<>();
-  private final Deque<Job> waiting = new ArrayDeque<>();
+  private final List<WorkerTask> running = new ArrayList<>();
+  private final Deque<WorkerTask> waiting = new ArrayDeque<>();
   private double speed;
   private long movedNanos;
 
@@ -42,17 +42,17 @@ final class Workers {
   }
 
   /** The jobs at work; as of the last time that anything changed. */
-  List<Job> running() {
+  List<WorkerTask> running() {
     return running;
   }
 
   /** What is left of a running job, in nanoseconds of real time at the present speed. */
-  double leftNanos(Job job) {
+  double leftNanos(WorkerTask job) {
     return job.leftNanos / speed - (time.nowNanos() - movedNanos);
   }
 
   /** Takes one more. */
-  void run(Job job) {
+  void run(WorkerTask job) {
     if (running.size() < workers) {
       start(job);
     } else {
@@ -61,13 +61,13 @@ final class Workers {
   }
 
   /** Whether it waited; then it does no more. */
-  boolean cancel(Job job) {
+  boolean cancel(WorkerTask job) {
     return waiting.remove(job);
   }
 
   /** All that it has is lost. */
   void clear() {
-    for (Job job : running) {
+    for (WorkerTask job : running) {
       job.epoch++;
     }
     running.clear();
@@ -78,12 +78,12 @@ final class Workers {
   void speed(double now) {
     move();
     speed = now;
-    for (Job job : running) {
+    for (WorkerTask job : running) {
       plan(job);
     }
   }
 
-  private void start(Job job) {
+  private void start(WorkerTask job) {
     move();
     job.unexpect();
     job.startedNanos = time.nowNanos();
@@ -94,13 +94,13 @@ final class Workers {
   /** Counts the work done since the last change. */
   private void move() {
     double done = (time.nowNanos() - movedNanos) * speed;
-    for (Job job : running) {
+    for (WorkerTask job : running) {
       job.leftNanos -= done;
     }
     movedNanos = time.nowNanos();
   }
 
-  private void plan(Job job) {
+  private void plan(WorkerTask job) {
     int epoch = ++job.epoch;
     long nanos = Math.max(0, Math.round(job.leftNanos / speed));
     queue.at(
@@ -112,15 +112,15 @@ final class Workers {
         });
   }
 
-  private void finish(Job job) {
+  private void finish(WorkerTask job) {
     move();
     running.remove(job);
     job.epoch++;
-    Job next = waiting.pollFirst();
+    WorkerTask next = waiting.pollFirst();
     if (next != null) {
       start(next);
     }
-    Job.End end = job.end;
+    WorkerTask.End end = job.end;
     if (end != null) {
       end.ended(time.nowNanos() - job.startedNanos);
     }

@@ -15,8 +15,8 @@ final class Recorder {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   private final Simulation mesh;
-  private final Consumer<Row> listener;
-  private final List<Row> rows = new ArrayList<>();
+  private final Consumer<TimelineSample> listener;
+  private final List<TimelineSample> rows = new ArrayList<>();
   private long hash;
   private int falseDeaths;
   private int joined;
@@ -26,14 +26,14 @@ final class Recorder {
   private long packetsBefore;
   private long bytesBefore;
 
-  Recorder(Simulation mesh, Consumer<Row> listener) {
+  Recorder(Simulation mesh, Consumer<TimelineSample> listener) {
     this.mesh = mesh;
     this.listener = listener;
     mesh.onEvent(this::onEvent);
     mesh.after(SECOND, this::onSecond);
   }
 
-  List<Row> rows() {
+  List<TimelineSample> rows() {
     return rows;
   }
 
@@ -78,8 +78,8 @@ final class Recorder {
       }
     }
     long bytes = mesh.sentBytes();
-    Row row =
-        new Row(
+    TimelineSample row =
+        new TimelineSample(
             rows.size() + 1L,
             running.size(),
             alive,

@@ -34,7 +34,7 @@ public record Scenario(
     Network network,
     GossipConfig gossip,
     boolean sealed,
-    List<Step> timeline,
+    List<ScenarioStep> timeline,
     Duration duration,
     Mode mode,
     Duration convergeWithin,
@@ -62,7 +62,7 @@ public record Scenario(
       @Nullable Network network,
       @Nullable GossipConfig gossip,
       boolean sealed,
-      @Nullable List<Step> timeline,
+      @Nullable List<ScenarioStep> timeline,
       @Nullable Duration duration,
       @Nullable Mode mode,
       @Nullable Duration convergeWithin,
@@ -119,8 +119,8 @@ public record Scenario(
       @Nullable Share loss,
       @Nullable Share duplication,
       @Nullable Share reordering,
-      @Nullable Hosts dialOutOnly,
-      @Nullable Hosts udpBlocked,
+      @Nullable HostSelector dialOutOnly,
+      @Nullable HostSelector udpBlocked,
       @Nullable SlowLinks slowLinks) {
     static final Network DEFAULT = new Network(null, null, null, null, null, null, null, null);
 
@@ -139,9 +139,9 @@ public record Scenario(
      * @param kilobits per second, each way
      * @param queueBytes what waits beyond is dropped; 64 KiB where it is not given
      */
-    public record SlowLinks(Hosts hosts, long kilobits, @Nullable Long queueBytes) {
+    public record SlowLinks(HostSelector hosts, long kilobits, @Nullable Long queueBytes) {
       public SlowLinks {
-        Step.require("hosts", hosts, "n05");
+        ScenarioStep.require("hosts", hosts, "n05");
         if (kilobits < 1) {
           throw new IllegalArgumentException("kilobits must be at least 1, not " + kilobits);
         }

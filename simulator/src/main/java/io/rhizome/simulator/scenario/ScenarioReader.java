@@ -43,7 +43,7 @@ public final class ScenarioReader {
   /** Refuses steps that would never happen, or to hosts that are not there. */
   private static void check(YamlDocument yaml, Scenario scenario) {
     for (int i = 0; i < scenario.timeline().size(); i++) {
-      Step step = scenario.timeline().get(i);
+      ScenarioStep step = scenario.timeline().get(i);
       String at = "/timeline/" + i;
       if (step.at().compareTo(scenario.duration()) > 0) {
         throw yaml.refuse(
@@ -51,7 +51,7 @@ public final class ScenarioReader {
             "timeline[%d].at: the scenario ends before this step; raise duration, or lower at"
                 .formatted(i));
       }
-      for (Hosts hosts : step.hosts()) {
+      for (HostSelector hosts : step.hosts()) {
         if (hosts.highest() >= scenario.nodes()) {
           throw yaml.refuse(
               at,

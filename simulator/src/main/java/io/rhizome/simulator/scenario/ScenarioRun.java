@@ -40,13 +40,14 @@ public final class ScenarioRun {
       int falseDeaths,
       long packets,
       long hash,
-      List<Row> rows) {
+      List<TimelineSample> rows) {
     public Outcome {
       rows = List.copyOf(rows);
     }
   }
 
-  private ScenarioRun(Scenario scenario, InvariantViolation.Origin origin, Consumer<Row> listener) {
+  private ScenarioRun(
+      Scenario scenario, InvariantViolation.Origin origin, Consumer<TimelineSample> listener) {
     this.scenario = scenario;
     this.origin = origin;
     this.mesh = new Simulation(origin.seed(), scenario.gossip());
@@ -62,7 +63,7 @@ public final class ScenarioRun {
    * @param listener told of each virtual second
    */
   public static Outcome of(
-      Scenario scenario, InvariantViolation.Origin origin, Consumer<Row> listener) {
+      Scenario scenario, InvariantViolation.Origin origin, Consumer<TimelineSample> listener) {
     return new ScenarioRun(scenario, origin, listener).run();
   }
 
@@ -88,7 +89,7 @@ public final class ScenarioRun {
     if (scenario.sealed()) {
       mesh.sealed();
     }
-    Cast cast = new Cast(mesh, scenario);
+    HostAssignment cast = new HostAssignment(mesh, scenario);
     Timeline timeline = new Timeline(mesh, scenario, cast, origin);
     timeline.prepare();
     InvariantChecker.watch(mesh, InvariantChecker.membership(), origin);

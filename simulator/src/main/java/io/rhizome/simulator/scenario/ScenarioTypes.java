@@ -51,7 +51,7 @@ final class ScenarioTypes {
           .defaultSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL))
           .addModule(
               new SimpleModule("scenarios")
-                  .addDeserializer(Hosts.class, new HostsReader())
+                  .addDeserializer(HostSelector.class, new HostsReader())
                   .addDeserializer(GossipConfig.class, new GossipReader()))
           .build();
 
@@ -143,15 +143,16 @@ final class ScenarioTypes {
   }
 
   /** Reads hosts: a word or a list of them. */
-  private static final class HostsReader extends StdDeserializer<Hosts> {
+  private static final class HostsReader extends StdDeserializer<HostSelector> {
     private static final long serialVersionUID = 1L;
 
     HostsReader() {
-      super(Hosts.class);
+      super(HostSelector.class);
     }
 
     @Override
-    public Hosts deserialize(JsonParser in, DeserializationContext context) throws IOException {
+    public HostSelector deserialize(JsonParser in, DeserializationContext context)
+        throws IOException {
       List<String> words = new ArrayList<>();
       if (in.currentToken() == JsonToken.START_ARRAY) {
         while (in.nextToken() != JsonToken.END_ARRAY) {
@@ -160,7 +161,7 @@ final class ScenarioTypes {
       } else {
         words.add(String.valueOf(in.getValueAsString()));
       }
-      return parse(in, () -> Hosts.parse(words));
+      return parse(in, () -> HostSelector.parse(words));
     }
   }
 

@@ -21,10 +21,11 @@ final class Timeline {
   private final Simulation mesh;
   private final SimNetwork network;
   private final Scenario scenario;
-  private final Cast cast;
+  private final HostAssignment cast;
   private final InvariantViolation.Origin origin;
 
-  Timeline(Simulation mesh, Scenario scenario, Cast cast, InvariantViolation.Origin origin) {
+  Timeline(
+      Simulation mesh, Scenario scenario, HostAssignment cast, InvariantViolation.Origin origin) {
     this.mesh = mesh;
     this.network = mesh.network();
     this.scenario = scenario;
@@ -66,12 +67,12 @@ final class Timeline {
 
   /** Plans all steps from now on. */
   void begin() {
-    for (Step step : scenario.timeline()) {
+    for (ScenarioStep step : scenario.timeline()) {
       mesh.after(step.at(), () -> happen(step));
     }
   }
 
-  private void happen(Step step) {
+  private void happen(ScenarioStep step) {
     act(step);
     Duration every = step.every();
     if (every != null) {
@@ -83,7 +84,7 @@ final class Timeline {
     }
   }
 
-  private void act(Step step) {
+  private void act(ScenarioStep step) {
     if (step.crash() != null) {
       cast.running(step.crash()).forEach(mesh::crash);
     } else if (step.restart() != null) {
@@ -101,7 +102,7 @@ final class Timeline {
     } else if (step.expect() != null) {
       look(step.expect());
     } else if (step.clock() != null) {
-      Step.Clock clock = step.clock();
+      ScenarioStep.Clock clock = step.clock();
       Duration ahead = Objects.requireNonNullElse(clock.ahead(), Duration.ZERO);
       cast.names(clock.hosts()).forEach(host -> mesh.clock(host, ahead, clock.driftPpm()));
     } else {
@@ -109,11 +110,11 @@ final class Timeline {
     }
   }
 
-  private void harm(Step step) {
+  private void harm(ScenarioStep step) {
     if (step.partition() != null) {
       partition(step.partition());
     } else if (step.cut() != null) {
-      Step.Way way = step.cut();
+      ScenarioStep.Way way = step.cut();
       List<String> to = cast.names(way.to());
       cast.names(way.from()).forEach(one -> to.forEach(other -> network.cutOneWay(one, other)));
     } else if (step.heal() != null) {
@@ -136,20 +137,20 @@ final class Timeline {
     }
   }
 
-  private void restart(Step.Restart restart) {
+  private void restart(ScenarioStep.Restart restart) {
     List<String> names = cast.names(restart.hosts());
     for (String name : names) {
       mesh.node(name).ifPresent(mesh::crash);
-      if (restart.disk() == Step.Disk.LOST) {
+      if (restart.disk() == ScenarioStep.Disk.LOST) {
         mesh.disk(name).wipe();
-      } else if (restart.disk() == Step.Disk.OLD) {
+      } else if (restart.disk() == ScenarioStep.Disk.OLD) {
         mesh.disk(name).restore();
       }
     }
     names.forEach(cast::start);
   }
 
-  private void partition(List<Hosts> sides) {
+  private void partition(List<HostSelector> sides) {
     for (int i = 0; i < sides.size(); i++) {
       for (int j = i + 1; j < sides.size(); j++) {
         network.partition(cast.names(sides.get(i)), cast.names(sides.get(j)));
@@ -157,7 +158,7 @@ final class Timeline {
     }
   }
 
-  private void loss(Step.Loss loss) {
+  private void loss(ScenarioStep.Loss loss) {
     double share = loss.share().value();
     if (loss.hosts() == null) {
       network.loss(share);
@@ -169,14 +170,14 @@ final class Timeline {
     }
   }
 
-  private void befall(Step.Spell spell, BiConsumer<String, Boolean> fault) {
+  private void befall(ScenarioStep.Spell spell, BiConsumer<String, Boolean> fault) {
     List<String> hosts = cast.names(spell.hosts());
     hosts.forEach(host -> fault.accept(host, true));
     mesh.after(spell.lasts(), () -> hosts.forEach(host -> fault.accept(host, false)));
   }
 
-  private void look(Step.Sight sight) {
-    Hosts all = new Hosts(List.of(), 0, true);
+  private void look(ScenarioStep.Sight sight) {
+    HostSelector all = new HostSelector(List.of(), 0, true);
     for (SimNode observer : cast.running(Objects.requireNonNullElse(sight.by(), all))) {
       for (String name : cast.names(sight.of())) {
         SimNode subject = mesh.node(name).orElseThrow();
@@ -187,12 +188,12 @@ final class Timeline {
     }
   }
 
-  private void look(Step.Sight sight, SimNode observer, SimNode subject) {
+  private void look(ScenarioStep.Sight sight, SimNode observer, SimNode subject) {
     Status status = observer.statusOf(subject);
     if (sight.as() != null && (status == null || !sight.as().contains(status))) {
       fail(observer, subject, status == null ? "unknown" : status.toString(), sight.as());
     }
-    Step.Reach reach = reach(observer.reachability(subject));
+    ScenarioStep.Reach reach = reach(observer.reachability(subject));
     if (sight.reachable() != null && sight.reachable() != reach) {
       fail(observer, subject, "reachable " + reach, sight.reachable());
     }
@@ -205,10 +206,12 @@ final class Timeline {
         origin);
   }
 
-  private static Step.Reach reach(Reachability reachability) {
+  private static ScenarioStep.Reach reach(Reachability reachability) {
     if (reachability instanceof Reachability.Direct) {
-      return Step.Reach.DIRECT;
+      return ScenarioStep.Reach.DIRECT;
     }
-    return reachability instanceof Reachability.Via ? Step.Reach.VIA : Step.Reach.NONE;
+    return reachability instanceof Reachability.Via
+        ? ScenarioStep.Reach.VIA
+        : ScenarioStep.Reach.NONE;
   }
 }

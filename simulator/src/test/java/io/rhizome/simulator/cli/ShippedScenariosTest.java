@@ -76,7 +76,7 @@ class ShippedScenariosTest {
   }
 
   static List<String> names() {
-    return Shipped.NAMES;
+    return ScenarioFiles.NAMES;
   }
 
   private static int sim(StringWriter out, String... args) {

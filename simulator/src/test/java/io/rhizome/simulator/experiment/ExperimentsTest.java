@@ -179,10 +179,10 @@ class ExperimentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void theCatalogueHasAllThatItNames(boolean quick) {
-    for (String name : Catalogue.NAMES) {
-      assertThat(Catalogue.experiment(name, quick, new RisingMeter())).as(name).isNotNull();
+    for (String name : GossipCatalogue.NAMES) {
+      assertThat(GossipCatalogue.experiment(name, quick, new RisingMeter())).as(name).isNotNull();
     }
-    assertThatThrownBy(() -> Catalogue.experiment("night", quick, new RisingMeter()))
+    assertThatThrownBy(() -> GossipCatalogue.experiment("night", quick, new RisingMeter()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("no experiment 'night', one of hour, ");
   }

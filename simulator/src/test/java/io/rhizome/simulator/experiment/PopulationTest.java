@@ -79,7 +79,7 @@ class PopulationTest {
   @Test
   void trafficIsWhatNodesSendAndReceivePerSecondOfTheirLives() {
     Population population = joined(15, 6);
-    Traffic traffic = new Traffic(population);
+    TrafficMeter traffic = new TrafficMeter(population);
     long before = bytes(population);
     population.mesh().run(Duration.ofSeconds(100));
     double expected = (bytes(population) - before) / 600.0;

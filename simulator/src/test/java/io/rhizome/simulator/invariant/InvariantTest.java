@@ -43,7 +43,7 @@ class InvariantTest {
 
   @Test
   void whoTakesInAMemberLongAfterItStoppedSeesAGhost() {
-    NoGhosts ghosts = new NoGhosts();
+    NoResurrection ghosts = new NoResurrection();
     mesh.run(Duration.ofSeconds(5));
     mesh.crash(b);
     mesh.run(Duration.ofSeconds(60));
@@ -56,7 +56,7 @@ class InvariantTest {
 
   @Test
   void whoSaidGoodbyeIsNotTakenInAgainUnlessItStartedAnew() {
-    NoGhosts ghosts = new NoGhosts();
+    NoResurrection ghosts = new NoResurrection();
     mesh.run(Duration.ofSeconds(5));
     SwimEvent goodbye = new SwimEvent.Departed(b.id());
     SwimEvent again = new SwimEvent.Joined(b.id(), b.endpoint());

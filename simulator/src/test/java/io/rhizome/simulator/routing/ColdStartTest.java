@@ -27,7 +27,7 @@ class ColdStartTest {
 
   private final Seen seen = new Seen();
 
-  private static final class Seen implements Watch {
+  private static final class Seen implements RequestObserver {
     final List<Integer> loads = new ArrayList<>();
     final List<Integer> runs = new ArrayList<>();
     final List<Long> answered = new ArrayList<>();
@@ -40,12 +40,12 @@ class ColdStartTest {
     }
 
     @Override
-    public void onRun(int node, Request request, Call call) {
+    public void onRun(int node, Request request, ClientRequest call) {
       runs.add(node);
     }
 
     @Override
-    public void onEnded(long nowNanos, Call call, Failure.@Nullable Kind failure) {
+    public void onEnded(long nowNanos, ClientRequest call, Failure.@Nullable Kind failure) {
       if (failure == null) {
         answered.add(nowNanos);
       } else {
@@ -71,13 +71,13 @@ class ColdStartTest {
             10 * MILLI,
             Setup.NO_BOARD,
             LOADING);
-    return new RoutingMesh(1, setup, new Held(setup), Policy.of(policy), seen);
+    return new RoutingMesh(1, setup, new AccurateKnowledge(setup), RoutingPolicy.of(policy), seen);
   }
 
   private static void enter(RoutingMesh mesh, int number, Request request, long deadlineNanos) {
     double work = 10 * MILLI;
     long now = mesh.nowNanos();
-    mesh.enter(new Call(number, number % NODES, request, now, now + deadlineNanos, work));
+    mesh.enter(new ClientRequest(number, number % NODES, request, now, now + deadlineNanos, work));
   }
 
   /** In the order in which they are to load it. */
@@ -222,10 +222,10 @@ class ColdStartTest {
     Trial trial =
         new Trial(setup, Collections.nCopies(5, 1.0), 50, false, 5 * SECOND, 0, 5 * SECOND);
 
-    Tally first = trial.run(1, Policy.of("hot_cold"));
+    RequestStatistics first = trial.run(1, RoutingPolicy.of("hot_cold"));
 
     assertThat(first.loads()).isEqualTo(1);
     assertThat(first.failed()).isZero();
-    assertThat(trial.run(1, Policy.of("hot_cold")).hash()).isEqualTo(first.hash());
+    assertThat(trial.run(1, RoutingPolicy.of("hot_cold")).hash()).isEqualTo(first.hash());
   }
 }

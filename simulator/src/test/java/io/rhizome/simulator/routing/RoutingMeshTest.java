@@ -22,17 +22,17 @@ class RoutingMeshTest {
   void theSameSeedGivesTheSameTraceAndAnotherAnother(String policy) {
     Trial trial = trial(20, 0.8);
 
-    Tally first = trial.run(1, Policy.of(policy));
+    RequestStatistics first = trial.run(1, RoutingPolicy.of(policy));
 
-    assertThat(trial.run(1, Policy.of(policy)).hash()).isEqualTo(first.hash());
-    assertThat(trial.run(2, Policy.of(policy)).hash()).isNotEqualTo(first.hash());
+    assertThat(trial.run(1, RoutingPolicy.of(policy)).hash()).isEqualTo(first.hash());
+    assertThat(trial.run(2, RoutingPolicy.of(policy)).hash()).isNotEqualTo(first.hash());
   }
 
   /** A {@link Trial} refuses where as many ended as came. */
   @ParameterizedTest
   @ValueSource(doubles = {0.5, 2})
   void everyRequestEndsOnceUnderAnyLoad(double load) {
-    Tally tally = trial(10, load).run(1, Policy.of("hot_cold"));
+    RequestStatistics tally = trial(10, load).run(1, RoutingPolicy.of("hot_cold"));
 
     double failed = (double) tally.failed() / tally.ends();
     // Arrivals come in bunches: now and then one finds the queue of every choice full.
@@ -43,9 +43,9 @@ class RoutingMeshTest {
   void routersThatAreComparedMeetTheSameRequests() {
     Trial trial = trial(1, 0.5);
 
-    Tally one = trial.run(1, Policy.of("random"));
+    RequestStatistics one = trial.run(1, RoutingPolicy.of("random"));
 
-    assertThat(trial.run(1, Policy.of("round_robin")).meanNanos())
+    assertThat(trial.run(1, RoutingPolicy.of("round_robin")).meanNanos())
         .as("with one server there is nothing to choose")
         .isEqualTo(one.meanNanos());
   }
@@ -54,14 +54,14 @@ class RoutingMeshTest {
   void whatClientsAskIsTheSameWhoeverBringsItIn() {
     Trial trial = trial(3, 0.5);
     List<Long> arrived = new ArrayList<>();
-    Watch watch =
-        new Watch() {
+    RequestObserver watch =
+        new RequestObserver() {
           @Override
-          public void onEnded(long nowNanos, Call call, Failure.@Nullable Kind failure) {
+          public void onEnded(long nowNanos, ClientRequest call, Failure.@Nullable Kind failure) {
             arrived.add(call.arrivedNanos());
           }
         };
-    Tally unused = trial.run(4, 9, Policy.of("random"), watch);
+    RequestStatistics unused = trial.run(4, 9, RoutingPolicy.of("random"), watch);
 
     Demand demand = new Demand(4, trial.plan(), trial.setup().serviceNanos(), 0);
     List<Long> drawn = new ArrayList<>();
@@ -76,10 +76,12 @@ class RoutingMeshTest {
   void hotColdStaysNearOneThatKnowsAllAndRandomDoesNot() {
     Trial trial = trial(40, 0.8);
 
-    double best = trial.run(1, Policy.of("omniscient")).quantileNanos(0.99);
+    double best = trial.run(1, RoutingPolicy.of("omniscient")).quantileNanos(0.99);
 
-    assertThat(trial.run(1, Policy.of("hot_cold")).quantileNanos(0.99) / best).isBetween(0.9, 1.4);
-    assertThat(trial.run(1, Policy.of("random")).quantileNanos(0.99) / best).isGreaterThan(1.5);
+    assertThat(trial.run(1, RoutingPolicy.of("hot_cold")).quantileNanos(0.99) / best)
+        .isBetween(0.9, 1.4);
+    assertThat(trial.run(1, RoutingPolicy.of("random")).quantileNanos(0.99) / best)
+        .isGreaterThan(1.5);
   }
 
   @Test
@@ -87,7 +89,7 @@ class RoutingMeshTest {
     Setup setup = setup(List.of(new Setup.Spec(1, 0.5, Antagonist.NONE)));
     Trial trial = new Trial(setup, List.of(1.0), 0.5, false, 60 * SECOND, 0, 2_000 * SECOND);
 
-    double mean = trial.run(1, Policy.of("random")).meanNanos();
+    double mean = trial.run(1, RoutingPolicy.of("random")).meanNanos();
 
     assertThat(mean / (200 * MILLI)).isCloseTo(1.1, within(0.1));
   }

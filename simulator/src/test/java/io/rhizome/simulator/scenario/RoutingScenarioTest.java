@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.simulator.routing.Antagonist;
-import io.rhizome.simulator.routing.Policy;
+import io.rhizome.simulator.routing.RequestStatistics;
+import io.rhizome.simulator.routing.RoutingPolicy;
 import io.rhizome.simulator.routing.Setup;
-import io.rhizome.simulator.routing.Tally;
 import io.rhizome.simulator.routing.Trial;
 import io.rhizome.text.InputException;
 import java.nio.file.Files;
@@ -70,7 +70,7 @@ class RoutingScenarioTest {
   void ofTheShippedServersThatAreAllColdOneLoadsTheModelAndNobodyIsTurnedAway() throws Exception {
     Trial trial = read(Files.readString(SHIPPED.resolve("cold-start.yaml"))).trial();
 
-    Tally tally = trial.run(1, Policy.of("hot_cold"));
+    RequestStatistics tally = trial.run(1, RoutingPolicy.of("hot_cold"));
 
     assertThat(tally.loads()).isEqualTo(1);
     assertThat(tally.requests()).isGreaterThan(400);

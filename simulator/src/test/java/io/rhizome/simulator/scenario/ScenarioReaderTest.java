@@ -65,11 +65,11 @@ class ScenarioReaderTest {
               - {at: 20s, restart: {hosts: all, disk: lost}}
             """);
     assertThat(scenario.timeline().get(0).crash())
-        .isEqualTo(Hosts.parse(List.of("n01", "n03..n05")));
-    assertThat(scenario.timeline().get(1).leave()).extracting(Hosts::any).isEqualTo(2);
+        .isEqualTo(HostSelector.parse(List.of("n01", "n03..n05")));
+    assertThat(scenario.timeline().get(1).leave()).extracting(HostSelector::any).isEqualTo(2);
     assertThat(scenario.timeline().get(2).restart())
-        .extracting(Step.Restart::disk)
-        .isEqualTo(Step.Disk.LOST);
+        .extracting(ScenarioStep.Restart::disk)
+        .isEqualTo(ScenarioStep.Disk.LOST);
   }
 
   @ParameterizedTest

@@ -63,12 +63,13 @@ class ScenarioRunTest {
             """);
     assertThat(outcome.failure()).isNull();
     assertThat(outcome.converged()).isNotNull();
-    Row before = outcome.rows().get(18);
+    TimelineSample before = outcome.rows().get(18);
     assertThat(before.running()).isEqualTo(4);
     assertThat(before.alive()).isEqualTo(12);
     assertThat(before.sentBytes()).isPositive();
     assertThat(outcome.rows().get(60).running()).isEqualTo(3);
-    assertThat(outcome.rows().stream().mapToInt(Row::died).sum()).isGreaterThanOrEqualTo(3);
+    assertThat(outcome.rows().stream().mapToInt(TimelineSample::died).sum())
+        .isGreaterThanOrEqualTo(3);
     assertThat(outcome.rows().get(89).running()).isEqualTo(4);
     assertThat(outcome.falseDeaths()).isZero();
   }

@@ -21,7 +21,7 @@ public final class ClientChannels {
 
   /** One to that port, whose calls begin and end on that loop and are never retried. */
   public static ManagedChannel to(int port, EventLoopGroup loop) {
-    return NettyChannelBuilder.forAddress(EventLoops.loopback(port))
+    return NettyChannelBuilder.forAddress(BenchEventLoops.loopback(port))
         .channelType(EpollSocketChannel.class)
         .eventLoopGroup(loop)
         .usePlaintext()

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +45,7 @@ final class Comparison {
       return "%d rounds of %d ms windows, medians, after each ran for 1 s at a time until the compilers"
               .formatted(rounds, window.toMillis())
           + " of all processes used %.0f%% of a core at most, or %d times"
-              .formatted(100 * Compilers.DONE, warmUps);
+              .formatted(100 * JitActivity.DONE, warmUps);
     }
   }
 
@@ -73,7 +73,7 @@ final class Comparison {
 
   /** Warms every target, then measures all rounds; prints a line for each. */
   void run() throws IOException, InterruptedException {
-    new Compilers(targets.stream().map(Target::pid).toList())
+    new JitActivity(targets.stream().map(Target::pid).toList())
         .awaitDone(
             timing.warmUps(),
             number -> {
@@ -128,9 +128,10 @@ final class Comparison {
   }
 
   /** Medians, a line for each load and target; what a target adds is against the first target. */
-  Table table() {
-    Table table =
-        new Table("load", "target", "p50 us", "added us", "p99 us", "requests/s", "CPU us/request");
+  ReportTable table() {
+    ReportTable table =
+        new ReportTable(
+            "load", "target", "p50 us", "added us", "p99 us", "requests/s", "CPU us/request");
     for (Load load : loads) {
       double base = median(load, targets.get(0), Measured::p50Micros);
       for (Target target : targets) {

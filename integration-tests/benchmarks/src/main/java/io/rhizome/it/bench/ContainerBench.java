@@ -3,8 +3,8 @@ package io.rhizome.it.bench;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
-import io.rhizome.it.Table;
-import io.rhizome.it.Trees;
+import io.rhizome.it.Directories;
+import io.rhizome.it.ReportTable;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ final class ContainerBench implements Benchmark {
               directory.resolve("mesh").toString()));
       return measure(directory.resolve("mesh/node-1"), megabytes);
     } finally {
-      Trees.delete(directory);
+      Directories.delete(directory);
     }
   }
 
@@ -88,7 +88,7 @@ final class ContainerBench implements Benchmark {
   }
 
   private Result measure(Path home, double megabytes) throws IOException, InterruptedException {
-    Table table = new Table("start", "ready s");
+    ReportTable table = new ReportTable("start", "ready s");
     List<Map<String, Object>> rows = new ArrayList<>();
     double[] ready = new double[starts];
     for (int i = -1; i < starts; i++) {

@@ -2,7 +2,7 @@
 package io.rhizome.it.bench;
 
 import com.google.protobuf.ByteString;
-import io.rhizome.it.Answers;
+import io.rhizome.it.InferResponses;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.nio.ByteBuffer;
@@ -35,7 +35,7 @@ final class Echo {
 
   /** {@link IllegalStateException} unless the answer's values are the request's. */
   static void verify(ModelInferRequest request, ModelInferResponse answer) {
-    float[] got = Answers.floats(answer);
+    float[] got = InferResponses.floats(answer);
     long sent = request.getInputs(0).getShape(0);
     boolean same = got.length == sent;
     for (int i = 0; same && i < got.length; i++) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import io.rhizome.simulator.experiment.Catalogue;
 import io.rhizome.simulator.experiment.Experiment;
+import io.rhizome.simulator.experiment.GossipCatalogue;
 import io.rhizome.simulator.experiment.Reading;
 import io.rhizome.simulator.routing.RoutingCatalogue;
 import java.io.IOException;
@@ -82,7 +82,7 @@ final class ExperimentProcess {
     boolean quick = Boolean.parseBoolean(args[2]);
     Experiment experiment =
         args[0].equals("gossip")
-            ? Catalogue.experiment(name, quick, new MachineMeter())
+            ? GossipCatalogue.experiment(name, quick, new MachineMeter())
             : RoutingCatalogue.experiment(name, quick);
     long began = System.nanoTime();
     for (Reading reading :

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import io.rhizome.it.Answers;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
+import io.rhizome.it.InferResponses;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PaddedModel;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.v1.LoadModelProgress;
@@ -83,8 +83,8 @@ final class FetchBench implements Benchmark {
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     Digits digits = Digits.read(checkout.digitsTest());
-    Table table =
-        new Table(
+    ReportTable table =
+        new ReportTable(
             "model", "copy MB/s", "copy, forced MB/s", "fetch MB/s", "cpu s", "first answer s");
     List<Map<String, Object>> rows = new ArrayList<>();
     double copySeconds = 0;
@@ -202,9 +202,9 @@ final class FetchBench implements Benchmark {
       }
       ModelInferResponse answer = mesh.client(FETCHER).infer(request, CALL_LIMIT);
       if (!digits.isRight(0, answer)) {
-        throw new IllegalStateException("a wrong answer by " + Answers.servedBy(answer));
+        throw new IllegalStateException("a wrong answer by " + InferResponses.servedBy(answer));
       }
-      servedBy = Answers.servedBy(answer);
+      servedBy = InferResponses.servedBy(answer);
     }
   }
 

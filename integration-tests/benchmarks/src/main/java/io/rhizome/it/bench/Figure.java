@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -66,8 +66,8 @@ public record Figure(
   }
 
   /** A table of them. */
-  public static Table table(List<Figure> closing, List<Figure> further) {
-    Table table = new Table("figure", "measured", "required");
+  public static ReportTable table(List<Figure> closing, List<Figure> further) {
+    ReportTable table = new ReportTable("figure", "measured", "required");
     for (Figure figure : Stream.concat(closing.stream(), further.stream()).toList()) {
       table.row(figure.name(), figure.text(), figure.bar());
     }

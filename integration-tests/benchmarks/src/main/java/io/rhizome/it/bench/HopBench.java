@@ -3,11 +3,11 @@ package io.rhizome.it.bench;
 
 import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.it.Answers;
 import io.rhizome.it.Checkout;
+import io.rhizome.it.InferResponses;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.NodeClient;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.decision.DecisionCosts;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.StatusRequest;
@@ -104,17 +104,17 @@ final class HopBench implements Benchmark {
     }
   }
 
-  private static NodeId id(NodeClient node) {
+  private static NodeId id(PublicPortClient node) {
     return NodeId.parse(
         node.admin(CALL_LIMIT).status(StatusRequest.getDefaultInstance()).getNodeId());
   }
 
-  private static void awaitPath(NodeClient entry, List<String> path) {
+  private static void awaitPath(PublicPortClient entry, List<String> path) {
     ModelInferRequest request = Echo.request(SMALL);
     Awaitility.await("an answer by way of " + path)
         .atMost(SPREAD_LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> Answers.nodes(entry.infer(request, CALL_LIMIT)).equals(path));
+        .until(() -> InferResponses.nodes(entry.infer(request, CALL_LIMIT)).equals(path));
   }
 
   private Result compare(Target direct, Target proxy, Target hop)

@@ -125,7 +125,7 @@ final class HttpLoadClient {
 
     Connection() throws IOException {
       socket = new Socket();
-      socket.connect(EventLoops.loopback(port));
+      socket.connect(BenchEventLoops.loopback(port));
       socket.setTcpNoDelay(true);
       socket.setSoTimeout(READ_LIMIT_MILLIS);
       in = new BufferedInputStream(socket.getInputStream());

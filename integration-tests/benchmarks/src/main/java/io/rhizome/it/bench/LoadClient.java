@@ -35,7 +35,7 @@ public final class LoadClient implements AutoCloseable {
 
   /** A client with this many connections; calls are dealt out to them in turn. */
   public LoadClient(int port, int connections) {
-    loops = EventLoops.epoll("load", connections);
+    loops = BenchEventLoops.epoll("load", connections);
     for (int i = 0; i < connections; i++) {
       channels.add(ClientChannels.to(port, loops));
     }
@@ -103,7 +103,7 @@ public final class LoadClient implements AutoCloseable {
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
-    EventLoops.stop(loops);
+    BenchEventLoops.stop(loops);
   }
 
   private final class Loop {

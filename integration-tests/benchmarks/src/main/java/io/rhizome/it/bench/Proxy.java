@@ -42,7 +42,7 @@ final class Proxy implements AutoCloseable {
               new DetachedStreams(), new DetachedStreams())
           .build();
 
-  private final EventLoopGroup acceptor = EventLoops.epoll("proxy-accept", 1);
+  private final EventLoopGroup acceptor = BenchEventLoops.epoll("proxy-accept", 1);
   private final EventLoopGroup workers;
   private final Map<EventExecutor, ManagedChannel> upstreams = new LinkedHashMap<>();
   private final Server server;
@@ -55,13 +55,13 @@ final class Proxy implements AutoCloseable {
    * @param threads how many event loops, each with an upstream connection
    */
   Proxy(int upstreamPort, NodeId upstreamId, int threads) throws IOException {
-    workers = EventLoops.epoll("proxy", threads);
+    workers = BenchEventLoops.epoll("proxy", threads);
     SslContext tls = PinnedTls.client(upstreamId);
     for (EventExecutor loop : workers) {
       upstreams.put(loop, connect((EventLoop) loop, upstreamPort, tls));
     }
     server =
-        NettyServerBuilder.forAddress(EventLoops.loopback(0))
+        NettyServerBuilder.forAddress(BenchEventLoops.loopback(0))
             .channelType(EpollServerSocketChannel.class)
             .bossEventLoopGroup(acceptor)
             .workerEventLoopGroup(workers)
@@ -73,7 +73,7 @@ final class Proxy implements AutoCloseable {
   }
 
   private static ManagedChannel connect(EventLoop loop, int port, SslContext tls) {
-    return NettyChannelBuilder.forAddress(EventLoops.loopback(port))
+    return NettyChannelBuilder.forAddress(BenchEventLoops.loopback(port))
         .channelType(EpollSocketChannel.class)
         .eventLoopGroup(loop)
         .directExecutor()
@@ -178,7 +178,7 @@ final class Proxy implements AutoCloseable {
   public void close() {
     server.shutdownNow();
     upstreams.values().forEach(ManagedChannel::shutdownNow);
-    EventLoops.stop(workers);
-    EventLoops.stop(acceptor);
+    BenchEventLoops.stop(workers);
+    BenchEventLoops.stop(acceptor);
   }
 }

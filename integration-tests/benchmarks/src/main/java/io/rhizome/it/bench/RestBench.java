@@ -6,7 +6,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -119,7 +119,7 @@ final class RestBench implements Benchmark {
   }
 
   private void measure(List<Door> doors, long pid) throws IOException, InterruptedException {
-    new Compilers(List.of(pid))
+    new JitActivity(List.of(pid))
         .awaitDone(
             timing.warmUps(),
             number -> {
@@ -148,7 +148,7 @@ final class RestBench implements Benchmark {
   }
 
   private Result result(Door rest, Door grpc) {
-    Table table = new Table("door", "p50 us", "p99 us", "requests/s", "CPU us/request");
+    ReportTable table = new ReportTable("door", "p50 us", "p99 us", "requests/s", "CPU us/request");
     List<Map<String, Object>> rows = new ArrayList<>();
     for (Door door : List.of(grpc, rest)) {
       table.row(

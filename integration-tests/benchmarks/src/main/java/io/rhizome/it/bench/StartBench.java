@@ -5,7 +5,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,7 +47,7 @@ final class StartBench implements Benchmark {
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    Table table = new Table("start", "ready s", "rss MB");
+    ReportTable table = new ReportTable("start", "ready s", "rss MB");
     List<Map<String, Object>> rows = new ArrayList<>();
     double[] ready = new double[starts];
     double[] rss = new double[starts];

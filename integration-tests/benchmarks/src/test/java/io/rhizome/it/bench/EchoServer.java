@@ -55,7 +55,7 @@ final class EchoServer implements AutoCloseable {
   }
 
   private static NettyServerBuilder builder() {
-    return NettyServerBuilder.forAddress(EventLoops.loopback(0))
+    return NettyServerBuilder.forAddress(BenchEventLoops.loopback(0))
         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
         .directExecutor()
         .addService(new Service());

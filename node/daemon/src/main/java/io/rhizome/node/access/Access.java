@@ -20,10 +20,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may ask this node for what, by policy as this node has it. A {@link Door} asks who calls at a
- * call's head, and {@link #admit} is asked before a prediction runs. Counts of requests and of
- * wrong keys are this node's alone: a tenant that enters the mesh by two nodes has its limits
- * twice.
+ * Who may ask this node for what, by policy as this node has it. A {@link PortAuthenticator} asks
+ * who calls at a call's head, and {@link #admit} is asked before a prediction runs. Counts of
+ * requests and of wrong keys are this node's alone: a tenant that enters the mesh by two nodes has
+ * its limits twice.
  *
  * <p>Any thread; nothing blocks.
  */
@@ -35,8 +35,8 @@ public final class Access implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final KeyCheck keyCheck;
-  private final WrongKeys wrongKeys = new WrongKeys();
-  private final Map<String, TenantUse> uses = new ConcurrentHashMap<>();
+  private final AuthFailureLimiter wrongKeys = new AuthFailureLimiter();
+  private final Map<String, TenantUsage> uses = new ConcurrentHashMap<>();
   private volatile AccessIndex index = AccessIndex.EMPTY;
   private volatile BooleanSupplier policyAwaited = () -> false;
   private volatile AgeSample age = new AgeSample(0, Long.MIN_VALUE);
@@ -217,7 +217,7 @@ public final class Access implements AutoCloseable {
       return () -> {};
     }
     TenantRules rules = rules(index, caller.tenant());
-    TenantUse use = use(caller.tenant());
+    TenantUsage use = use(caller.tenant());
     use.begin(rules, nanoTime.getAsLong());
     return use::end;
   }
@@ -236,8 +236,8 @@ public final class Access implements AutoCloseable {
         .ifPresent(rules -> use(caller.tenant()).countTokens(rules, count, nanoTime.getAsLong()));
   }
 
-  private TenantUse use(String tenant) {
-    return uses.computeIfAbsent(tenant, TenantUse::new);
+  private TenantUsage use(String tenant) {
+    return uses.computeIfAbsent(tenant, TenantUsage::new);
   }
 
   /** How many of the caller's jobs may be on their way at a site. */

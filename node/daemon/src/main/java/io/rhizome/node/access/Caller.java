@@ -18,14 +18,14 @@ public record Caller(String tenant, String origin, @Nullable Role role) {
   }
 
   /** Lets a call through that this caller may make; without a key, only all of policy is closed. */
-  void require(Right right) throws AccessException {
+  void require(Permission right) throws AccessException {
     if (role != null && !role.may(right)) {
       throw new AccessException(
           Reason.NOT_ALLOWED,
           "an API key of role %s is not for %s; ask an operator for one of another role"
               .formatted(role, right));
     }
-    if (role == null && right == Right.READ_POLICY) {
+    if (role == null && right == Permission.READ_POLICY) {
       throw new AccessException(
           Reason.NO_KEY, "%s needs an operator's proof or a viewer's API key".formatted(right));
     }

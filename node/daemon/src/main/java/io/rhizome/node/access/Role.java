@@ -18,10 +18,14 @@ public enum Role {
   }
 
   /** Whether a key of this role is enough for that. */
-  public boolean may(Right right) {
+  public boolean may(Permission right) {
     return switch (this) {
-      case CLIENT -> right == Right.INFER || right == Right.MODELS || right == Right.CONTROL;
-      case VIEWER -> right == Right.MODELS || right == Right.OBSERVE || right == Right.READ_POLICY;
+      case CLIENT ->
+          right == Permission.INFER || right == Permission.MODELS || right == Permission.CONTROL;
+      case VIEWER ->
+          right == Permission.MODELS
+              || right == Permission.OBSERVE
+              || right == Permission.READ_POLICY;
     };
   }
 

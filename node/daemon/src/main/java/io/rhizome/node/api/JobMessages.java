@@ -2,12 +2,12 @@
 package io.rhizome.node.api;
 
 import io.rhizome.node.api.json.BatchLine;
+import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobStatus;
-import io.rhizome.node.jobs.Placement;
 import io.rhizome.node.jobs.ResultPages;
-import io.rhizome.node.jobs.Window;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.v1.JobInfo;
@@ -26,7 +26,7 @@ public final class JobMessages {
   /** One job. */
   public static JobInfo info(JobStatus status) {
     Job job = status.job();
-    Placement placement = job.spec().placement();
+    JobPlacement placement = job.spec().placement();
     return JobInfo.newBuilder()
         .setId(job.id().name())
         .setTenant(job.spec().tenant())
@@ -43,7 +43,7 @@ public final class JobMessages {
         .addAllWaiting(status.waiting())
         .setReruns(status.reruns())
         .setObjective(placement.objective().word())
-        .setWindow(placement.window().map(Window::toString).orElse(""))
+        .setWindow(placement.window().map(DailyWindow::toString).orElse(""))
         .setOnMains(placement.mains())
         .setFromSite(job.spec().source().site())
         .build();

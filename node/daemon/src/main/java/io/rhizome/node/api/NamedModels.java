@@ -2,11 +2,11 @@
 package io.rhizome.node.api;
 
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.models.FileVerification;
 import io.rhizome.node.models.LoadProgress;
-import io.rhizome.node.models.Loaded;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.models.Verified;
+import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.store.SignedManifest;
@@ -33,7 +33,7 @@ public final class NamedModels {
   }
 
   /** {@linkplain Models#load Loads} each version that the name stands for; ends with the last. */
-  public CompletableFuture<Loaded> load(
+  public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
     return onEach(
         names.operands(name, version),
@@ -56,7 +56,7 @@ public final class NamedModels {
   }
 
   /** {@linkplain Models#verify Verifies} each stored version that the name stands for. */
-  public CompletableFuture<List<Verified>> verify(String name, long version) {
+  public CompletableFuture<List<FileVerification>> verify(String name, long version) {
     return onEach(
         stored(name, version),
         models::verify,

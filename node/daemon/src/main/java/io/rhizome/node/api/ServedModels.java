@@ -4,7 +4,7 @@ package io.rhizome.node.api;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.EngineResidency;
-import io.rhizome.node.models.Manifests;
+import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.MalformedException;
@@ -21,11 +21,11 @@ import io.rhizome.node.protocol.inference.RepositoryIndexResponse;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse.ModelIndex;
 import io.rhizome.node.protocol.inference.ServerMetadataResponse;
 import io.rhizome.node.protocol.inference.StatisticDuration;
-import io.rhizome.node.serving.Counters;
-import io.rhizome.node.serving.Counters.ModelKey;
 import io.rhizome.node.serving.ModelCounters;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.RequestCounters;
+import io.rhizome.node.serving.RequestCounters.ModelKey;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -52,19 +52,19 @@ public final class ServedModels {
   private static final String ENGINE_PLATFORM = "openai";
 
   private final ReadyModels models;
-  private final Manifests manifests;
+  private final ManifestResolver manifests;
   private final ModelNames names;
   private final Supplier<MembershipView> membership;
-  private final Counters counters;
+  private final RequestCounters counters;
   private final String serverVersion;
 
   /** Tells of these. */
   public ServedModels(
       ReadyModels models,
-      Manifests manifests,
+      ManifestResolver manifests,
       ModelNames names,
       Supplier<MembershipView> membership,
-      Counters counters,
+      RequestCounters counters,
       String serverVersion) {
     this.models = models;
     this.manifests = manifests;

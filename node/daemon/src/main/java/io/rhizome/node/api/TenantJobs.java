@@ -4,16 +4,16 @@ package io.rhizome.node.api;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
-import io.rhizome.node.jobs.Placement;
 import io.rhizome.node.jobs.ResultPages;
-import io.rhizome.node.jobs.Window;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
 import java.time.Duration;
@@ -104,12 +104,12 @@ public final class TenantJobs {
    * @param objective as clients write it; empty for the default
    * @param window as clients write it; empty for all hours
    */
-  public static Placement placement(String objective, String window, boolean onMains)
+  public static JobPlacement placement(String objective, String window, boolean onMains)
       throws JobException {
     try {
-      return new Placement(
-          Placement.Objective.parse(objective),
-          window.isEmpty() ? Optional.empty() : Optional.of(Window.parse(window)),
+      return new JobPlacement(
+          JobPlacement.Objective.parse(objective),
+          window.isEmpty() ? Optional.empty() : Optional.of(DailyWindow.parse(window)),
           onMains);
     } catch (IllegalArgumentException e) {
       throw invalid(e);
@@ -128,7 +128,7 @@ public final class TenantJobs {
       long version,
       int priority,
       Duration expires,
-      Placement placement)
+      JobPlacement placement)
       throws JobException {
     try {
       return new JobSpec(

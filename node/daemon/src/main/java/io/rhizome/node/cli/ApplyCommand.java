@@ -40,11 +40,12 @@ final class ApplyCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
-      List<Staged> staged = documents.stream().map(document -> Staged.of(document, view)).toList();
+      List<PlannedChange> staged =
+          documents.stream().map(document -> PlannedChange.of(document, view)).toList();
       List<Change> changes =
           staged.stream()
-              .filter(one -> one.effect() != Staged.Effect.UNCHANGED)
-              .map(Staged::change)
+              .filter(one -> one.effect() != PlannedChange.Effect.UNCHANGED)
+              .map(PlannedChange::change)
               .toList();
       long version = view.snapshot().version();
       if (!dryRun && !changes.isEmpty()) {
@@ -66,13 +67,13 @@ final class ApplyCommand implements Callable<Integer> {
     }
   }
 
-  private void print(List<Staged> staged, long version) {
+  private void print(List<PlannedChange> staged, long version) {
     PrintWriter out = spec.commandLine().getOut();
     if (policy.json) {
       ObjectNode root = Json.MAPPER.createObjectNode();
       root.put("version", version).put("dry_run", dryRun);
       var resources = root.putArray("resources");
-      for (Staged one : staged) {
+      for (PlannedChange one : staged) {
         resources
             .addObject()
             .put("resource", one.document().key().toString())
@@ -81,7 +82,7 @@ final class ApplyCommand implements Callable<Integer> {
       out.println(Json.document(root));
       return;
     }
-    for (Staged one : staged) {
+    for (PlannedChange one : staged) {
       out.println(one.document().key() + " " + one.effect().text() + (dryRun ? " (dry run)" : ""));
     }
     out.println("policy version " + version);

@@ -5,7 +5,7 @@ import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Belonging;
+import io.rhizome.node.identity.admission.InitialAdmissions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -48,13 +48,13 @@ final class ConfigCheckCommand implements Callable<Integer> {
   private static Optional<String> identityProblem(NodeConfig config) {
     try {
       var unused =
-          Belonging.load(
+          InitialAdmissions.load(
               new AdmissionFile(config.data().resolve("policy")),
               config.identity().roster(),
               config.identity().meshKey());
       return Optional.empty();
     } catch (IllegalArgumentException | ConfigException | IOException e) {
-      return Optional.of(Complaint.of(e));
+      return Optional.of(ErrorText.of(e));
     }
   }
 }

@@ -35,20 +35,20 @@ final class DiffCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
-      List<Staged> differing =
+      List<PlannedChange> differing =
           documents.stream()
-              .map(document -> Staged.of(document, view))
-              .filter(one -> one.effect() != Staged.Effect.UNCHANGED)
+              .map(document -> PlannedChange.of(document, view))
+              .filter(one -> one.effect() != PlannedChange.Effect.UNCHANGED)
               .toList();
       print(differing);
       return differing.isEmpty() ? 0 : Main.FAILED;
     }
   }
 
-  private void print(List<Staged> differing) {
+  private void print(List<PlannedChange> differing) {
     PrintWriter out = spec.commandLine().getOut();
     ArrayNode json = Json.MAPPER.createArrayNode();
-    for (Staged one : differing) {
+    for (PlannedChange one : differing) {
       List<String> lines = LineDiff.of(oldLines(one), newLines(one));
       if (policy.json) {
         var entry = json.addObject();
@@ -64,14 +64,14 @@ final class DiffCommand implements Callable<Integer> {
     }
   }
 
-  private static List<String> oldLines(Staged one) {
+  private static List<String> oldLines(PlannedChange one) {
     return one.old()
         .map(old -> ResourceYaml.print(old.key(), OptionalLong.empty(), old.body()))
         .map(text -> text.lines().toList())
         .orElse(List.of());
   }
 
-  private static List<String> newLines(Staged one) {
+  private static List<String> newLines(PlannedChange one) {
     return ResourceYaml.print(one.document().key(), OptionalLong.empty(), one.document().body())
         .lines()
         .toList();

@@ -78,14 +78,14 @@ final class InitCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     boolean here = where.hosts.isEmpty();
-    Foundation foundation =
+    NewMeshFiles foundation =
         here
-            ? Foundation.onLoopback(
+            ? NewMeshFiles.onLoopback(
                 dir,
                 where.nodes,
                 sites,
-                new Foundation.Ports(apiPort, httpPort, meshPort, portStep))
-            : Foundation.onHosts(dir, where.hosts, sites, apiPort, httpPort, meshPort);
+                new NewMeshFiles.Ports(apiPort, httpPort, meshPort, portStep))
+            : NewMeshFiles.onHosts(dir, where.hosts, sites, apiPort, httpPort, meshPort);
     foundation.write();
     int nodes = here ? where.nodes : where.hosts.size();
     PrintWriter out = spec.commandLine().getOut();
@@ -102,13 +102,13 @@ final class InitCommand implements Callable<Integer> {
     int shown = Math.min(nodes, MAX_SHOWN);
     for (int i = 1; i <= shown; i++) {
       String where = here ? "" : "   # on " + this.where.hosts.get(i - 1);
-      out.println("  rhizome up " + dir.resolve(Foundation.nodeName(i)) + where);
+      out.println("  rhizome up " + dir.resolve(NewMeshFiles.nodeName(i)) + where);
     }
     if (nodes > shown) {
-      out.println("  ... up to " + dir.resolve(Foundation.nodeName(nodes)));
+      out.println("  ... up to " + dir.resolve(NewMeshFiles.nodeName(nodes)));
     }
     String first = new Endpoint(here ? "127.0.0.1" : where.hosts.get(0), apiPort).toString();
-    String as = " --node " + first + " --operator-key " + dir.resolve(Foundation.OPERATOR_KEY);
+    String as = " --node " + first + " --operator-key " + dir.resolve(NewMeshFiles.OPERATOR_KEY);
     out.println("then look at the mesh, and give it a model:");
     out.println("  rhizome nodes" + as);
     out.println("  rhizome model push FILE.onnx --name NAME" + as);

@@ -142,7 +142,7 @@ public final class Main implements Runnable {
             trace.toString().lines().forEach(line -> err.println(line.replace("\t", "    ")));
           }
           List<String> problems =
-              e instanceof ConfigException config ? config.problems() : List.of(Complaint.of(e));
+              e instanceof ConfigException config ? config.problems() : List.of(ErrorText.of(e));
           err.println("rhizome: " + problems.get(0));
           problems.stream().skip(1).forEach(err::println);
           err.flush();

@@ -5,7 +5,7 @@ import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
@@ -62,8 +62,8 @@ final class ModelPublisher {
   int publish(String name, LocalModel local, CommandSpec spec) throws Exception {
     List<TensorSpec> in = specs("input", inputs, local.inputs());
     List<TensorSpec> out = specs("output", outputs, local.outputs());
-    List<Step> before = steps.before();
-    List<Step> after = steps.after();
+    List<ProcessingStep> before = steps.before();
+    List<ProcessingStep> after = steps.after();
     Optional<RepositoryTask> task =
         before.isEmpty() && after.isEmpty()
             ? RepositoryTask.find(local.repository(), in, out, spec.commandLine().getErr())

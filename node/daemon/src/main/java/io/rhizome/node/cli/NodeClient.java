@@ -235,7 +235,7 @@ final class NodeClient implements AutoCloseable {
     private Status explain(Status status) {
       Throwable cause = status.getCause();
       CertificateException untrusted =
-          cause == null ? null : Complaint.find(cause, CertificateException.class);
+          cause == null ? null : ErrorText.find(cause, CertificateException.class);
       boolean usualRestPort = address.endpoint().port() == NodeAddress.REST_PORT;
       if (untrusted != null && !usualRestPort) {
         return Status.UNAUTHENTICATED.withDescription(untrusted.getMessage());
@@ -248,8 +248,8 @@ final class NodeClient implements AutoCloseable {
       }
       if (status.getCode() == Status.Code.UNAVAILABLE && cause != null) {
         String reason =
-            Complaint.find(cause, ConnectException.class) != null
-                    || Complaint.find(cause, UnknownHostException.class) != null
+            ErrorText.find(cause, ConnectException.class) != null
+                    || ErrorText.find(cause, UnknownHostException.class) != null
                 ? "; is the node up? start it with: rhizome up DIR"
                 : "; the connection broke: " + cause.getMessage();
         return status.withDescription("cannot reach " + address + reason);

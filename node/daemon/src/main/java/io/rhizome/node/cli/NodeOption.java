@@ -89,7 +89,7 @@ final class NodeOption {
                   client.address(),
                   nodes.stream().map(NodeChoice::name).sorted().collect(Collectors.joining(", ")));
     } catch (StatusRuntimeException e) {
-      reason = Complaint.of(e);
+      reason = ErrorText.of(e);
     }
     try {
       var unused = InetAddress.getByName(address);

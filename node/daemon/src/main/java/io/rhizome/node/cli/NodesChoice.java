@@ -82,7 +82,7 @@ final class NodesChoice {
     try (NodeClient client = node.connectTo(info)) {
       return action.run(client, name + ": ");
     } catch (Exception e) {
-      err.println("rhizome: " + name + ": " + Complaint.of(e));
+      err.println("rhizome: " + name + ": " + ErrorText.of(e));
       return Main.FAILED;
     }
   }

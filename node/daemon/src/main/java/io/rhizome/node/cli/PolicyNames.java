@@ -10,7 +10,7 @@ import io.rhizome.node.identity.admission.RevokedBody;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.Kind;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -151,7 +151,7 @@ final class PolicyNames {
                         .formatted(
                             kind.text().toLowerCase(Locale.ROOT),
                             text,
-                            Nearest.suggestion(
+                            Suggestions.suggestion(
                                 "",
                                 text,
                                 view.snapshot().list(kind.text()).values().stream()
@@ -175,7 +175,7 @@ final class PolicyNames {
     if (all.contains(kind)) {
       return kind;
     }
-    String near = Nearest.of(kind, all).map(one -> "; did you mean '" + one + "'?").orElse(";");
+    String near = Suggestions.of(kind, all).map(one -> "; did you mean '" + one + "'?").orElse(";");
     throw new ConfigException(
         "unknown kind '%s'%s kinds are %s".formatted(kind, near, String.join(", ", all)));
   }

@@ -53,9 +53,9 @@ final class PrepareCommand implements Callable<Integer> {
     Path dir = Files.createTempDirectory("rhizome-prepare");
     try {
       List<Integer> free = freePorts(3);
-      Foundation.Ports ports = new Foundation.Ports(free.get(0), free.get(1), free.get(2), 1);
-      Foundation.onLoopback(dir, 1, List.of(), ports).write();
-      try (Node node = start(dir.resolve(Foundation.nodeName(1)))) {
+      NewMeshFiles.Ports ports = new NewMeshFiles.Ports(free.get(0), free.get(1), free.get(2), 1);
+      NewMeshFiles.onLoopback(dir, 1, List.of(), ports).write();
+      try (Node node = start(dir.resolve(NewMeshFiles.nodeName(1)))) {
         useHttp(node);
         letJoin(node, dir);
         LocalExecutor.prepare();
@@ -75,7 +75,7 @@ final class PrepareCommand implements Callable<Integer> {
 
   /** Another node joins, as people let one, and both see each other. */
   private static void letJoin(Node node, Path dir) throws IOException, InterruptedException {
-    String key = dir.resolve(Foundation.OPERATOR_KEY).toString();
+    String key = dir.resolve(NewMeshFiles.OPERATOR_KEY).toString();
     String address = node.apiEndpoint().toString();
     String token = eventually("token", "create", "--node", address, "--operator-key", key).trim();
     Path joiner = dir.resolve("joiner");

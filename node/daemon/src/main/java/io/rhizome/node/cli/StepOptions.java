@@ -2,7 +2,7 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.config.ConfigException;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,13 +35,13 @@ final class StepOptions {
       description = "The classes' names for topk, one a line, class 0 first.")
   @Nullable Path labels;
 
-  List<Step> before() {
+  List<ProcessingStep> before() {
     return parse("--preprocess", preprocess);
   }
 
   /** With the labels as arguments of the last step. */
-  List<Step> after() throws IOException {
-    List<Step> steps = parse("--postprocess", postprocess);
+  List<ProcessingStep> after() throws IOException {
+    List<ProcessingStep> steps = parse("--postprocess", postprocess);
     if (labels == null) {
       return steps;
     }
@@ -49,12 +49,12 @@ final class StepOptions {
       throw new ConfigException(
           "--labels are for topk: pass --postprocess \"softmax topk(1)\" too");
     }
-    Step last = steps.get(steps.size() - 1);
+    ProcessingStep last = steps.get(steps.size() - 1);
     List<String> arguments = new ArrayList<>(last.arguments());
-    List<Step> labelled = new ArrayList<>(steps.subList(0, steps.size() - 1));
+    List<ProcessingStep> labelled = new ArrayList<>(steps.subList(0, steps.size() - 1));
     arguments.addAll(labels(labels));
     try {
-      labelled.add(new Step(last.op(), arguments));
+      labelled.add(new ProcessingStep(last.op(), arguments));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(labels + ": " + e.getMessage(), e);
     }
@@ -75,9 +75,9 @@ final class StepOptions {
     return names;
   }
 
-  private static List<Step> parse(String option, String text) {
+  private static List<ProcessingStep> parse(String option, String text) {
     try {
-      return Step.parseAll(text);
+      return ProcessingStep.parseAll(text);
     } catch (IllegalArgumentException e) {
       throw new ConfigException(option + ": " + e.getMessage(), e);
     }

@@ -8,7 +8,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.identity.admission.Admissions;
 import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView nobody;
-  private final PolicyAdmitted admitted;
+  private final PolicyAdmittedMembers admitted;
   private volatile @Nullable GossipLoop gossip;
   private volatile @Nullable Latest latest;
 
   private record Latest(long gossiped, long admitted, MembershipView view) {}
 
-  public Membership(NodeId self, PolicyAdmitted admitted) {
+  public Membership(NodeId self, PolicyAdmittedMembers admitted) {
     this.nobody = new MembershipView(self, 0, new TreeMap<>());
     this.admitted = admitted;
   }

@@ -9,7 +9,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.discovery.LanDiscovery;
 import io.rhizome.node.discovery.OwnAddress;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,7 +39,7 @@ public final class NodeAdvertisement {
 
   /** What it says of itself: as configured, then as admitted; and what people call it. */
   public static SortedMap<String, String> labels(
-      NodeConfig config, NodeId id, PolicyAdmitted admitted) {
+      NodeConfig config, NodeId id, PolicyAdmittedMembers admitted) {
     SortedMap<String, String> all = new TreeMap<>(config.labels());
     all.putAll(admitted.labels(id));
     String name =

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.text.Printable;
 import io.rhizome.text.Durations;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -386,7 +386,7 @@ final class Settings {
               : "unknown key '"
                   + key
                   + "'"
-                  + Nearest.of(key, known)
+                  + Suggestions.of(key, known)
                       .map(near -> "; did you mean '" + near + "'?")
                       .orElse("; remove it, or run the newer release that knows it"));
     }
@@ -410,7 +410,7 @@ final class Settings {
     for (String name : new TreeSet<>(environment.keySet())) {
       boolean ours = name.startsWith(PREFIX) && !names.contains(name) && !OTHERS.contains(name);
       if (ours && !name.startsWith(variable("labels."))) {
-        Nearest.of(name.substring(PREFIX.length()), suffixes(names))
+        Suggestions.of(name.substring(PREFIX.length()), suffixes(names))
             .ifPresent(
                 near -> stray.add(name + ": no key has it; did you mean '" + PREFIX + near + "'?"));
       }

@@ -50,10 +50,10 @@ public final class MeshTls {
 
   private final Identity self;
   private final X509Certificate certificate;
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
 
   /** TLS as this node. */
-  public MeshTls(Identity self, Admitted admitted) {
+  public MeshTls(Identity self, AdmittedMembers admitted) {
     this.self = self;
     this.certificate = self.certificate();
     this.admitted = admitted;

@@ -16,7 +16,7 @@ public final class OperatorProofs {
   private static final byte[] DOMAIN = Signing.domain("rhizome-admin-v1");
 
   private final NodeId self;
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
   private final Nonces nonces;
 
   /**
@@ -24,7 +24,7 @@ public final class OperatorProofs {
    *
    * @param nanoClock such as {@link System#nanoTime}
    */
-  public OperatorProofs(NodeId self, Admitted admitted, LongSupplier nanoClock) {
+  public OperatorProofs(NodeId self, AdmittedMembers admitted, LongSupplier nanoClock) {
     this.self = self;
     this.admitted = admitted;
     this.nonces = new Nonces(nanoClock);

@@ -4,7 +4,7 @@ package io.rhizome.node.identity;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.text.InputException;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import io.rhizome.text.TextFiles;
 import io.rhizome.text.YamlDocument;
 import io.rhizome.text.YamlRecords;
@@ -100,7 +100,10 @@ public final class Roster {
       for (String label : labels.keySet()) {
         if (!LABELS.contains(label)) {
           throw new IllegalArgumentException(
-              "labels has an unknown key '" + label + "'" + Nearest.suggestion("", label, LABELS));
+              "labels has an unknown key '"
+                  + label
+                  + "'"
+                  + Suggestions.suggestion("", label, LABELS));
         }
       }
     }

@@ -18,10 +18,10 @@ public final class Signing implements RecordAuthority, Signers {
   private static final byte[] RECORD = domain("rhizome-record-v1");
 
   private final Identity self;
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
 
   /** Signs with this node's key and checks against the admitted set. */
-  public Signing(Identity self, Admitted admitted) {
+  public Signing(Identity self, AdmittedMembers admitted) {
     this.self = self;
     this.admitted = admitted;
   }

@@ -23,10 +23,10 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.protocol.RequestHead;
-import io.rhizome.node.serving.Arrival;
 import io.rhizome.node.serving.GrpcReply;
+import io.rhizome.node.serving.InboundRequest;
+import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.Serving;
-import io.rhizome.node.serving.StreamArrival;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -108,7 +108,7 @@ final class ForwardService {
     Request request = request(hop, message.length);
     Cancellable running =
         serving.serve(
-            new Arrival(
+            new InboundRequest(
                 message, request, arrived + budget, loops.timers(), serving.caller(headers)),
             new GrpcReply(call, error -> trailers(serving.report(request, error, arrived))));
     return running::cancel;
@@ -129,7 +129,7 @@ final class ForwardService {
     long deadline = budget > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : arrived + budget;
     Request request = request(hop, message.body().length);
     return serving.stream(
-        new StreamArrival(message, request, deadline, loops.timers(), serving.caller(headers)),
+        new InboundStream(message, request, deadline, loops.timers(), serving.caller(headers)),
         new GrpcStreamReply(call, error -> trailers(serving.report(request, error, arrived))));
   }
 

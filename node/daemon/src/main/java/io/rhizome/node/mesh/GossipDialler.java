@@ -13,7 +13,7 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.transport.Streams;
+import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
@@ -54,7 +54,7 @@ final class GossipDialler {
             .eventLoopGroup(loop)
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                (int) TimeUnit.SECONDS.toMillis(Streams.DIAL_SECONDS))
+                (int) TimeUnit.SECONDS.toMillis(StreamTransport.DIAL_SECONDS))
             .sslContext(tls)
             .directExecutor()
             .disableRetry()
@@ -82,7 +82,7 @@ final class GossipDialler {
     GossipStream start() {
       call.start(this, new Metadata());
       call.request(1);
-      later(this::giveUp, Streams.DIAL_SECONDS);
+      later(this::giveUp, StreamTransport.DIAL_SECONDS);
       return stream;
     }
 

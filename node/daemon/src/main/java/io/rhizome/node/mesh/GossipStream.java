@@ -4,7 +4,7 @@ package io.rhizome.node.mesh;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.transport.Streams;
+import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -96,7 +96,7 @@ final class GossipStream {
 
   /** Sends as soon as it can, unless too much waits already. */
   void send(byte[] packet) {
-    if (!over && waitingBytes + packet.length <= Streams.MAX_UNSENT_BYTES) {
+    if (!over && waitingBytes + packet.length <= StreamTransport.MAX_UNSENT_BYTES) {
       waiting.addLast(packet);
       waitingBytes += packet.length;
       flush();

@@ -9,10 +9,10 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.transport.Streams;
+import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Of the streams that one peer opened the newest is kept; an address that could not be dialled
  * is left alone for a while, each time for longer.
  */
-public final class GossipStreams implements Streams, BindableService, AutoCloseable {
+public final class GossipStreams implements StreamTransport, BindableService, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GossipStreams.class);
   private static final int MAX_PACKET_BYTES = 1_200;
   private static final int MAX_PAUSES = 256;
@@ -48,7 +48,7 @@ public final class GossipStreams implements Streams, BindableService, AutoClosea
   private static final Receiver NOBODY = (peer, from, packet) -> {};
 
   private final NodeId self;
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
   private final LongSupplier nanoClock;
   private final GossipDialler dialler;
   private final java.util.concurrent.Future<?> sweep;
@@ -61,13 +61,13 @@ public final class GossipStreams implements Streams, BindableService, AutoClosea
   private record Pause(long untilNanos, long nanos) {}
 
   /** Streams of that node; {@link SSLException} where TLS cannot be set up. */
-  public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, Admitted admitted)
+  public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, AdmittedMembers admitted)
       throws SSLException {
     this(self, loops, tls, admitted, System::nanoTime);
   }
 
   GossipStreams(
-      NodeId self, EventLoops loops, MeshTls tls, Admitted admitted, LongSupplier nanoClock)
+      NodeId self, EventLoops loops, MeshTls tls, AdmittedMembers admitted, LongSupplier nanoClock)
       throws SSLException {
     this.self = self;
     this.admitted = admitted;

@@ -20,7 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells other nodes of epochs, and learns from them; {@link AcquaintanceService} is the other end.
+ * Tells other nodes of epochs, and learns from them; {@link EpochExchangeService} is the other end.
  */
 public final class GrpcEpochExchange {
   private static final long ASK_SECONDS = 3;

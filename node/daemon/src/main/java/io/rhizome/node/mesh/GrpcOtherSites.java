@@ -137,7 +137,8 @@ public final class GrpcOtherSites implements OtherSites {
         ask(
             site,
             node -> {
-              Sending<HandOverPart, HandOverResponse> sending = new Sending<>();
+              BlockingClientStream<HandOverPart, HandOverResponse> sending =
+                  new BlockingClientStream<>();
               JobExchangeGrpc.newStub(node).withDeadline(deadline).handOver(sending);
               try {
                 return sending.run(

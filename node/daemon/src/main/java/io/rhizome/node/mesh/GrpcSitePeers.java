@@ -26,7 +26,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.Journal;
 import io.rhizome.node.jobs.JournalEntry;
 import io.rhizome.node.jobs.SitePeers;
-import io.rhizome.node.jobs.ignite.Neighbour;
+import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Digest;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class GrpcSitePeers implements SitePeers {
   private final String site;
   private final ConcurrentMap<NodeId, Said> said = new ConcurrentHashMap<>();
 
-  private record Said(Neighbour.Part part, long wallMillis, long atNanos) {}
+  private record Said(SitePeer.Part part, long wallMillis, long atNanos) {}
 
   /**
    * Peers over these channels.
@@ -101,13 +101,12 @@ public final class GrpcSitePeers implements SitePeers {
   }
 
   /** What they said last. Any thread; does not block. */
-  public Collection<Neighbour> neighbours() {
-    List<Neighbour> neighbours = new ArrayList<>();
+  public Collection<SitePeer> neighbours() {
+    List<SitePeer> neighbours = new ArrayList<>();
     members()
         .forEach(
             (name, id) ->
-                neighbours.add(
-                    new Neighbour(name, Optional.ofNullable(fresh(id)).map(Said::part))));
+                neighbours.add(new SitePeer(name, Optional.ofNullable(fresh(id)).map(Said::part))));
     return neighbours;
   }
 
@@ -217,7 +216,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   @Override
   public void keep(String peer, JournalEntry entry, Journal from) throws IOException {
-    Sending<JobPart, KeepJobResponse> sending = new Sending<>();
+    BlockingClientStream<JobPart, KeepJobResponse> sending = new BlockingClientStream<>();
     SiteServiceGrpc.newStub(channel(peer))
         .withDeadlineAfter(seconds(entry.bytes()), TimeUnit.SECONDS)
         .keepJob(sending);

@@ -80,7 +80,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
 
   /** The caller's site; {@link IllegalArgumentException} where it has none. */
   private String site() {
-    Member caller = membership.get().members().get(Caller.KEY.get());
+    Member caller = membership.get().members().get(CallingPeer.KEY.get());
     String site = caller == null ? "" : SiteMessages.site(caller);
     if (site.isEmpty()) {
       throw new IllegalArgumentException("a node without a label 'site' hands nothing over");
@@ -226,7 +226,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
           long bytes = 0;
           while (!pages.ended() && bytes < PAGE_BYTES) {
             for (ItemResult result : pages.next()) {
-              Pacing.await(call, call::isCancelled, RESULT_SECONDS);
+              BlockingFlowControl.await(call, call::isCancelled, RESULT_SECONDS);
               call.onNext(message(result));
               bytes += result.value().length;
             }

@@ -17,8 +17,8 @@ import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.JoinDesk;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
+import io.rhizome.node.identity.admission.JoinHandler;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
 import java.security.PublicKey;
@@ -27,12 +27,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 
 /** The door of the mesh. Who asks is the TLS identity, nothing in a message. Does not block. */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
-  private final JoinDesk desk;
-  private final PolicyAdmitted admitted;
+  private final JoinHandler desk;
+  private final PolicyAdmittedMembers admitted;
   private final PolicyStore store;
 
   /** A door that leads to that desk. */
-  public JoinService(JoinDesk desk, PolicyAdmitted admitted, PolicyStore store) {
+  public JoinService(JoinHandler desk, PolicyAdmittedMembers admitted, PolicyStore store) {
     this.desk = desk;
     this.admitted = admitted;
     this.store = store;
@@ -50,7 +50,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
     PublicKey joiner;
     try {
-      joiner = MeshTls.peerKey(Caller.SESSION.get());
+      joiner = MeshTls.peerKey(CallingPeer.SESSION.get());
     } catch (SSLPeerUnverifiedException e) {
       observer.onError(Status.UNAUTHENTICATED.withDescription(e.getMessage()).asRuntimeException());
       return;
@@ -85,7 +85,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
 
   @Override
   public void getMeshKey(GetMeshKeyRequest request, StreamObserver<GetMeshKeyResponse> observer) {
-    NodeId caller = Caller.KEY.get();
+    NodeId caller = CallingPeer.KEY.get();
     Admissions now = admitted.now();
     Optional<Bytes> key = now.meshKey();
     Optional<String> revocation = now.revocation(caller);
@@ -94,7 +94,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       return;
     }
     if (!now.isNode(caller) || key.isEmpty()) {
-      observer.onError(OnlyAdmitted.refusal(caller).asRuntimeException());
+      observer.onError(AdmittedPeerInterceptor.refusal(caller).asRuntimeException());
       return;
     }
     observer.onNext(

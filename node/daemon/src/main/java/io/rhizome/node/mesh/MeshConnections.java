@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,10 +24,10 @@ final class MeshConnections {
   private static final int MAX_STRANGERS = 64;
   private static final long STRANGER_SECONDS = 30;
 
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
   private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
   private final AtomicInteger strangers = new AtomicInteger();
-  private final Handshakes handshakes = new Handshakes();
+  private final HandshakeLimit handshakes = new HandshakeLimit();
 
   private static final class Connection {
     final Channel channel;
@@ -40,7 +40,7 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(Admitted admitted) {
+  MeshConnections(AdmittedMembers admitted) {
     this.admitted = admitted;
   }
 

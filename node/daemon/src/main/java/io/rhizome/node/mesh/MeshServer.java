@@ -8,7 +8,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.protocol.RawMessages;
@@ -54,7 +54,7 @@ public final class MeshServer implements AutoCloseable {
       InetSocketAddress address,
       MeshTls tls,
       NodeId self,
-      Admitted admitted,
+      AdmittedMembers admitted,
       Serving serving,
       Models models,
       List<? extends BindableService> services,
@@ -64,7 +64,7 @@ public final class MeshServer implements AutoCloseable {
       int maxMessageBytes)
       throws IOException {
     MeshConnections connections = new MeshConnections(admitted);
-    OnlyAdmitted only = new OnlyAdmitted(admitted);
+    AdmittedPeerInterceptor only = new AdmittedPeerInterceptor(admitted);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .channelFactory(() -> connections.watched(loops.newServerChannel()))
@@ -84,11 +84,11 @@ public final class MeshServer implements AutoCloseable {
                 ServerInterceptors.intercept(
                     new ForwardService(self, serving, loops, MAX_BUDGET_NANOS).definition(), only))
             .addService(ServerInterceptors.intercept(new ModelService(models), only))
-            .addService(ServerInterceptors.intercept(join, new Caller()));
+            .addService(ServerInterceptors.intercept(join, new CallingPeer()));
     new CallMemory(serving.inFlightBytes(), method -> largestMessage(method, maxMessageBytes))
         .countCallsOf(builder);
     for (BindableService service : services) {
-      builder.addService(ServerInterceptors.intercept(service, new Caller(), only));
+      builder.addService(ServerInterceptors.intercept(service, new CallingPeer(), only));
     }
     return new MeshServer(builder.build().start(), connections);
   }

@@ -76,7 +76,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       observer.onError(noVote());
       return;
     }
-    Proposing.answer(store, proposal -> {}, request, observer);
+    ProposalResponder.answer(store, proposal -> {}, request, observer);
   }
 
   private RuntimeException noVote() {

@@ -33,7 +33,7 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
   public void call(RaftRequest request, StreamObserver<RaftResponse> observer) {
     var unused =
         transport
-            .received(Caller.KEY.get(), request.getSubject(), request.getBody().toByteArray())
+            .received(CallingPeer.KEY.get(), request.getSubject(), request.getBody().toByteArray())
             .whenComplete(
                 (body, failure) -> {
                   if (failure != null) {
@@ -53,7 +53,7 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
 
   @Override
   public void invite(InviteRequest request, StreamObserver<InviteResponse> observer) {
-    NodeId from = Caller.KEY.get();
+    NodeId from = CallingPeer.KEY.get();
     List<NodeId> voters;
     try {
       voters = request.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList();

@@ -23,7 +23,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.Journal;
 import io.rhizome.node.jobs.JournalEntry;
-import io.rhizome.node.jobs.ignite.Neighbour;
+import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Journal journal;
-  private final Supplier<Neighbour.Part> part;
+  private final Supplier<SitePeer.Part> part;
   private final LongSupplier wallMillis;
   private final Predicate<NodeId> ofSite;
 
@@ -52,7 +52,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
    */
   public SiteJobService(
       Journal journal,
-      Supplier<Neighbour.Part> part,
+      Supplier<SitePeer.Part> part,
       LongSupplier wallMillis,
       Predicate<NodeId> ofSite) {
     this.journal = journal;
@@ -80,7 +80,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   }
 
   private void requireOfSite() {
-    if (!ofSite.test(Caller.KEY.get())) {
+    if (!ofSite.test(CallingPeer.KEY.get())) {
       throw Status.PERMISSION_DENIED
           .withDescription("jobs are kept within a site, and that node is of another")
           .asRuntimeException();
@@ -224,7 +224,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     journal.read(
         entry,
         piece -> {
-          Pacing.await(call, call::isCancelled);
+          BlockingFlowControl.await(call, call::isCancelled);
           call.onNext(
               JobPart.newBuilder().setItems(UnsafeByteOperations.unsafeWrap(piece)).build());
         });
@@ -277,7 +277,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
           .list(
               request.getJobsList().stream().map(JobId::new).toList(),
               (job, digest) -> {
-                Pacing.await(call, call::isCancelled);
+                BlockingFlowControl.await(call, call::isCancelled);
                 call.onNext(
                     KeptAnswer.newBuilder()
                         .setJob(job.text())

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.mesh.v1.GetPartResponse;
 import io.rhizome.mesh.v1.SiteGroup;
 import io.rhizome.node.jobs.Job;
-import io.rhizome.node.jobs.ignite.Neighbour;
+import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.node.protocol.MalformedException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -39,7 +39,7 @@ final class SiteMessages {
     return Job.read(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
 
-  static GetPartResponse toMessage(Neighbour.Part part, long wallMillis) {
+  static GetPartResponse toMessage(SitePeer.Part part, long wallMillis) {
     GetPartResponse.Builder message =
         GetPartResponse.newBuilder()
             .setHost(part.store().getHostString())
@@ -57,16 +57,16 @@ final class SiteMessages {
     return message.build();
   }
 
-  static Neighbour.Part fromMessage(GetPartResponse message) throws MalformedException {
+  static SitePeer.Part fromMessage(GetPartResponse message) throws MalformedException {
     if (message.getPort() < 1 || message.getPort() > MAX_PORT || message.getHost().isEmpty()) {
       throw new MalformedException("a store at " + message.getHost() + ":" + message.getPort());
     }
     SiteGroup group = message.getGroup();
-    return new Neighbour.Part(
+    return new SitePeer.Part(
         InetSocketAddress.createUnresolved(message.getHost(), message.getPort()),
         message.getUsed(),
         message.hasGroup()
-            ? Optional.of(new Neighbour.Group(group.getLead(), group.getNodes(), group.getWrites()))
+            ? Optional.of(new SitePeer.Group(group.getLead(), group.getNodes(), group.getWrites()))
             : Optional.empty());
   }
 }

@@ -11,12 +11,13 @@ final class FetchProgress {
   private final SignedManifest manifest;
   private final long total;
   private final Consumer<LoadProgress> listener;
-  private final Transfers transfers;
+  private final TransferCounters transfers;
   private long files;
   private long file;
   private long fetched;
 
-  FetchProgress(SignedManifest manifest, Consumer<LoadProgress> listener, Transfers transfers) {
+  FetchProgress(
+      SignedManifest manifest, Consumer<LoadProgress> listener, TransferCounters transfers) {
     this.manifest = manifest;
     this.total = manifest.manifest().files().stream().mapToLong(Manifest.File::bytes).sum();
     this.listener = listener;

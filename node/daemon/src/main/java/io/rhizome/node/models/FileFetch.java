@@ -8,7 +8,7 @@ import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.PartialFile;
 import io.rhizome.store.swarm.Download;
-import io.rhizome.store.swarm.Step;
+import io.rhizome.store.swarm.DownloadStep;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.BitSet;
@@ -56,19 +56,19 @@ final class FileFetch {
   private final SortedSet<NodeId> senders = new TreeSet<>();
   private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
   private long settledTo;
-  private @Nullable Step end;
+  private @Nullable DownloadStep end;
 
   private sealed interface Answer {
-    Step.Ask ask();
+    DownloadStep.Ask ask();
   }
 
-  private record Arrived(Step.Ask ask, boolean requestsWait) implements Answer {}
+  private record Arrived(DownloadStep.Ask ask, boolean requestsWait) implements Answer {}
 
-  private record Wrong(Step.Ask ask) implements Answer {}
+  private record Wrong(DownloadStep.Ask ask) implements Answer {}
 
-  private record Refused(Step.Ask ask, Throwable why) implements Answer {}
+  private record Refused(DownloadStep.Ask ask, Throwable why) implements Answer {}
 
-  private record Unwritten(Step.Ask ask, IOException why) implements Answer {}
+  private record Unwritten(DownloadStep.Ask ask, IOException why) implements Answer {}
 
   /**
    * A fetch of what is missing.
@@ -129,7 +129,7 @@ final class FileFetch {
       calls.values().forEach(call -> call.cancel(true));
     }
     awaitSettled();
-    if (end instanceof Step.Failed failed) {
+    if (end instanceof DownloadStep.Failed failed) {
       throw new ModelException(Code.UNAVAILABLE, failed.why());
     }
     return senders;
@@ -167,11 +167,11 @@ final class FileFetch {
     }
   }
 
-  private void act(List<Step> steps) {
-    for (Step step : steps) {
-      if (step instanceof Step.Ask ask) {
+  private void act(List<DownloadStep> steps) {
+    for (DownloadStep step : steps) {
+      if (step instanceof DownloadStep.Ask ask) {
         ask(ask);
-      } else if (step instanceof Step.Cancel cancel) {
+      } else if (step instanceof DownloadStep.Cancel cancel) {
         CompletableFuture<?> call = calls.remove(cancel.ask().number());
         if (call != null) {
           call.cancel(true);
@@ -182,7 +182,7 @@ final class FileFetch {
     }
   }
 
-  private void ask(Step.Ask ask) {
+  private void ask(DownloadStep.Ask ask) {
     Chunk chunk = index.chunks().get(ask.chunk());
     CompletableFuture<ModelSource.Fetched> call =
         source.chunk(ask.peer(), file.digest(), chunk).toCompletableFuture();
@@ -194,7 +194,7 @@ final class FileFetch {
                     failure != null ? new Refused(ask, failure) : write(ask, chunk, fetched)));
   }
 
-  private Answer write(Step.Ask ask, Chunk chunk, ModelSource.Fetched fetched) {
+  private Answer write(DownloadStep.Ask ask, Chunk chunk, ModelSource.Fetched fetched) {
     try {
       return partial.write(chunk, fetched.bytes())
           ? new Arrived(ask, fetched.requestsWait())
@@ -204,8 +204,8 @@ final class FileFetch {
     }
   }
 
-  private List<Step> told(Answer answer) throws IOException {
-    Step.Ask ask = answer.ask();
+  private List<DownloadStep> told(Answer answer) throws IOException {
+    DownloadStep.Ask ask = answer.ask();
     if (calls.remove(ask.number()) == null) {
       return List.of();
     }
@@ -214,7 +214,7 @@ final class FileFetch {
     if (answer instanceof Arrived arrived) {
       senders.add(ask.peer());
       here.set(ask.chunk());
-      List<Step> steps = download.onChunk(now, ask, arrived.requestsWait());
+      List<DownloadStep> steps = download.onChunk(now, ask, arrived.requestsWait());
       progress.arrived(chunk.length(), download.peersAsked());
       settle();
       return steps;
@@ -231,7 +231,7 @@ final class FileFetch {
     return download.onWrongBytes(now, ask);
   }
 
-  private void warn(Step.Ask ask, Chunk chunk, String what) {
+  private void warn(DownloadStep.Ask ask, Chunk chunk, String what) {
     LOG.warn(
         "chunk at {} of file '{}' ({}) not got from node {}: {}",
         chunk.offset(),

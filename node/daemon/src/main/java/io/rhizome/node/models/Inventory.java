@@ -4,11 +4,11 @@ package io.rhizome.node.models;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.ModelException.Code;
-import io.rhizome.store.Catalogue;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FileModelStore;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.ManifestCatalogue;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
@@ -35,7 +35,7 @@ final class Inventory {
   private final ModelsConfig config;
   private final FileModelStore store;
   private final DiskReserve reserve;
-  private final Catalogue catalogue;
+  private final ManifestCatalogue catalogue;
   private final ServedSet served;
   private final Consumer<List<Residency>> advertise;
   private final SortedMap<Digest, SignedManifest> loaded = new TreeMap<>();
@@ -53,7 +53,7 @@ final class Inventory {
     this.config = config;
     this.store = store;
     this.reserve = reserve;
-    this.catalogue = new Catalogue(config.maxModels());
+    this.catalogue = new ManifestCatalogue(config.maxModels());
     this.served = served;
     this.advertise = advertise;
     for (SignedManifest manifest : store.manifests()) {
@@ -65,7 +65,7 @@ final class Inventory {
     }
   }
 
-  Optional<Loaded> ready(String name, long version) {
+  Optional<ReadyModel> ready(String name, long version) {
     return ready.find(name, version).filter(model -> !use(model.id()).isClosed());
   }
 

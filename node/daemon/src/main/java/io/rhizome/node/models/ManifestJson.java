@@ -14,10 +14,10 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.NewerFormatException;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -185,13 +185,13 @@ public final class ManifestJson {
     json.writeEndArray();
   }
 
-  private static void writeSteps(JsonGenerator json, String field, List<Step> steps)
+  private static void writeSteps(JsonGenerator json, String field, List<ProcessingStep> steps)
       throws IOException {
     if (steps.isEmpty()) {
       return;
     }
     json.writeArrayFieldStart(field);
-    for (Step step : steps) {
+    for (ProcessingStep step : steps) {
       json.writeStartObject();
       json.writeArrayFieldStart("arguments");
       for (String argument : step.arguments()) {
@@ -204,7 +204,7 @@ public final class ManifestJson {
     json.writeEndArray();
   }
 
-  private static List<Step> steps(String field, JsonNode root) {
+  private static List<ProcessingStep> steps(String field, JsonNode root) {
     if (!root.has(field)) {
       return List.of();
     }
@@ -213,7 +213,7 @@ public final class ManifestJson {
         root.get(field),
         node -> {
           requireFields("an entry of '" + field + "'", node, STEP_FIELDS, List.of());
-          return new Step(
+          return new ProcessingStep(
               text(field + ".op", node.get("op")),
               list(
                   field + ".arguments",
@@ -244,7 +244,7 @@ public final class ManifestJson {
     List<String> known = Arrays.stream(Datatype.values()).map(Datatype::name).toList();
     if (!known.contains(type)) {
       throw new IllegalArgumentException(
-          "unknown datatype '" + type + "'" + Nearest.suggestion("", type, known));
+          "unknown datatype '" + type + "'" + Suggestions.suggestion("", type, known));
     }
     return new TensorSpec(
         text("name", node.get("name")),
@@ -280,7 +280,8 @@ public final class ManifestJson {
       if (!fields.contains(field.getKey()) && !optional.contains(field.getKey())) {
         throw new IllegalArgumentException(
             "unknown field '%s' in %s%s"
-                .formatted(field.getKey(), what, Nearest.suggestion("", field.getKey(), fields)));
+                .formatted(
+                    field.getKey(), what, Suggestions.suggestion("", field.getKey(), fields)));
       }
     }
     for (String field : fields) {

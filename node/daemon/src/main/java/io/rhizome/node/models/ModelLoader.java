@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
 final class ModelLoader {
   private static final Logger LOG = LoggerFactory.getLogger(ModelLoader.class);
 
-  private final Engine engine;
+  private final VerifyingLoader engine;
   private final ModelMemory memory;
 
-  ModelLoader(Engine engine, ModelMemory memory) {
+  ModelLoader(VerifyingLoader engine, ModelMemory memory) {
     this.engine = engine;
     this.memory = memory;
   }

@@ -27,11 +27,11 @@ final class ModelMemory {
   private static final Duration STEP = Duration.ofMillis(10);
 
   private final Executor executor;
-  private final Engine engine;
+  private final VerifyingLoader engine;
   private final Inventory inventory;
   private final Map<Digest, Long> loadNanos = new TreeMap<>();
 
-  ModelMemory(Executor executor, Engine engine, Inventory inventory) {
+  ModelMemory(Executor executor, VerifyingLoader engine, Inventory inventory) {
     this.executor = executor;
     this.engine = engine;
     this.inventory = inventory;
@@ -63,7 +63,7 @@ final class ModelMemory {
       } else if (plan(model, device, false).isEmpty() || System.nanoTime() - giveUpNanos > 0) {
         return;
       } else {
-        Waiting.sleep(STEP, "loading " + model);
+        BoundedWait.sleep(STEP, "loading " + model);
       }
     }
   }

@@ -16,11 +16,11 @@ import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FileModelStore;
-import io.rhizome.store.Garbage;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
+import io.rhizome.store.UnreferencedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -59,12 +59,12 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final Ports ports;
   private final FileModelStore store;
   private final Inventory inventory;
-  private final Fetch fetch;
-  private final Upkeep upkeep;
-  private final Engine engine;
+  private final ModelFetcher fetch;
+  private final FileRepair upkeep;
+  private final VerifyingLoader engine;
   private final ModelLoader loader;
-  private final Operations operations;
-  private final Transfers transfers = new Transfers();
+  private final ModelOperationQueue operations;
+  private final TransferCounters transfers = new TransferCounters();
   private final Set<Digest> repairing = ConcurrentHashMap.newKeySet();
 
   /**
@@ -90,7 +90,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.store = store;
     this.inventory = inventory;
     this.fetch =
-        new Fetch(
+        new ModelFetcher(
             config,
             store,
             ports.source(),
@@ -98,10 +98,10 @@ public final class Models implements ReadyModels, AutoCloseable {
             ports.membership(),
             this::requestsWait,
             transfers);
-    this.upkeep = new Upkeep(store, fetch);
-    this.engine = new Engine(config, store, ports.executor(), ports.signers());
+    this.upkeep = new FileRepair(store, fetch);
+    this.engine = new VerifyingLoader(config, store, ports.executor(), ports.signers());
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
-    this.operations = new Operations(config.maxQueuedOperations());
+    this.operations = new ModelOperationQueue(config.maxQueuedOperations());
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
@@ -150,8 +150,9 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param staged one writer, fully written, for each of its files that is to be taken in; they are
    *     committed or aborted here whatever happens
    */
-  public CompletableFuture<Loaded> importModel(SignedManifest manifest, List<BlobWriter> staged) {
-    CompletableFuture<Loaded> accepted =
+  public CompletableFuture<ReadyModel> importModel(
+      SignedManifest manifest, List<BlobWriter> staged) {
+    CompletableFuture<ReadyModel> accepted =
         operations.submit("push of " + manifest, () -> accept(manifest, staged));
     // Where the operation never ran, its files are still open.
     return accepted.whenComplete((done, failure) -> abort(staged));
@@ -163,7 +164,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param version its counter; 0 for the newest that this node or any in view has
    * @param progress called on any thread, one call at a time; must neither block nor throw
    */
-  public CompletableFuture<Loaded> load(
+  public CompletableFuture<ReadyModel> load(
       String name, long version, Consumer<LoadProgress> progress) {
     return load(name, version, null, progress);
   }
@@ -174,7 +175,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    *
    * @param device null for the one that was chosen before, else for the configured one
    */
-  public CompletableFuture<Loaded> load(
+  public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
     return operations.submit(
         "load of '" + name + "'",
@@ -184,7 +185,7 @@ public final class Models implements ReadyModels, AutoCloseable {
             return fetchAndLoad(manifest, progress);
           }
           requireNotOnOther(manifest, device);
-          Loaded loaded = fetchAndLoad(manifest, device, progress);
+          ReadyModel loaded = fetchAndLoad(manifest, device, progress);
           inventory.choose(manifest, device);
           return loaded;
         });
@@ -200,11 +201,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Loaded> loadStored(String name, long version) {
+  public CompletableFuture<ReadyModel> loadStored(String name, long version) {
     return operations.submit(
         "load of '" + name + "' on demand",
         () -> {
-          Loaded loaded = fetchAndLoad(find(name, version), progress -> {});
+          ReadyModel loaded = fetchAndLoad(find(name, version), progress -> {});
           inventory.use(loaded.id()).begin(System.nanoTime());
           return loaded;
         });
@@ -268,18 +269,18 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param name the model; empty for all
    * @param version its counter, 0 for all versions
    */
-  public CompletableFuture<List<Verified>> verify(String name, long version) {
+  public CompletableFuture<List<FileVerification>> verify(String name, long version) {
     return operations.submit(
         "verification",
         () -> upkeep.verify(name.isEmpty() ? inventory.all() : stored(name, version)));
   }
 
   /** Deletes from the disk what belongs to no model here, or only tells what that would be. */
-  public CompletableFuture<List<Garbage>> collectGarbage(boolean dryRun) {
+  public CompletableFuture<List<UnreferencedFile>> collectGarbage(boolean dryRun) {
     return operations.submit(
         "garbage collection",
         () -> {
-          List<Garbage> garbage = store.garbage();
+          List<UnreferencedFile> garbage = store.garbage();
           if (!dryRun) {
             store.delete(garbage);
           }
@@ -304,7 +305,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   @Override
-  public Optional<Loaded> ready(String name, long version) {
+  public Optional<ReadyModel> ready(String name, long version) {
     return inventory.ready(name, version);
   }
 
@@ -314,7 +315,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /** What went between this node and its peers. */
-  public Transfers transfers() {
+  public TransferCounters transfers() {
     return transfers;
   }
 
@@ -418,7 +419,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     return reloaded;
   }
 
-  private Loaded accept(SignedManifest manifest, List<BlobWriter> staged)
+  private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
     requireAcceptable(manifest);
     if (inventory.get(manifest.id()).isPresent()) {
@@ -441,7 +442,7 @@ public final class Models implements ReadyModels, AutoCloseable {
       }
     }
     inventory.serve(manifest);
-    return new Loaded(manifest.id(), manifest.manifest());
+    return new ReadyModel(manifest.id(), manifest.manifest());
   }
 
   /** Leaves nothing of a refused push behind; what cannot be deleted now is at the next start. */
@@ -520,12 +521,12 @@ public final class Models implements ReadyModels, AutoCloseable {
     }
   }
 
-  private Loaded fetchAndLoad(SignedManifest manifest, Consumer<LoadProgress> progress)
+  private ReadyModel fetchAndLoad(SignedManifest manifest, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     return fetchAndLoad(manifest, inventory.device(manifest), progress);
   }
 
-  private Loaded fetchAndLoad(
+  private ReadyModel fetchAndLoad(
       SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     inventory.requireRoom(manifest);
@@ -542,15 +543,15 @@ public final class Models implements ReadyModels, AutoCloseable {
     }
   }
 
-  private Loaded loadKept(
+  private ReadyModel loadKept(
       SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     if (!inventory.isLoaded(manifest)) {
       loader.load(manifest, device, progress);
     }
     inventory.serve(manifest);
-    Engine.report(progress, Stage.READY, manifest);
-    return new Loaded(manifest.id(), manifest.manifest());
+    VerifyingLoader.report(progress, Stage.READY, manifest);
+    return new ReadyModel(manifest.id(), manifest.manifest());
   }
 
   private List<SignedManifest> stored(String name, long version) throws ModelException {

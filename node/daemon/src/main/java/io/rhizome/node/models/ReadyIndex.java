@@ -14,7 +14,7 @@ import java.util.TreeMap;
 final class ReadyIndex {
   static final ReadyIndex EMPTY = new ReadyIndex(List.of());
 
-  private final SortedMap<String, NavigableMap<Long, Loaded>> models = new TreeMap<>();
+  private final SortedMap<String, NavigableMap<Long, ReadyModel>> models = new TreeMap<>();
 
   ReadyIndex(Collection<SignedManifest> loaded) {
     // Oldest first: of two manifests with one counter, the newer overwrites the older.
@@ -24,11 +24,11 @@ final class ReadyIndex {
             m ->
                 models
                     .computeIfAbsent(m.manifest().name(), name -> new TreeMap<>())
-                    .put(m.manifest().version(), new Loaded(m.id(), m.manifest())));
+                    .put(m.manifest().version(), new ReadyModel(m.id(), m.manifest())));
   }
 
-  Optional<Loaded> find(String name, long version) {
-    NavigableMap<Long, Loaded> versions = models.get(name);
+  Optional<ReadyModel> find(String name, long version) {
+    NavigableMap<Long, ReadyModel> versions = models.get(name);
     if (versions == null) {
       return Optional.empty();
     }

@@ -15,7 +15,7 @@ public interface ReadyModels {
    *
    * @param version its counter, 0 for the newest that is loaded
    */
-  Optional<Loaded> ready(String name, long version);
+  Optional<ReadyModel> ready(String name, long version);
 
   /**
    * Loads a version that this node has on disk, unless it is loaded; only what turns out damaged is
@@ -27,7 +27,7 @@ public interface ReadyModels {
    *
    * @param version its counter
    */
-  CompletableFuture<Loaded> loadStored(String name, long version);
+  CompletableFuture<ReadyModel> loadStored(String name, long version);
 
   /** The requests of a version; each begins and ends there. */
   ModelUse use(Digest id);

@@ -3,7 +3,7 @@ package io.rhizome.node.quorum;
 
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.admission.Founding;
-import io.rhizome.node.identity.admission.PolicyAdmitted;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
 import java.security.SecureRandom;
@@ -23,7 +23,7 @@ public final class BootstrapProposer {
   private final Founding founding;
   private final Identity self;
   private final PolicyStore store;
-  private final PolicyAdmitted admitted;
+  private final PolicyAdmittedMembers admitted;
   private final ScheduledExecutorService thread;
   private final SecureRandom random = new SecureRandom();
   private boolean proposing;
@@ -32,7 +32,7 @@ public final class BootstrapProposer {
       Founding founding,
       Identity self,
       PolicyStore store,
-      PolicyAdmitted admitted,
+      PolicyAdmittedMembers admitted,
       ScheduledExecutorService thread) {
     this.founding = founding;
     this.self = self;

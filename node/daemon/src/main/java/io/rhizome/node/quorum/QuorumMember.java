@@ -46,7 +46,7 @@ public final class QuorumMember implements AutoCloseable {
   private final PolicyStores stores;
   private final PolicySnapshotWriter snapshots;
   private final VoterPlanner planner;
-  private final LeaderUpkeep upkeep;
+  private final VoterReconciler upkeep;
   private final QuorumDriver driver;
 
   /**
@@ -83,7 +83,7 @@ public final class QuorumMember implements AutoCloseable {
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
     planner = new VoterPlanner(ports.admitted(), config.replaceVoterAfter().toNanos(), nanoTime);
     EpochExchange exchange = new EpochExchange(ports.exchange());
-    upkeep = new LeaderUpkeep(planner, exchange, ports);
+    upkeep = new VoterReconciler(planner, exchange, ports);
     driver = new QuorumDriver(config, ports, stores, planner, exchange, blocking, thread, nanoTime);
   }
 

@@ -3,7 +3,7 @@ package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.VotingPolicyStore;
@@ -36,7 +36,7 @@ public record QuorumPorts(
     Function<NodeId, CompletionStage<PeerPolicy>> exchange,
     Epochs epochs,
     Supplier<MembershipView> membership,
-    Admitted admitted) {
+    AdmittedMembers admitted) {
   /** Makes this node a voter. */
   @FunctionalInterface
   public interface VoterOpening {

@@ -2,7 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.policy.VoterChoice;
 import io.rhizome.node.policy.VoterChoice.Candidate;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class VoterPlanner {
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private final Admitted admitted;
+  private final AdmittedMembers admitted;
   private final long goneNanos;
   private final LongSupplier nanoTime;
   private final SortedMap<NodeId, Long> usableSince = new TreeMap<>();
@@ -52,7 +52,7 @@ final class VoterPlanner {
    *
    * @param goneNanos how long a voter must have been gone until another gets its vote
    */
-  VoterPlanner(Admitted admitted, long goneNanos, LongSupplier nanoTime) {
+  VoterPlanner(AdmittedMembers admitted, long goneNanos, LongSupplier nanoTime) {
     this.admitted = admitted;
     this.goneNanos = goneNanos;
     this.nanoTime = nanoTime;

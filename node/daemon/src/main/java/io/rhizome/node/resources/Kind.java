@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.resources;
 
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public enum Kind {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "unknown kind '" + text + "'" + Nearest.suggestion("", text, known())));
+                    "unknown kind '" + text + "'" + Suggestions.suggestion("", text, known())));
   }
 
   private static List<String> known() {

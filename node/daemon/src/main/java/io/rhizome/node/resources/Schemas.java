@@ -8,7 +8,7 @@ import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import io.rhizome.text.YamlDocument;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,7 +86,7 @@ final class Schemas {
       throw new IllegalStateException("no schema of " + kind);
     }
     Optional<Fault> fault = check(schema, document);
-    return fault.isPresent() ? fault : Meaning.check(kind, document);
+    return fault.isPresent() ? fault : SemanticChecks.check(kind, document);
   }
 
   /** The same by a schema alone. */
@@ -108,7 +108,7 @@ final class Schemas {
           "unknown key '"
               + YamlDocument.dotted(pointer)
               + "'"
-              + Nearest.suggestion(prefix(at), property, siblings(schema, error)));
+              + Suggestions.suggestion(prefix(at), property, siblings(schema, error)));
     }
     if (isMissing(error) && property != null) {
       return new Fault(at, "'" + YamlDocument.dotted(at + "/" + property) + "' is missing");

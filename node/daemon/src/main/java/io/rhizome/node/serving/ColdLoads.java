@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.models.Loaded;
+import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -210,7 +210,7 @@ final class ColdLoads {
             .whenComplete((loaded, failure) -> ended(key, load, loaded, failure));
   }
 
-  private void ended(Key key, Load load, @Nullable Loaded loaded, @Nullable Throwable failure) {
+  private void ended(Key key, Load load, @Nullable ReadyModel loaded, @Nullable Throwable failure) {
     String why = failure == null ? null : reason(failure);
     List<Waiter> waiting;
     synchronized (loads) {

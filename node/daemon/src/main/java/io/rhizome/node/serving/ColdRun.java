@@ -19,7 +19,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private static final long MAX_TO_ANSWER_NANOS = 500_000_000L;
 
   private final ColdLoads loads;
-  private final Arrival arrival;
+  private final InboundRequest arrival;
   private final long version;
   private final Executor context;
   private final Supplier<@Nullable Cancellable> run;
@@ -39,7 +39,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
    */
   ColdRun(
       ColdLoads loads,
-      Arrival arrival,
+      InboundRequest arrival,
       long version,
       Executor context,
       Supplier<@Nullable Cancellable> run,

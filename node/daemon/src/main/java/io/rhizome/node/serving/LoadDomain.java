@@ -14,7 +14,8 @@ import java.util.function.LongFunction;
  * @param questions ask peers for the load that these requests meet
  * @param ownLoad the load that they meet at this node
  */
-record LoadDomain(View all, Peers peers, Questions questions, LongFunction<Load> ownLoad) {
+record LoadDomain(
+    ClusterViewBuilder all, Peers peers, LoadProbes questions, LongFunction<Load> ownLoad) {
   /** The mesh at that moment, with the load that these requests meet. */
   ClusterView view(long nowNanos) {
     return all.current(nowNanos, peers, ownLoad);

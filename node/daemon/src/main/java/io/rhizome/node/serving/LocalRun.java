@@ -8,8 +8,8 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.models.Loaded;
 import io.rhizome.node.models.ModelUse;
+import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.scheduler.Request;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Exactly one method of its {@link End} is called, unless it is cancelled: then one may be. Any
  * thread.
  */
-final class LocalRun implements Gate.Run, Executor.Responses, Cancellable {
+final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancellable {
   private static final Marshaller<ModelInferResponse> RESPONSES =
       ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
 
@@ -46,15 +46,15 @@ final class LocalRun implements Gate.Run, Executor.Responses, Cancellable {
   private final String path;
   private final RunTimer timing;
   private final End end;
-  private final Ticket<Gate.Run> ticket;
+  private final Ticket<AdmissionDriver.Run> ticket;
   private @Nullable InputStream response;
   private @Nullable Cancellable running;
   private boolean cancelled;
 
   private LocalRun(
       Serving serving,
-      Arrival arrival,
-      Loaded model,
+      InboundRequest arrival,
+      ReadyModel model,
       ModelUse use,
       InferenceCodec.Decoded decoded,
       String path,
@@ -92,12 +92,12 @@ final class LocalRun implements Gate.Run, Executor.Responses, Cancellable {
    */
   static @Nullable Cancellable begin(
       Serving serving,
-      Arrival arrival,
+      InboundRequest arrival,
       long version,
       String path,
       Tracing.@Nullable Span span,
       End end) {
-    Optional<Loaded> model = serving.models.ready(arrival.request().model(), version);
+    Optional<ReadyModel> model = serving.models.ready(arrival.request().model(), version);
     if (model.isEmpty()) {
       return null;
     }
@@ -126,7 +126,7 @@ final class LocalRun implements Gate.Run, Executor.Responses, Cancellable {
   }
 
   @Override
-  public void run(List<Gate.Run> call) {
+  public void run(List<AdmissionDriver.Run> call) {
     if (call.size() == 1) {
       began(serving.executor.infer(inference, this));
       return;

@@ -22,10 +22,14 @@ final class MessageExecution extends RequestExecution implements Cancellable {
 
   private final VersionFallback versions;
   private final Reply reply;
-  private Arrival arrival;
+  private InboundRequest arrival;
 
   MessageExecution(
-      Serving serving, Arrival arrival, InFlightBytes.Hold hold, Dispatch dispatch, Reply reply) {
+      Serving serving,
+      InboundRequest arrival,
+      InFlightBytes.Hold hold,
+      Dispatch dispatch,
+      Reply reply) {
     super(serving, arrival.request(), arrival.timers(), arrival.caller(), hold, dispatch);
     this.arrival = arrival;
     this.versions = new VersionFallback(arrival.others());
@@ -45,7 +49,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   @Override
   public void onFailed(DispatchError failure) {
     ServingError error = errorOf(failure);
-    Arrival next = versions.next(arrival, error);
+    InboundRequest next = versions.next(arrival, error);
     if (next == null) {
       end(versions.error(error));
     } else {

@@ -10,7 +10,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.serving.Counters.ModelKey;
+import io.rhizome.node.serving.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;

@@ -248,7 +248,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
         new Load(report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()),
         report.elapsedNanos(),
         retryNanos,
-        word == null ? null : RouterWords.read(word),
+        word == null ? null : RouterPayloads.read(word),
         other == null
             ? null
             : new DispatchDriver.Hearsay(

@@ -56,11 +56,11 @@ public final class Serving {
   private static final int STREAM_BYTES = 32 << 10;
 
   final NodeId self;
-  final View view;
+  final ClusterViewBuilder view;
   final Peers peers;
-  final RouterWords words;
+  final RouterPayloads words;
   final LoadDomains domains;
-  final Gate gate;
+  final AdmissionDriver gate;
   final ReadyModels models;
   final ColdLoads coldLoads;
   final Executor executor;
@@ -68,7 +68,7 @@ public final class Serving {
   final AttachedEngines engines;
   final long streamIdleNanos;
   final InFlightBytes inFlightBytes;
-  final Counters counters;
+  final RequestCounters counters;
   final AtomicInteger underWay = new AtomicInteger();
   final AtomicInteger waitingStreams = new AtomicInteger();
   final LongSupplier clock;
@@ -118,7 +118,7 @@ public final class Serving {
       Parts parts,
       ModelAccess access,
       Routing routing,
-      Gate gate,
+      AdmissionDriver gate,
       InFlightBytes inFlightBytes,
       LongSupplier clock,
       Supplier<RandomGenerator> random) {
@@ -138,8 +138,9 @@ public final class Serving {
     this.gate = gate;
     this.peers = new Peers(routing::routers);
     this.view =
-        new View(parts.membership(), this::resident, gate::load, routing, peers, clock.getAsLong());
-    this.words = new RouterWords(self, routing, peers, clock);
+        new ClusterViewBuilder(
+            parts.membership(), this::resident, gate::load, routing, peers, clock.getAsLong());
+    this.words = new RouterPayloads(self, routing, peers, clock);
     this.membership = parts.membership();
     this.domains =
         new LoadDomains(
@@ -150,12 +151,12 @@ public final class Serving {
                     new Peers(routing::engineRouters),
                     now -> engines.load(model),
                     parts.doubt()));
-    this.counters = new Counters(System::currentTimeMillis, peers::ejections);
+    this.counters = new RequestCounters(System::currentTimeMillis, peers::ejections);
   }
 
   private LoadDomain domain(
       String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> doubt) {
-    Questions questions = new Questions(model, known, words, view, forwarder, doubt, clock);
+    LoadProbes questions = new LoadProbes(model, known, words, view, forwarder, doubt, clock);
     return new LoadDomain(view, known, questions, ownLoad);
   }
 
@@ -164,7 +165,7 @@ public final class Serving {
    *
    * @return gives the request up, for a client that went away
    */
-  public Cancellable serve(Arrival arrival, Reply reply) {
+  public Cancellable serve(InboundRequest arrival, Reply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     ServingError refusal =
         refusal(arrival.request(), arrival.timers(), hold, arrival.message().length);
@@ -174,8 +175,8 @@ public final class Serving {
       return () -> {};
     }
     RouteLimits limits = limits(arrival.request());
-    Arrival bound =
-        new Arrival(
+    InboundRequest bound =
+        new InboundRequest(
             arrival.message(),
             bound(arrival.request(), limits),
             bound(arrival.deadlineNanos(), limits),
@@ -194,7 +195,7 @@ public final class Serving {
    *
    * @return asks for chunks of the answer, and cancels the request for a client that went away
    */
-  public EngineCall stream(StreamArrival arrival, StreamReply reply) {
+  public EngineCall stream(InboundStream arrival, StreamReply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     int bytes = arrival.message().body().length + STREAM_BYTES;
     ServingError refusal =
@@ -208,8 +209,8 @@ public final class Serving {
       return EngineCall.NONE;
     }
     RouteLimits limits = limits(arrival.request());
-    StreamArrival bound =
-        new StreamArrival(
+    InboundStream bound =
+        new InboundStream(
             arrival.message(),
             bound(arrival.request(), limits),
             bound(arrival.deadlineNanos(), limits),
@@ -239,7 +240,7 @@ public final class Serving {
   }
 
   /** Routes a request anew, for another version. */
-  Dispatch dispatch(Arrival arrival) {
+  Dispatch dispatch(InboundRequest arrival) {
     return dispatch(arrival.request(), arrival.deadlineNanos(), routing.limits(arrival.request()));
   }
 
@@ -439,7 +440,7 @@ public final class Serving {
   }
 
   /** The mesh as routing sees it. */
-  public View view() {
+  public ClusterViewBuilder view() {
     return view;
   }
 
@@ -449,7 +450,7 @@ public final class Serving {
   }
 
   /** How requests ended here. */
-  public Counters counters() {
+  public RequestCounters counters() {
     return counters;
   }
 }

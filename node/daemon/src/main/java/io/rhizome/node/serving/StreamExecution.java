@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves one request for an engine's model: its answer is a stream. */
 final class StreamExecution extends RequestExecution implements EngineCall {
-  private final StreamArrival arrival;
+  private final InboundStream arrival;
   private final StreamReply reply;
 
   /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
@@ -36,7 +36,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
   StreamExecution(
       Serving serving,
-      StreamArrival arrival,
+      InboundStream arrival,
       InFlightBytes.Hold hold,
       Dispatch dispatch,
       StreamReply reply) {

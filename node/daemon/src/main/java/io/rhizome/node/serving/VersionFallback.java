@@ -24,7 +24,7 @@ final class VersionFallback {
   }
 
   /** The request for the next version; null if there is none, or if no other would do better. */
-  @Nullable Arrival next(Arrival failed, ServingError error) {
+  @Nullable InboundRequest next(InboundRequest failed, ServingError error) {
     if (!mayDoBetter(failed.request(), error.code())) {
       return null;
     }
@@ -37,7 +37,7 @@ final class VersionFallback {
     }
     long version = left.next();
     Request request = failed.request().withVersion(version);
-    return new Arrival(
+    return new InboundRequest(
         ModelNames.renamed(failed.message(), new Target(request.model(), version)),
         request,
         failed.deadlineNanos(),

@@ -5,8 +5,8 @@
  * <p>Start reading at {@link io.rhizome.node.serving.Serving}, which both doors (the public API and
  * the mesh's forward service) call; {@code RequestExecution} serves one request, with the {@link
  * io.rhizome.scheduler.DispatchDriver} that simulations use too. {@link
- * io.rhizome.node.serving.View} makes the {@link io.rhizome.scheduler.ClusterView} that routers
- * see.
+ * io.rhizome.node.serving.ClusterViewBuilder} makes the {@link io.rhizome.scheduler.ClusterView}
+ * that routers see.
  */
 @NullMarked
 package io.rhizome.node.serving;

@@ -14,11 +14,11 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.engines.EngineState;
 import io.rhizome.node.engines.EngineStatus;
-import io.rhizome.node.models.Transfers;
+import io.rhizome.node.models.TransferCounters;
 import io.rhizome.node.policy.PolicyStatus;
-import io.rhizome.node.serving.Counters;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ModelCounters;
+import io.rhizome.node.serving.RequestCounters;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import java.lang.management.GarbageCollectorMXBean;
@@ -57,22 +57,22 @@ final class Meters {
   }
 
   private void bindRequests() {
-    requests(Counters::served, "served");
-    requests(Counters::forwarded, "forwarded");
+    requests(RequestCounters::served, "served");
+    requests(RequestCounters::forwarded, "forwarded");
     for (ErrorCode code : ErrorCode.values()) {
       requests(counters -> counters.failed(code), lower(code));
     }
-    count("rhizome.hops", "Attempts sent to peers", Counters::hops);
-    count("rhizome.retries", "Attempts after the first of a request", Counters::retries);
+    count("rhizome.hops", "Attempts sent to peers", RequestCounters::hops);
+    count("rhizome.retries", "Attempts after the first of a request", RequestCounters::retries);
     count(
         "rhizome.ejections",
         "Times that a peer was left out because attempts there failed",
-        Counters::ejections);
-    registry.getPrometheusRegistry().register(new Latencies(sources.counters()));
+        RequestCounters::ejections);
+    registry.getPrometheusRegistry().register(new RequestDurationMetric(sources.counters()));
     registry.getPrometheusRegistry().register(new TokenMetrics(sources.counters().tokens()));
   }
 
-  private void requests(ToLongFunction<Counters> value, String outcome) {
+  private void requests(ToLongFunction<RequestCounters> value, String outcome) {
     String help = "Requests that ended here: answered by this node, by a peer, or with an error";
     count("rhizome.requests", help, value, "outcome", outcome);
   }
@@ -114,9 +114,9 @@ final class Meters {
     }
     String transferred = "rhizome.transfer.bytes";
     String help = "Bytes of models that went from node to node";
-    Transfers transfers = sources.transfers();
-    count(transferred, help, transfers, Transfers::fetchedBytes, "direction", "in");
-    count(transferred, help, transfers, Transfers::servedBytes, "direction", "out");
+    TransferCounters transfers = sources.transfers();
+    count(transferred, help, transfers, TransferCounters::fetchedBytes, "direction", "in");
+    count(transferred, help, transfers, TransferCounters::servedBytes, "direction", "out");
   }
 
   private long models(Residency.State state) {
@@ -251,7 +251,8 @@ final class Meters {
     return sources.load().get();
   }
 
-  private void count(String name, String help, ToLongFunction<Counters> value, String... tags) {
+  private void count(
+      String name, String help, ToLongFunction<RequestCounters> value, String... tags) {
     count(name, help, sources.counters(), value, tags);
   }
 

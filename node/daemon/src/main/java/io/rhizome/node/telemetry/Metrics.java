@@ -7,9 +7,9 @@ import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.engines.EngineStatus;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.ReadyModels;
-import io.rhizome.node.models.Transfers;
+import io.rhizome.node.models.TransferCounters;
 import io.rhizome.node.policy.PolicyStatus;
-import io.rhizome.node.serving.Counters;
+import io.rhizome.node.serving.RequestCounters;
 import io.rhizome.scheduler.Load;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -43,10 +43,10 @@ public final class Metrics {
    * @param tracing null where off
    */
   public record Sources(
-      Counters counters,
+      RequestCounters counters,
       Supplier<Load> load,
       ReadyModels models,
-      Transfers transfers,
+      TransferCounters transfers,
       Supplier<MembershipView> membership,
       Supplier<GossipStats> gossip,
       Supplier<PolicyStatus> policy,

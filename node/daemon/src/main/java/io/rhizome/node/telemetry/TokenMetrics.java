@@ -42,7 +42,7 @@ final class TokenMetrics implements MultiCollector {
               tokens.dataPoint(count(labels.add("direction", "in"), (double) use.input()));
               tokens.dataPoint(count(labels.add("direction", "out"), (double) use.output()));
               seconds.dataPoint(count(labels, use.outputNanos() / NANOS));
-              first.dataPoint(Latencies.point(labels, use.firstToken()));
+              first.dataPoint(RequestDurationMetric.point(labels, use.firstToken()));
             });
     return MetricSnapshots.of(tokens.build(), seconds.build(), first.build());
   }

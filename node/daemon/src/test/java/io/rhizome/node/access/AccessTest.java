@@ -40,8 +40,8 @@ class AccessTest {
                 hashed++;
                 return ApiKey.sha256(secret);
               }));
-  private final Door onLoopback = new Door(access, false);
-  private final Door offLoopback = new Door(access, true);
+  private final PortAuthenticator onLoopback = new PortAuthenticator(access, false);
+  private final PortAuthenticator offLoopback = new PortAuthenticator(access, true);
 
   private static InetSocketAddress address(String text) {
     try {
@@ -52,7 +52,7 @@ class AccessTest {
   }
 
   private Caller infer(@Nullable String key) throws AccessException {
-    return offLoopback.require(Right.INFER, HERE, key, null);
+    return offLoopback.require(Permission.INFER, HERE, key, null);
   }
 
   private static void refused(Reason reason, String part, ThrowingCallable call) {
@@ -74,14 +74,14 @@ class AccessTest {
   @Test
   void offLoopbackAKeyIsNeededAndOnLoopbackNot() throws Exception {
     refused(Reason.NO_KEY, "rhizome key create", () -> infer(null));
-    assertThat(onLoopback.require(Right.INFER, HERE, null, null).tenant()).isEmpty();
-    assertThat(onLoopback.require(Right.OBSERVE, HERE, null, null).role()).isNull();
+    assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
+    assertThat(onLoopback.require(Permission.OBSERVE, HERE, null, null).role()).isNull();
   }
 
   @Test
   void theMeshMayAskForKeysEverywhereOrNowhere() throws Exception {
     policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
-    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Right.INFER, HERE, null, null));
+    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Permission.INFER, HERE, null, null));
     policy.put("Mesh", "mesh", "{\"clients\":\"open\"}");
     assertThat(infer(null).role()).isNull();
     policy.put("Mesh", "other", "{\"clients\":\"keys\"}");
@@ -102,9 +102,9 @@ class AccessTest {
     refused(Reason.STALE_POLICY, "30000 ms", () -> access.requireModel("", List.of("m")));
 
     policy.put("Mesh", "new", "{\"policy\":{\"maxAge\":\"a while\"}}");
-    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Right.INFER, HERE, null, null));
+    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Permission.INFER, HERE, null, null));
     policy.put("Mesh", "new", "{\"clients\":\"certificates\"}");
-    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Right.INFER, HERE, null, null));
+    refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Permission.INFER, HERE, null, null));
   }
 
   @Test
@@ -112,17 +112,20 @@ class AccessTest {
     refused(
         Reason.NO_KEY,
         "opens nothing",
-        () -> onLoopback.require(Right.INFER, HERE, KeyText.draw(new Random(9)).text(), null));
-    refused(Reason.NO_KEY, "form", () -> onLoopback.require(Right.INFER, HERE, "rzk1.short", null));
+        () -> onLoopback.require(Permission.INFER, HERE, KeyText.draw(new Random(9)).text(), null));
+    refused(
+        Reason.NO_KEY,
+        "form",
+        () -> onLoopback.require(Permission.INFER, HERE, "rzk1.short", null));
   }
 
   @Test
   void eachRoleHasItsRightsAndNoMore() throws Exception {
     String client = policy.key("acme", Role.CLIENT);
     String viewer = policy.key("acme", Role.VIEWER);
-    List<Right> clients = new ArrayList<>();
-    List<Right> viewers = new ArrayList<>();
-    for (Right right : Right.values()) {
+    List<Permission> clients = new ArrayList<>();
+    List<Permission> viewers = new ArrayList<>();
+    for (Permission right : Permission.values()) {
       if (allowed(right, client)) {
         clients.add(right);
       }
@@ -131,16 +134,17 @@ class AccessTest {
       }
     }
 
-    assertThat(clients).containsExactly(Right.INFER, Right.MODELS, Right.CONTROL);
-    assertThat(viewers).containsExactly(Right.MODELS, Right.OBSERVE, Right.READ_POLICY);
+    assertThat(clients).containsExactly(Permission.INFER, Permission.MODELS, Permission.CONTROL);
+    assertThat(viewers)
+        .containsExactly(Permission.MODELS, Permission.OBSERVE, Permission.READ_POLICY);
     refused(Reason.NOT_ALLOWED, "role viewer is not for inference", () -> infer(viewer));
     refused(
         Reason.NO_KEY,
         "operator's proof",
-        () -> onLoopback.require(Right.READ_POLICY, HERE, null, null));
+        () -> onLoopback.require(Permission.READ_POLICY, HERE, null, null));
   }
 
-  private boolean allowed(Right right, String key) {
+  private boolean allowed(Permission right, String key) {
     try {
       return offLoopback.require(right, HERE, key, null).role() != null;
     } catch (AccessException e) {
@@ -179,9 +183,11 @@ class AccessTest {
     TestPolicy stamped = new TestPolicy(ahead);
     stamped.put("Tenant", "acme", "{}");
     String key = stamped.key("acme", Role.CLIENT, "", STAMP_MILLIS + TimeUnit.DAYS.toMillis(30));
-    Door door = new Door(Access.over(stamped.store(), "here", () -> nanos, () -> wallMillis), true);
+    PortAuthenticator door =
+        new PortAuthenticator(
+            Access.over(stamped.store(), "here", () -> nanos, () -> wallMillis), true);
 
-    assertThat(door.require(Right.INFER, HERE, key, null).tenant()).isEqualTo("acme");
+    assertThat(door.require(Permission.INFER, HERE, key, null).tenant()).isEqualTo("acme");
   }
 
   @Test
@@ -216,7 +222,7 @@ class AccessTest {
       }
     }
 
-    assertThat(waits).isEqualTo(10_000 - WrongKeys.BURST);
+    assertThat(waits).isEqualTo(10_000 - AuthFailureLimiter.BURST);
     assertThat(infer(good).tenant()).isEqualTo("acme");
     refused(Reason.TOO_MANY, "opens nothing here", () -> infer("rzk1.short"));
     nanos += SECOND;
@@ -225,16 +231,16 @@ class AccessTest {
 
   @Test
   void wrongKeysAreRememberedOfABoundedNumberOfAddresses() throws Exception {
-    WrongKeys wrong = new WrongKeys();
-    for (int i = 0; i < 3 * WrongKeys.MAX_ADDRESSES; i++) {
+    AuthFailureLimiter wrong = new AuthFailureLimiter();
+    for (int i = 0; i < 3 * AuthFailureLimiter.MAX_ADDRESSES; i++) {
       wrong.add(
           InetAddress.getByAddress(new byte[] {10, (byte) (i >> 16), (byte) (i >> 8), (byte) i}),
           nanos);
     }
-    assertThat(wrong.size()).isEqualTo(WrongKeys.MAX_ADDRESSES);
+    assertThat(wrong.size()).isEqualTo(AuthFailureLimiter.MAX_ADDRESSES);
 
     InetAddress one = InetAddress.getByName("2001:db8::1");
-    for (int i = 0; i < WrongKeys.BURST; i++) {
+    for (int i = 0; i < AuthFailureLimiter.BURST; i++) {
       wrong.add(one, nanos);
     }
     assertThat(wrong.exhausted(InetAddress.getByName("2001:db8::2"), nanos)).isTrue();
@@ -249,14 +255,15 @@ class AccessTest {
     policy.put("Tenant", "acme", "{}");
     policy.certificate("acme", Role.VIEWER, certificate);
 
-    assertThat(offLoopback.require(Right.OBSERVE, HERE, null, certificate))
+    assertThat(offLoopback.require(Permission.OBSERVE, HERE, null, certificate))
         .isEqualTo(new Caller("acme", "here", Role.VIEWER));
     refused(
         Reason.NO_KEY,
         "no API key is of this client certificate",
-        () -> onLoopback.require(Right.OBSERVE, HERE, null, stranger));
+        () -> onLoopback.require(Permission.OBSERVE, HERE, null, stranger));
     String key = policy.key("acme", Role.CLIENT);
-    assertThat(offLoopback.require(Right.INFER, HERE, key, stranger).role()).isEqualTo(Role.CLIENT);
+    assertThat(offLoopback.require(Permission.INFER, HERE, key, stranger).role())
+        .isEqualTo(Role.CLIENT);
   }
 
   @Test
@@ -407,13 +414,13 @@ class AccessTest {
   @Test
   void servesNobodyWithoutAKeyWhilePolicyIsAwaited() throws AccessException {
     AtomicBoolean awaited = new AtomicBoolean(true);
-    Door door = new Door(access.closedWhile(awaited::get), false);
+    PortAuthenticator door = new PortAuthenticator(access.closedWhile(awaited::get), false);
 
     refused(
         Reason.STALE_POLICY,
         "does not have the mesh's policy yet",
-        () -> door.require(Right.INFER, HERE, null, null));
+        () -> door.require(Permission.INFER, HERE, null, null));
     awaited.set(false);
-    assertThat(door.require(Right.INFER, HERE, null, null).tenant()).isEmpty();
+    assertThat(door.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
   }
 }

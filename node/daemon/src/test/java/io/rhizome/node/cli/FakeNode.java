@@ -10,17 +10,17 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.access.Door;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.grpc.AccessGuard;
 import io.rhizome.node.api.grpc.JobService;
+import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
-import io.rhizome.node.api.grpc.Recoveries;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.identity.AdminGuard;
-import io.rhizome.node.identity.Admits;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Roster;
@@ -96,7 +96,7 @@ final class FakeNode {
   final String address;
   private final Server server;
   private final Identity identity;
-  private final Admitted roster;
+  private final AdmittedMembers roster;
   private final OperatorProofs proofs;
   private final PolicyStore policy;
   private volatile @Nullable EpochStatement epoch;
@@ -111,7 +111,7 @@ final class FakeNode {
     identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Identity operator = Identity.loadOrCreate(dir.resolve("operator.key"));
     roster =
-        Admits.of(
+        AdmissionFixtures.of(
             new Roster(
                 List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())),
                 List.of(Roster.Entry.of("operator", operator, new TreeMap<>()))));
@@ -126,14 +126,17 @@ final class FakeNode {
             .addService(new Inference())
             .addService(
                 new PolicyService(
-                    MESH, policy, new Recoveries(() -> Optional.ofNullable(epoch), this::recover)))
+                    MESH,
+                    policy,
+                    new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover)))
             .addService(
                 new JobService(
                     new TenantJobs(jobs, access, ModelNames.over(policy, model -> Holders.NONE)),
                     () -> FakeNode::soon,
                     ForkJoinPool.commonPool()))
             .addService(health.getHealthService())
-            .intercept(new AccessGuard(new Door(access, false), new AdminGuard(proofs)))
+            .intercept(
+                new AccessGuard(new PortAuthenticator(access, false), new AdminGuard(proofs)))
             .build()
             .start();
     address = "127.0.0.1:" + server.getPort();

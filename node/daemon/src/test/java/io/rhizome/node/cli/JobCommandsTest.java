@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.jobs.Placement;
-import io.rhizome.node.jobs.Window;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
@@ -68,7 +68,7 @@ class JobCommandsTest {
             2,
             Duration.ofDays(7),
             new JobSource("eu", ""),
-            Placement.ANY),
+            JobPlacement.ANY),
         items);
   }
 
@@ -121,10 +121,10 @@ class JobCommandsTest {
     job("submit", "digits", input, "--id", "c");
 
     assertThat(run).isEqualTo(new CliRun(0, "submitted job a: 1 items\n", ""));
-    Window here = Window.parse("22:00-06:00 " + ZoneId.systemDefault().getId());
+    DailyWindow here = DailyWindow.parse("22:00-06:00 " + ZoneId.systemDefault().getId());
     assertThat(node.jobs.spec("a").placement())
-        .isEqualTo(new Placement(Placement.Objective.ENERGY, Optional.of(here), true));
-    assertThat(node.jobs.spec("c").placement()).isEqualTo(Placement.ANY);
+        .isEqualTo(new JobPlacement(JobPlacement.Objective.ENERGY, Optional.of(here), true));
+    assertThat(node.jobs.spec("c").placement()).isEqualTo(JobPlacement.ANY);
     assertThat(job("status", "a").out())
         .contains("objective  energy\nwindow     " + here + "\npower      mains only\n");
     assertThat(job("status", "b").out()).contains("window     22:00-06:00 Asia/Tokyo\n");
@@ -165,7 +165,7 @@ class JobCommandsTest {
             0,
             Duration.ofDays(7),
             new JobSource("eu", "rome"),
-            Placement.ANY),
+            JobPlacement.ANY),
         1);
 
     assertThat(job("status", "a").out()).contains("from site  rome\n");

@@ -145,7 +145,7 @@ class MainTest {
 
       IOException failure = catchThrowableOfType(IOException.class, second::start);
 
-      assertThat(Complaint.of(failure))
+      assertThat(ErrorText.of(failure))
           .contains(":" + taken.getLocalPort())
           .contains("a port is in use: stop what listens there, or choose others, as in --set");
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
+import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
-import io.rhizome.node.api.grpc.Recoveries;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.Roster;
@@ -71,7 +71,7 @@ class ReplaceKeyCommandTest {
                 new PolicyService(
                     founding.mesh(),
                     unreliable(policy),
-                    new Recoveries(Optional::empty, order -> new CompletableFuture<>())))
+                    new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>())))
             .build()
             .start();
   }

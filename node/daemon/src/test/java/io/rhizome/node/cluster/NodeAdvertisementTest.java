@@ -8,7 +8,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.gossip.transport.NoStreams;
+import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.discovery.Interfaces;
@@ -73,11 +73,16 @@ class NodeAdvertisementTest {
     try (GossipMembers nodes = new GossipMembers(dir, 2);
         OwnAddress address = new OwnAddress(machine, false)) {
       GossipLoop other =
-          nodes.start(1, there, GossipMembers.state(there, "x"), List.of(), new NoStreams());
+          nodes.start(
+              1, there, GossipMembers.state(there, "x"), List.of(), new NoStreamTransport());
       NodeAdvertisement presence = new NodeAdvertisement(config(port), address, labels());
       GossipLoop moving =
           nodes.start(
-              0, new Endpoint(NEW, port), presence.state(), List.of(there), new NoStreams());
+              0,
+              new Endpoint(NEW, port),
+              presence.state(),
+              List.of(there),
+              new NoStreamTransport());
       presence.tell(moving, null);
       await(() -> isAt(other, nodes, OLD));
       await(() -> other.view().reachability(nodes.id(0)).equals(Reachability.NONE));

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.gossip.transport.NoStreams;
+import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.node.GossipMembers;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -69,7 +69,7 @@ class LanMulticastTest {
 
   private GossipLoop start(int node, Endpoint at, List<Endpoint> seeds, Multicast multicast)
       throws IOException {
-    GossipLoop loop = nodes.start(node, at, state(at, "here"), seeds, new NoStreams());
+    GossipLoop loop = nodes.start(node, at, state(at, "here"), seeds, new NoStreamTransport());
     String mesh = nodes.id(0).toString();
     LanDiscovery discovery =
         new LanDiscovery(multicast, mesh, nodes.id(node).toString(), seeds, loop::seeds);

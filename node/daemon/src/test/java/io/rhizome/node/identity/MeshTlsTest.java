@@ -47,7 +47,7 @@ class MeshTlsTest {
   private Identity serving;
   private Identity calling;
   private Identity stranger;
-  private Admitted roster;
+  private AdmittedMembers roster;
   private Server server;
   private @Nullable ManagedChannel channel;
   private final AtomicReference<@Nullable SSLSession> session = new AtomicReference<>();
@@ -58,7 +58,7 @@ class MeshTlsTest {
     calling = Identity.loadOrCreate(dir.resolve("calling.key"));
     stranger = Identity.loadOrCreate(dir.resolve("stranger.key"));
     roster =
-        Admits.of(
+        AdmissionFixtures.of(
             new Roster(
                 List.of(
                     Roster.Entry.of("serving", serving, new TreeMap<>()),

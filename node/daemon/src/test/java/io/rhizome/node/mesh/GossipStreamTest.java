@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.transport.Streams;
+import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,7 @@ class GossipStreamTest {
   private static final Endpoint AT = new Endpoint("127.0.0.1", 7700);
   private static final NodeId PEER = NodeId.ofPublicKey(new byte[] {1});
   private static final int PACKET_BYTES = 1_000;
-  private static final int FIT = Streams.MAX_UNSENT_BYTES / PACKET_BYTES;
+  private static final int FIT = StreamTransport.MAX_UNSENT_BYTES / PACKET_BYTES;
 
   private final Slow call = new Slow();
 

@@ -9,9 +9,9 @@ import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.transport.Streams;
-import io.rhizome.node.identity.Admits;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.gossip.transport.StreamTransport;
+import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.Roster;
@@ -65,16 +65,16 @@ class GossipStreamsTest {
         entries.add(Roster.Entry.of(name, identity, new TreeMap<>()));
       }
     }
-    Admitted admitted = Admits.of(new Roster(entries, List.of()));
+    AdmittedMembers admitted = AdmissionFixtures.of(new Roster(entries, List.of()));
     entries.add(Roster.Entry.of("stranger", identities.get(3), new TreeMap<>()));
-    Admitted all = Admits.of(new Roster(entries, List.of()));
+    AdmittedMembers all = AdmissionFixtures.of(new Roster(entries, List.of()));
     one = start(identities.get(0), admitted);
     two = start(identities.get(1), admitted);
     three = start(identities.get(2), admitted);
     stranger = start(identities.get(3), all);
   }
 
-  private Side start(Identity identity, Admitted admitted) throws Exception {
+  private Side start(Identity identity, AdmittedMembers admitted) throws Exception {
     MeshTls tls = new MeshTls(identity, admitted);
     GossipStreams streams =
         new GossipStreams(
@@ -87,7 +87,8 @@ class GossipStreamsTest {
             .sslContext(tls.server())
             .addTransportFilter(new PeerIdentity(new MeshConnections(admitted)))
             .directExecutor()
-            .addService(ServerInterceptors.intercept(streams, new OnlyAdmitted(admitted)))
+            .addService(
+                ServerInterceptors.intercept(streams, new AdmittedPeerInterceptor(admitted)))
             .build()
             .start();
     servers.add(server);
@@ -185,16 +186,16 @@ class GossipStreamsTest {
   void aStreamThatCarriesNothingForAMinuteIsClosed() {
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
-    ahead.set(TimeUnit.SECONDS.toNanos(Streams.IDLE_SECONDS / 2));
+    ahead.set(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2));
     one.streams().closeIdle();
     assertThat(one.streams().open()).isEqualTo(1);
     one.send(two, NOWHERE, 2);
     await().until(() -> two.received().size() == 2);
-    ahead.addAndGet(TimeUnit.SECONDS.toNanos(Streams.IDLE_SECONDS / 2 + 5));
+    ahead.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2 + 5));
     one.streams().closeIdle();
     assertThat(one.streams().open()).as("used within the minute").isEqualTo(1);
 
-    ahead.addAndGet(TimeUnit.SECONDS.toNanos(Streams.IDLE_SECONDS));
+    ahead.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS));
     one.streams().closeIdle();
     assertThat(one.streams().open()).isZero();
     await().until(() -> two.streams().open() == 0);
@@ -204,24 +205,24 @@ class GossipStreamsTest {
 
   @Test
   void ofMoreThanSixtyFourTheLeastRecentlyUsedIsClosed() throws IOException {
-    List<ServerSocket> mute = mute(Streams.MAX_STREAMS);
+    List<ServerSocket> mute = mute(StreamTransport.MAX_STREAMS);
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
     dial(mute);
-    assertThat(one.streams().open()).isLessThanOrEqualTo(Streams.MAX_STREAMS);
+    assertThat(one.streams().open()).isLessThanOrEqualTo(StreamTransport.MAX_STREAMS);
     await().until(() -> two.streams().open() == 0);
     close(mute);
   }
 
   @Test
   void ofMoreThanSixtyFourTheOneInUseIsKept() throws IOException {
-    List<ServerSocket> mute = mute(Streams.MAX_STREAMS);
+    List<ServerSocket> mute = mute(StreamTransport.MAX_STREAMS);
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
-    dial(mute.subList(1, Streams.MAX_STREAMS));
+    dial(mute.subList(1, StreamTransport.MAX_STREAMS));
     one.send(two, NOWHERE, 2);
     dial(mute.subList(0, 1));
-    assertThat(one.streams().open()).isLessThanOrEqualTo(Streams.MAX_STREAMS);
+    assertThat(one.streams().open()).isLessThanOrEqualTo(StreamTransport.MAX_STREAMS);
     one.send(two, NOWHERE, 3);
     await().until(() -> two.received().size() == 3);
     assertThat(two.streams().open()).isEqualTo(1);

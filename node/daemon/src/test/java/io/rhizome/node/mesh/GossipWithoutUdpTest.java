@@ -12,8 +12,8 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.gossip.transport.NoStreams;
-import io.rhizome.gossip.transport.Streams;
+import io.rhizome.gossip.transport.NoStreamTransport;
+import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
 import java.io.IOException;
@@ -90,7 +90,7 @@ class GossipWithoutUdpTest {
     GossipLoop cutOff = startCutOff(streamsOf(CUT_OFF));
     Endpoint fourth = new Endpoint("127.0.0.1", GossipMembers.freePort("127.0.0.1"));
     GossipLoop stopping =
-        nodes.start(STOPPED, fourth, state(fourth, "x"), List.of(first), new NoStreams());
+        nodes.start(STOPPED, fourth, state(fourth, "x"), List.of(first), new NoStreamTransport());
     List<GossipLoop> others = List.of(one, two, cutOff);
     await(() -> others.stream().allMatch(loop -> nodes.sees(loop, STOPPED, fourth, "x")));
     stopping.close();
@@ -124,7 +124,7 @@ class GossipWithoutUdpTest {
   /** The same but for the streams: what blocks its datagrams here does block them. */
   @Test
   void withoutStreamsItStaysAlone() throws Exception {
-    GossipLoop cutOff = startCutOff(new NoStreams());
+    GossipLoop cutOff = startCutOff(new NoStreamTransport());
     await(() -> nodes.noticed(SwimEvent.NoSeedReachable.class).size() >= 2);
     assertThat(cutOff.view().members()).containsOnlyKeys(nodes.id(CUT_OFF));
     assertThat(one.view().member(nodes.id(CUT_OFF))).isEmpty();
@@ -137,7 +137,7 @@ class GossipWithoutUdpTest {
         .isPresent();
   }
 
-  private GossipLoop startCutOff(Streams over) throws IOException {
+  private GossipLoop startCutOff(StreamTransport over) throws IOException {
     Endpoint bind;
     try {
       bind = new Endpoint("::1", GossipMembers.freePort("::1"));
@@ -164,7 +164,8 @@ class GossipWithoutUdpTest {
             .sslContext(new MeshTls(nodes.identity(node), nodes.admitted()).server())
             .addTransportFilter(new PeerIdentity(new MeshConnections(nodes.admitted())))
             .directExecutor()
-            .addService(ServerInterceptors.intercept(made, new OnlyAdmitted(nodes.admitted())))
+            .addService(
+                ServerInterceptors.intercept(made, new AdmittedPeerInterceptor(nodes.admitted())))
             .build()
             .start());
     return made;

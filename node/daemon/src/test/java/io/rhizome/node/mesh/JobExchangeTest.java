@@ -20,10 +20,10 @@ import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.OtherSites;
-import io.rhizome.node.jobs.Placement;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -70,7 +70,8 @@ class JobExchangeTest {
     JobSource source = new JobSource("alps", from);
     JobId id = new JobId(PART);
     Duration day = Duration.ofDays(1);
-    return new Job(new JobSpec(id, "lab", "digits", 4, 7, day, source, Placement.ANY), 40, 1_000);
+    return new Job(
+        new JobSpec(id, "lab", "digits", 4, 7, day, source, JobPlacement.ANY), 40, 1_000);
   }
 
   @BeforeEach
@@ -103,8 +104,8 @@ class JobExchangeTest {
             .addService(
                 ServerInterceptors.intercept(
                     new JobExchangeService(known, () -> members),
-                    new Caller(),
-                    new OnlyAdmitted(nodes.admitted())))
+                    new CallingPeer(),
+                    new AdmittedPeerInterceptor(nodes.admitted())))
             .build()
             .start();
     servers.add(server);

@@ -15,7 +15,7 @@ import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.Journal;
-import io.rhizome.node.jobs.ignite.Neighbour;
+import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,8 +59,8 @@ class SiteJobServiceTest {
   void startTheOtherNode() throws Exception {
     nodes = new GossipMembers(dir, 2);
     journal = Journal.open(dir.resolve("journal"), 1 << 30, System::nanoTime, warning -> {});
-    Neighbour.Part part =
-        new Neighbour.Part(
+    SitePeer.Part part =
+        new SitePeer.Part(
             InetSocketAddress.createUnresolved("127.0.0.1", 1), true, Optional.empty());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -74,8 +74,8 @@ class SiteJobServiceTest {
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(journal, () -> part, () -> 7, node -> true),
-                    new Caller(),
-                    new OnlyAdmitted(nodes.admitted())))
+                    new CallingPeer(),
+                    new AdmittedPeerInterceptor(nodes.admitted())))
             .build()
             .start();
     members = membership(new Endpoint("127.0.0.1", server.getPort()));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -48,8 +48,8 @@ class ManifestJsonTest {
 
     Manifest manifest = ManifestJson.parse(json.getBytes(StandardCharsets.UTF_8));
 
-    assertThat(manifest.preprocess()).isEqualTo(Step.parseAll("decode(gray)"));
-    assertThat(manifest.postprocess()).isEqualTo(Step.parseAll("softmax topk(1)"));
+    assertThat(manifest.preprocess()).isEqualTo(ProcessingStep.parseAll("decode(gray)"));
+    assertThat(manifest.postprocess()).isEqualTo(ProcessingStep.parseAll("softmax topk(1)"));
     assertThat(new String(ManifestJson.encode(manifest), StandardCharsets.UTF_8)).isEqualTo(json);
     refuses(json.replace("\"op\":\"softmax\"", "\"name\":\"softmax\""), "'name'", "'postprocess'");
     refuses(json.replace("[\"gray\"]", "\"gray\""), "'preprocess.arguments' must be a list");

@@ -68,9 +68,9 @@ class ModelsTest {
     membership.holder(1, digits);
     source.holder(1, digits, "weights", "labels");
 
-    Loaded loaded = done(models.load("digits", 0, progress::add));
+    ReadyModel loaded = done(models.load("digits", 0, progress::add));
 
-    assertThat(loaded).isEqualTo(new Loaded(digits.id(), digits.manifest()));
+    assertThat(loaded).isEqualTo(new ReadyModel(digits.id(), digits.manifest()));
     assertThat(engine.calls).containsExactly("load digits 1 weights labels");
     assertThat(models.ready("digits", 0)).contains(loaded);
     assertThat(models.ready("digits", 1)).contains(loaded);
@@ -245,11 +245,11 @@ class ModelsTest {
     push(digits, "weights", "labels");
     push(second, "better");
 
-    assertThat(models.ready("digits", 0).map(Loaded::id)).contains(second.id());
-    assertThat(models.ready("digits", 1).map(Loaded::id)).contains(digits.id());
+    assertThat(models.ready("digits", 0).map(ReadyModel::id)).contains(second.id());
+    assertThat(models.ready("digits", 1).map(ReadyModel::id)).contains(digits.id());
 
     assertThat(done(models.unload("digits", 2))).isEqualTo(1);
-    assertThat(models.ready("digits", 0).map(Loaded::id)).contains(digits.id());
+    assertThat(models.ready("digits", 0).map(ReadyModel::id)).contains(digits.id());
     assertThat(models.ready("digits", 2)).isEmpty();
     assertThat(models.ready("other", 0)).isEmpty();
     assertThat(engine.calls).endsWith("unload");
@@ -285,7 +285,7 @@ class ModelsTest {
     assertThat(models.ready("digits", 0)).isEmpty();
     assertThat(done(models.start())).isEqualTo(1);
 
-    assertThat(models.ready("digits", 0).map(Loaded::id)).contains(second.id());
+    assertThat(models.ready("digits", 0).map(ReadyModel::id)).contains(second.id());
     assertThat(models.resident())
         .containsExactly(
             residency(digits, Residency.State.STORED), residency(second, Residency.State.READY));
@@ -336,7 +336,7 @@ class ModelsTest {
     push(digits, "weights", "labels");
     ModelUse use = models.use(digits.id());
     assertThat(use.begin(0)).isTrue();
-    CompletableFuture<Loaded> waits = importing(second, "better");
+    CompletableFuture<ReadyModel> waits = importing(second, "better");
     assertThat(waits).isNotDone();
     assertThat(models.ready("digits", 1)).isPresent();
 
@@ -372,7 +372,7 @@ class ModelsTest {
     assertThat(done(models.loadStored("digits", 1)).id()).isEqualTo(digits.id());
     assertThat(done(models.loadStored("digits", 1)).id()).isEqualTo(digits.id());
 
-    assertThat(models.ready("digits", 0).map(Loaded::id)).contains(digits.id());
+    assertThat(models.ready("digits", 0).map(ReadyModel::id)).contains(digits.id());
     assertThat(engine.calls.stream().filter(call -> call.startsWith("load"))).hasSize(2);
     assertThat(source.asked).isEmpty();
   }
@@ -407,7 +407,7 @@ class ModelsTest {
     restart();
 
     assertThat(done(models.start())).isEqualTo(1);
-    assertThat(models.ready("digits", 0).map(Loaded::id)).contains(second.id());
+    assertThat(models.ready("digits", 0).map(ReadyModel::id)).contains(second.id());
     assertThat(models.ready("digits", 1)).isEmpty();
   }
 
@@ -435,7 +435,7 @@ class ModelsTest {
         };
     models.close();
     models = open(ModelsConfig.DEFAULT, stuck);
-    CompletableFuture<Loaded> running = models.load("digits", 0, progress::add);
+    CompletableFuture<ReadyModel> running = models.load("digits", 0, progress::add);
     CompletableFuture<Integer> waiting = models.unload("digits", 0);
     assertThat(entered.await(10, TimeUnit.SECONDS)).isTrue();
 
@@ -482,7 +482,7 @@ class ModelsTest {
     done(importing(manifest, contents));
   }
 
-  private CompletableFuture<Loaded> importing(SignedManifest manifest, String... contents) {
+  private CompletableFuture<ReadyModel> importing(SignedManifest manifest, String... contents) {
     List<BlobWriter> staged = new ArrayList<>();
     try {
       for (String content : contents) {

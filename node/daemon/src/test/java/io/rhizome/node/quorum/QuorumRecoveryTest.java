@@ -84,7 +84,7 @@ class QuorumRecoveryTest {
   @Test
   void aCrashInTheMidstOfItDoesNoHarm() throws IOException {
     atEachStep(
-        VirtualTime::killAfter,
+        VirtualScheduler::killAfter,
         (killed, step) -> {
           assertThat(killed.time.isKilled()).isTrue();
           VirtualMember next = restart();
@@ -103,7 +103,7 @@ class QuorumRecoveryTest {
   @Test
   void aFailureInTheMidstOfItIsToldAndTheOrderMayBeRepeated() throws IOException {
     atEachStep(
-        VirtualTime::rejectAfter,
+        VirtualScheduler::rejectAfter,
         (run, step) -> {
           run.time.pass(LONG);
           EpochStatement last = ORDER;
@@ -122,7 +122,8 @@ class QuorumRecoveryTest {
   }
 
   /** Carries out the order in a fresh copy of the directory for each step at which it may break. */
-  private void atEachStep(BiConsumer<VirtualTime, Integer> fault, Check check) throws IOException {
+  private void atEachStep(BiConsumer<VirtualScheduler, Integer> fault, Check check)
+      throws IOException {
     Path before = directory.resolve("before");
     copy(directory.resolve("policy"), before);
     int step = 0;

@@ -9,7 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.coordinate.Coordinate;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicySource;
@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 final class VirtualMember {
   static final NodeId SELF = node(1);
 
-  final VirtualTime time = new VirtualTime();
+  final VirtualScheduler time = new VirtualScheduler();
   final List<VirtualVoter> opened = new ArrayList<>();
   final List<NodeId> invited = new ArrayList<>();
   final Epochs epochs;
@@ -164,7 +164,7 @@ final class VirtualMember {
     return new MembershipView(SELF, 1, members);
   }
 
-  private static final class AllAdmitted implements Admitted {
+  private static final class AllAdmitted implements AdmittedMembers {
     @Override
     public boolean isNode(NodeId id) {
       return true;

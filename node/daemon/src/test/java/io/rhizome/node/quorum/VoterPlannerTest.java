@@ -4,8 +4,8 @@ package io.rhizome.node.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Admits;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -41,7 +41,7 @@ final class VoterPlannerTest {
       nodes.add(identity.nodeId());
     }
     // The last is not admitted any more.
-    Admitted admitted = Admits.of(new Roster(entries.subList(0, 4), List.of()));
+    AdmittedMembers admitted = AdmissionFixtures.of(new Roster(entries.subList(0, 4), List.of()));
     planner = new VoterPlanner(admitted, GONE_NANOS, now::get);
   }
 

@@ -12,7 +12,7 @@ class ColdLoadsTest {
   private static final long FOREVER = Long.MAX_VALUE;
   private static final long SECOND = 1_000_000_000L;
 
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
   private final ColdLoads loads = new ColdLoads(mesh.models, mesh::now);
 
   private static final class Waiter implements ColdLoads.Waiter {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
-import static io.rhizome.node.serving.Mesh.B;
+import static io.rhizome.node.serving.ServingFixture.A;
+import static io.rhizome.node.serving.ServingFixture.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ColdServingTest {
   private static final HopReport REFUSED = new HopReport(Outcome.REFUSED, 0, 8, 0, 1_000, 1_000, 0);
 
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
 
   @BeforeEach
   void allow() {
@@ -36,7 +36,7 @@ class ColdServingTest {
   @Test
   void requestsThatEnterAndThatPeersSendWaitForOneLoad() throws Exception {
     mesh.storesHere(1);
-    List<Mesh.Client> clients = new ArrayList<>();
+    List<ServingFixture.Client> clients = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       clients.add(mesh.request(i % 2 == 0 ? List.of() : List.of(A)));
     }
@@ -46,8 +46,8 @@ class ColdServingTest {
     mesh.endsLoad();
 
     assertThat(mesh.runs).hasSize(4);
-    mesh.runs.forEach(Mesh.Run::answer);
-    for (Mesh.Client client : clients) {
+    mesh.runs.forEach(ServingFixture.Run::answer);
+    for (ServingFixture.Client client : clients) {
       assertThat(client.response().getModelVersion()).isEqualTo("1");
     }
     assertThat(mesh.pendingTimers()).isZero();
@@ -59,7 +59,7 @@ class ColdServingTest {
     mesh.request(List.of());
     mesh.endsLoad();
 
-    Mesh.Client later = mesh.request(List.of());
+    ServingFixture.Client later = mesh.request(List.of());
     mesh.runs.get(1).answer();
 
     assertThat(later.response().getModelName()).isEqualTo("digits");
@@ -69,14 +69,16 @@ class ColdServingTest {
   @Test
   void whereItCannotBeLoadedTheNextNodeIsAskedToLoadIt() throws Exception {
     mesh.storesHere(1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
     mesh.stores(A, 1);
 
     failsLoad();
     mesh.sent
         .get(0)
         .result()
-        .onAnswer(Mesh.answerFrom("a"), new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
+        .onAnswer(
+            ServingFixture.answerFrom("a"),
+            new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
   }
@@ -84,7 +86,7 @@ class ColdServingTest {
   @Test
   void whereAPeerCannotLoadItThisNodeDoes() throws Exception {
     mesh.stores(A, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
     mesh.storesHere(1);
 
     mesh.sent
@@ -100,12 +102,12 @@ class ColdServingTest {
   @Test
   void whereNobodyCanLoadItTheClientIsToldWhyAndItIsLeftAloneForAWhile() {
     mesh.storesHere(1);
-    Mesh.Client first = mesh.request(List.of());
-    Mesh.Client sent = mesh.request(List.of(A));
+    ServingFixture.Client first = mesh.request(List.of());
+    ServingFixture.Client sent = mesh.request(List.of(A));
     failsLoad();
-    Mesh.Client second = mesh.request(List.of());
+    ServingFixture.Client second = mesh.request(List.of());
 
-    for (Mesh.Client client : List.of(first, sent, second)) {
+    for (ServingFixture.Client client : List.of(first, sent, second)) {
       assertThat(client.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
       assertThat(client.error().message()).contains("could not load it", "out of memory");
     }
@@ -120,8 +122,8 @@ class ColdServingTest {
   @Test
   void whoWaitsTooLongIsToldSoBeforeTheDeadlineAndTheLoadGoesOn() {
     mesh.storesHere(1);
-    Mesh.Client client = mesh.request(List.of(), Duration.ofMillis(300));
-    Mesh.Client patient = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
+    ServingFixture.Client patient = mesh.request(List.of());
 
     mesh.passTime(Duration.ofMillis(270));
 
@@ -137,7 +139,7 @@ class ColdServingTest {
   @Test
   void aClientThatGoesAwayLeavesNothingBehind() {
     mesh.storesHere(1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     client.goesAway();
     mesh.endsLoad();
@@ -150,7 +152,7 @@ class ColdServingTest {
   @Test
   void aRequestThatRunsAfterTheLoadIsCancelledThere() {
     mesh.storesHere(1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
     mesh.endsLoad();
 
     client.goesAway();
@@ -163,7 +165,7 @@ class ColdServingTest {
     mesh.holdsHere(1);
     mesh.evictsUnseen();
 
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
     assertThat(mesh.loads).hasSize(1);
     mesh.endsLoad();
     mesh.runs.get(0).answer();
@@ -187,7 +189,7 @@ class ColdServingTest {
   void whatAPeerBelievesToBeHereAndIsNotIsRefused() {
     mesh.stores(B, 1);
 
-    Mesh.Client client = mesh.request(List.of(A));
+    ServingFixture.Client client = mesh.request(List.of(A));
 
     assertThat(client.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(mesh.sent).isEmpty();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
+import static io.rhizome.node.serving.ServingFixture.A;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -10,7 +10,7 @@ import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Gpu;
-import io.rhizome.node.models.Transfers;
+import io.rhizome.node.models.TransferCounters;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.telemetry.Metrics;
 import io.rhizome.scheduler.Load;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a scrape says of requests that were served. */
 class ScrapeTest {
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
 
   @Test
   void speaksOfRunsUnderTritonsNames() {
@@ -94,7 +94,7 @@ class ScrapeTest {
             mesh.serving.counters(),
             () -> new Load(2, 8, 0, 1_000),
             mesh.models,
-            new Transfers(),
+            new TransferCounters(),
             mesh::membership,
             () -> new GossipStats(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, new SwimCounters(1, 2, 3, 4, 5)),
             () ->

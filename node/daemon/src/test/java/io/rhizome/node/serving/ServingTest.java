@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
-import static io.rhizome.node.serving.Mesh.B;
-import static io.rhizome.node.serving.Mesh.SELF;
+import static io.rhizome.node.serving.ServingFixture.A;
+import static io.rhizome.node.serving.ServingFixture.B;
+import static io.rhizome.node.serving.ServingFixture.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ServingTest {
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
 
   private static HopReport report(Outcome outcome) {
     return new HopReport(outcome, 0, 8, 0, 1_000, 1_000, 0);
@@ -37,7 +37,7 @@ class ServingTest {
   @Test
   void runsHereWhatThisNodeHoldsAndSaysWhoServedIt() throws Exception {
     mesh.holdsHere(1);
-    Mesh.Client client = mesh.request(List.of(A));
+    ServingFixture.Client client = mesh.request(List.of(A));
 
     mesh.runs.get(0).answer();
 
@@ -62,7 +62,8 @@ class ServingTest {
       mesh.request(List.of(A));
       assertThat(mesh.runs).hasSize(i + 1);
     }
-    List<Mesh.Client> waiting = Stream.generate(() -> mesh.request(List.of(A))).limit(5).toList();
+    List<ServingFixture.Client> waiting =
+        Stream.generate(() -> mesh.request(List.of(A))).limit(5).toList();
     assertThat(mesh.runs).hasSize(8);
 
     mesh.runs.get(0).answer();
@@ -77,17 +78,17 @@ class ServingTest {
   @Test
   void forwardsWhatOnlyAPeerHoldsWithBudgetPathHopLimitAndForWhom() throws Exception {
     mesh.holds(A, Status.ALIVE, 3);
-    Mesh.Client client = mesh.request(List.of(), Duration.ofSeconds(2));
+    ServingFixture.Client client = mesh.request(List.of(), Duration.ofSeconds(2));
 
-    Mesh.Forwarded sent = mesh.sent.get(0);
+    ServingFixture.Forwarded sent = mesh.sent.get(0);
     assertThat(sent.to()).isEqualTo(A);
     assertThat(sent.hop().visited()).containsExactly(SELF);
     assertThat(sent.hop().hopLimit()).isEqualTo(3);
     assertThat(sent.hop().budgetMicros()).isEqualTo(2_000_000);
     assertThat(sent.hop().tenant()).isEqualTo("acme");
     assertThat(sent.hop().origin()).isEqualTo("eu");
-    assertThat(sent.message()).isSameAs(Mesh.MESSAGE);
-    sent.result().onAnswer(Mesh.answerFrom("a"), report(Outcome.ANSWERED));
+    assertThat(sent.message()).isSameAs(ServingFixture.MESSAGE);
+    sent.result().onAnswer(ServingFixture.answerFrom("a"), report(Outcome.ANSWERED));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
     assertThat(mesh.serving.counters().forwarded()).isEqualTo(1);
@@ -102,7 +103,7 @@ class ServingTest {
     mesh.holds(A, Status.ALIVE, 3);
     Request byAlias =
         new Target("digits", 3, "prod")
-            .entering(Mesh.MESSAGE.length)
+            .entering(ServingFixture.MESSAGE.length)
             .withClient(new Request.Client("acme", "", ""));
     Request fromPeer = byAlias.withPath(new Request.Path(List.of(B), 3, null));
 
@@ -125,13 +126,16 @@ class ServingTest {
   void triesAnotherHolderWhenOneBreaksOrRefuses() throws Exception {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     NodeId first = mesh.sent.get(0).to();
     mesh.sent.get(0).result().onBroken("connection reset", true);
     assertThat(mesh.sent.get(1).to()).isNotEqualTo(first);
     assertThat(mesh.doubted).containsExactly(first);
-    mesh.sent.get(1).result().onAnswer(Mesh.answerFrom("second"), report(Outcome.ANSWERED));
+    mesh.sent
+        .get(1)
+        .result()
+        .onAnswer(ServingFixture.answerFrom("second"), report(Outcome.ANSWERED));
 
     assertThat(client.response().getModelName()).isEqualTo("second");
     assertThat(mesh.serving.counters().retries()).isEqualTo(1);
@@ -142,10 +146,10 @@ class ServingTest {
   void triesAPeerWhenItsOwnQueueIsFull() throws Exception {
     mesh.holdsHere(1);
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     mesh.runs.get(0).fail(new InferenceException(Code.OVERLOADED, "queue full"));
-    mesh.sent.get(0).result().onAnswer(Mesh.answerFrom("a"), report(Outcome.ANSWERED));
+    mesh.sent.get(0).result().onAnswer(ServingFixture.answerFrom("a"), report(Outcome.ANSWERED));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
   }
@@ -154,7 +158,7 @@ class ServingTest {
   void saysOverloadedWithWhereItWentWhenAllAreFull() {
     mesh.holdsHere(1);
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     mesh.runs.get(0).fail(new InferenceException(Code.OVERLOADED, "queue full"));
     mesh.sent
@@ -171,7 +175,7 @@ class ServingTest {
   void passesOnAFinalAnswerWithoutTryingElsewhere() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     mesh.sent
         .get(0)
@@ -185,7 +189,7 @@ class ServingTest {
   @Test
   void endsAtTheDeadlineThoughThePeerNeverAnswersAndTellsThePeer() {
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of(), Duration.ofMillis(300));
+    ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
 
     mesh.passTime(Duration.ofMillis(299));
     assertThat(client.ended()).isFalse();
@@ -198,10 +202,10 @@ class ServingTest {
   @Test
   void dropsTheNewsOfAnAttemptThatWasGivenUp() throws Exception {
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of(), Duration.ofMillis(300));
+    ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
     mesh.passTime(Duration.ofMillis(300));
 
-    mesh.sent.get(0).result().onAnswer(Mesh.answerFrom("late"), report(Outcome.ANSWERED));
+    mesh.sent.get(0).result().onAnswer(ServingFixture.answerFrom("late"), report(Outcome.ANSWERED));
 
     assertThat(client.ends()).isEqualTo(1);
     assertThat(mesh.serving.counters().forwarded()).isZero();
@@ -210,7 +214,7 @@ class ServingTest {
   @Test
   void doesNotHoldAnAttemptThatWasGivenUpAgainstThePeer() {
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
     client.goesAway();
 
     mesh.sent.get(0).result().onBroken("CANCELLED: given up", true);
@@ -245,7 +249,7 @@ class ServingTest {
     for (int i = 0; i < 8; i++) {
       mesh.request(List.of());
     }
-    Mesh.Client ninth = mesh.request(List.of());
+    ServingFixture.Client ninth = mesh.request(List.of());
     assertThat(mesh.runs).hasSize(8);
 
     mesh.runs.get(3).answer();
@@ -261,7 +265,7 @@ class ServingTest {
     for (int i = 0; i < 8; i++) {
       mesh.request(List.of());
     }
-    Mesh.Client ninth = mesh.request(List.of());
+    ServingFixture.Client ninth = mesh.request(List.of());
     assertThat(mesh.serving.load().inFlight()).isEqualTo(9);
 
     ninth.goesAway();
@@ -274,13 +278,16 @@ class ServingTest {
   void triesElsewhereWhenAPeerGivesUpBeforeTheDeadline() throws Exception {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     mesh.sent
         .get(0)
         .result()
         .onFailure(new ServingError(ErrorCode.DEADLINE_EXCEEDED, "late"), report(Outcome.EXPIRED));
-    mesh.sent.get(1).result().onAnswer(Mesh.answerFrom("second"), report(Outcome.ANSWERED));
+    mesh.sent
+        .get(1)
+        .result()
+        .onAnswer(ServingFixture.answerFrom("second"), report(Outcome.ANSWERED));
 
     assertThat(client.response().getModelName()).isEqualTo("second");
   }
@@ -288,14 +295,19 @@ class ServingTest {
   @Test
   void refusesRequestsBeyondTheMemoryItGivesThemAndTakesThemAgainLater() throws Exception {
     mesh.holdsHere(1);
-    mesh.request(List.of(), Duration.ofSeconds(1), Mesh.padded(Mesh.MAX_IN_FLIGHT_BYTES - 200));
+    mesh.request(
+        List.of(),
+        Duration.ofSeconds(1),
+        ServingFixture.padded(ServingFixture.MAX_IN_FLIGHT_BYTES - 200));
 
-    Mesh.Client refused = mesh.request(List.of(), Duration.ofSeconds(1), Mesh.padded(1_000));
+    ServingFixture.Client refused =
+        mesh.request(List.of(), Duration.ofSeconds(1), ServingFixture.padded(1_000));
     assertThat(refused.error().code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(refused.error().message()).contains("bytes");
 
     mesh.runs.get(0).answer();
-    Mesh.Client accepted = mesh.request(List.of(), Duration.ofSeconds(1), Mesh.padded(1_000));
+    ServingFixture.Client accepted =
+        mesh.request(List.of(), Duration.ofSeconds(1), ServingFixture.padded(1_000));
     mesh.runs.get(1).answer();
     assertThat(accepted.response().getModelName()).isEqualTo("digits");
   }
@@ -303,7 +315,7 @@ class ServingTest {
   @Test
   void cancelsTheAttemptWhenTheClientGoesAway() {
     mesh.holdsHere(1);
-    Mesh.Client client = mesh.request(List.of());
+    ServingFixture.Client client = mesh.request(List.of());
 
     client.goesAway();
 
@@ -323,7 +335,8 @@ class ServingTest {
   @Test
   void refusesARequestThatIsNoProtobufOnlyWhereItRuns() {
     mesh.holdsHere(1);
-    Mesh.Client client = mesh.request(List.of(), Duration.ofSeconds(1), new byte[] {0x0a, 9});
+    ServingFixture.Client client =
+        mesh.request(List.of(), Duration.ofSeconds(1), new byte[] {0x0a, 9});
 
     assertThat(client.error().code()).isEqualTo(ErrorCode.INVALID);
     assertThat(client.error().message()).contains("ModelInferRequest");
@@ -353,7 +366,7 @@ class ServingTest {
       assertThat(mesh.request(List.of()).ended()).isFalse();
     }
 
-    Mesh.Client refused = mesh.request(List.of());
+    ServingFixture.Client refused = mesh.request(List.of());
 
     assertThat(refused.error().code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(refused.error().message()).isEqualTo("this node is 251 ms behind with its work");
@@ -366,9 +379,9 @@ class ServingTest {
   @Test
   void aNodeThatPassesARequestOnTellsWhenItMayHaveRun() {
     mesh.holds(A, Status.ALIVE, 1);
-    Mesh.Client passed = mesh.request(List.of(B));
+    ServingFixture.Client passed = mesh.request(List.of(B));
     mesh.sent.get(0).result().onBroken("reset", true);
-    Mesh.Client unsent = mesh.request(List.of(B));
+    ServingFixture.Client unsent = mesh.request(List.of(B));
     mesh.sent.get(1).result().onBroken("refused", false);
 
     assertThat(passed.error().code()).isEqualTo(ErrorCode.MAY_HAVE_RUN);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
-import static io.rhizome.node.serving.Mesh.B;
+import static io.rhizome.node.serving.ServingFixture.A;
+import static io.rhizome.node.serving.ServingFixture.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class StreamingTest {
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
 
   @BeforeEach
   void attachAnEngine() {
@@ -40,7 +40,7 @@ class StreamingTest {
     client.call.request(3);
     FakeEngines.Call engine = mesh.engines.calls.get(0);
     assertThat(engine.model).isEqualTo("digits");
-    assertThat(engine.request).isSameAs(Mesh.CHAT);
+    assertThat(engine.request).isSameAs(ServingFixture.CHAT);
     assertThat(engine.requested).isEqualTo(3);
 
     engine.reply.onHead(200, Map.of("content-type", "text/event-stream"));
@@ -94,12 +94,12 @@ class StreamingTest {
     FakeEngines.Call engine = mesh.engines.calls.get(0);
     engine.reply.onHead(200, Map.of());
     for (int i = 0; i < 3; i++) {
-      mesh.passTime(Mesh.STREAM_IDLE.minusSeconds(1));
+      mesh.passTime(ServingFixture.STREAM_IDLE.minusSeconds(1));
       engine.reply.onChunk(text("."));
     }
     assertThat(client.told).containsExactly("200", ".", ".", ".");
 
-    mesh.passTime(Mesh.STREAM_IDLE);
+    mesh.passTime(ServingFixture.STREAM_IDLE);
 
     assertThat(client.error())
         .isEqualTo(
@@ -120,14 +120,14 @@ class StreamingTest {
 
   @Test
   void sendsTheRequestToTheNodeWhoseEngineHasTheModel() {
-    Mesh others = new Mesh();
+    ServingFixture others = new ServingFixture();
     others.holds(A, Status.ALIVE, 1);
     StreamClient client = others.stream();
     client.call.request(2);
 
-    Mesh.Streamed sent = others.streamed.get(0);
+    ServingFixture.Streamed sent = others.streamed.get(0);
     assertThat(sent.to).isEqualTo(A);
-    assertThat(sent.request).isSameAs(Mesh.CHAT);
+    assertThat(sent.request).isSameAs(ServingFixture.CHAT);
     assertThat(sent.hop.model()).isEqualTo("digits");
     assertThat(sent.hop.tenant()).isEqualTo("acme");
     assertThat(sent.requested).isEqualTo(2);
@@ -152,7 +152,7 @@ class StreamingTest {
     mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.OVERLOADED));
     mesh.streamed.get(0).result.onBroken("connection reset", true);
 
-    Mesh.Streamed last = mesh.streamed.get(1);
+    ServingFixture.Streamed last = mesh.streamed.get(1);
     assertThat(last.requested).isEqualTo(5);
     last.result.onHead(200, Map.of());
     last.result.onChunk(text("x"));
@@ -200,7 +200,7 @@ class StreamingTest {
 
   @Test
   void letsAThousandRequestsWaitForEnginesAtMost() {
-    Mesh roomy = new Mesh(null, 1 << 30);
+    ServingFixture roomy = new ServingFixture(null, 1 << 30);
     roomy.attaches(A);
     StreamClient first = roomy.stream();
     for (int i = 1; i < 1_024; i++) {
@@ -218,11 +218,11 @@ class StreamingTest {
 
   @Test
   void learnsTheLoadOfEnginesApartFromThatOfNodes() {
-    Mesh others = new Mesh();
+    ServingFixture others = new ServingFixture();
     others.attaches(A);
     others.attaches(B);
     others.stream();
-    Mesh.Streamed first = others.streamed.get(0);
+    ServingFixture.Streamed first = others.streamed.get(0);
     long second = Duration.ofSeconds(1).toNanos();
     first.result.onHead(200, Map.of());
     first.result.onCompleted(new HopReport(Outcome.ANSWERED, 9, 1, 9 * second, second, 0, 0));
@@ -241,7 +241,7 @@ class StreamingTest {
     return new HopReport(outcome, 0, 8, 0, 1_000, 1_000, 0);
   }
 
-  private static NodeView node(Mesh mesh, NodeId id) {
+  private static NodeView node(ServingFixture mesh, NodeId id) {
     return mesh.view.current(mesh.now()).node(id).orElseThrow();
   }
 }

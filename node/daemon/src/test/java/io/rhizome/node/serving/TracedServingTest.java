@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
-import static io.rhizome.node.serving.Mesh.B;
+import static io.rhizome.node.serving.ServingFixture.A;
+import static io.rhizome.node.serving.ServingFixture.B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /** Which spans a request opens and how each ends. */
 class TracedServingTest {
   private final List<String> events = new ArrayList<>();
-  private final Mesh mesh = new Mesh(new Recording());
+  private final ServingFixture mesh = new ServingFixture(new Recording());
 
   @Test
   void aRunHereIsASpanBelowTheArrivalWithItsTimes() {
@@ -66,7 +66,8 @@ class TracedServingTest {
         .get(1)
         .result()
         .onAnswer(
-            Mesh.answerFrom(second), new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
+            ServingFixture.answerFrom(second),
+            new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
 
     assertThat(events)
         .containsExactly(

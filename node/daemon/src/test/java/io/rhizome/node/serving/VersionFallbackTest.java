@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import static io.rhizome.node.serving.Mesh.A;
+import static io.rhizome.node.serving.ServingFixture.A;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -21,7 +21,7 @@ class VersionFallbackTest {
       new ServingError(ErrorCode.INVALID, "input 'x' must be FP32, not BYTES");
   private static final ServingError BROKEN = new ServingError(ErrorCode.MODEL_FAILED, "reshape");
 
-  private final Mesh mesh = new Mesh();
+  private final ServingFixture mesh = new ServingFixture();
   private final TestPolicy policy = new TestPolicy(0);
   private final ModelNames names =
       ModelNames.over(policy.store(), model -> mesh.serving.holders(model));
@@ -32,13 +32,13 @@ class VersionFallbackTest {
   }
 
   /** A request as the ports begin it. */
-  private Mesh.Client request(long version) {
+  private ServingFixture.Client request(long version) {
     Target target = names.resolve("digits", version, new Random(1)).orElseThrow();
     mesh.others = names.others("digits", version, target);
-    return mesh.request(target.entering(Mesh.MESSAGE.length));
+    return mesh.request(target.entering(ServingFixture.MESSAGE.length));
   }
 
-  private Mesh.Forwarded lastSent() {
+  private ServingFixture.Forwarded lastSent() {
     return mesh.sent.get(mesh.sent.size() - 1);
   }
 
@@ -52,7 +52,7 @@ class VersionFallbackTest {
 
   @Test
   void aRequestThatDoesNotFitTheCurrentVersionIsAnsweredByAnother() throws Exception {
-    Mesh.Client client = request(0);
+    ServingFixture.Client client = request(0);
     assertThat(lastSent().hop().version()).isZero();
     refuse(OTHER_INPUTS);
     answerHere();
@@ -63,7 +63,7 @@ class VersionFallbackTest {
 
   @Test
   void theClientHearsWhatTheCurrentVersionSaidIfNoneAnswers() {
-    Mesh.Client client = request(0);
+    ServingFixture.Client client = request(0);
     refuse(OTHER_INPUTS);
     mesh.runs.get(0).fail(new InferenceException(Code.INVALID_ARGUMENT, "no image"));
 
@@ -73,7 +73,7 @@ class VersionFallbackTest {
 
   @Test
   void noOtherVersionAnswersARequestThatNamesOne() {
-    Mesh.Client client = request(2);
+    ServingFixture.Client client = request(2);
     refuse(OTHER_INPUTS);
 
     assertThat(client.error()).isEqualTo(OTHER_INPUTS);
@@ -83,7 +83,7 @@ class VersionFallbackTest {
   @Test
   void noOtherVersionRunsWhatMayNotRunTwice() {
     mesh.others = names.others("digits", 0, new Target("digits", 0));
-    Mesh.Client client = mesh.request(new Target("digits", 0).entering(10).once());
+    ServingFixture.Client client = mesh.request(new Target("digits", 0).entering(10).once());
     refuse(BROKEN);
 
     assertThat(client.error()).isEqualTo(BROKEN);
@@ -92,7 +92,7 @@ class VersionFallbackTest {
   @Test
   void aVersionThatFailsItsFirstRequestsIsLeftOutUntilItAnswersOne() throws Exception {
     for (int i = 0; i < FailingVersions.IN_A_ROW; i++) {
-      Mesh.Client client = request(0);
+      ServingFixture.Client client = request(0);
       refuse(BROKEN);
       answerHere();
       assertThat(client.response().getModelVersion()).isEqualTo("1");
@@ -104,11 +104,13 @@ class VersionFallbackTest {
     }
     assertThat(mesh.sent).as("nothing went to version 2").hasSize(sent);
 
-    Mesh.Client retried = request(0);
+    ServingFixture.Client retried = request(0);
     assertThat(mesh.sent).hasSize(sent + 1);
     lastSent()
         .result()
-        .onAnswer(Mesh.answerFrom("a"), new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
+        .onAnswer(
+            ServingFixture.answerFrom("a"),
+            new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0));
     assertThat(retried.response().getModelName()).isEqualTo("a");
 
     request(0);
@@ -127,7 +129,7 @@ class VersionFallbackTest {
         "Model",
         "digits",
         "{\"versions\":[1,2],\"traffic\":[{\"percent\":1,\"version\":1},{\"percent\":99,\"version\":2}]}");
-    Mesh.Client client = request(0);
+    ServingFixture.Client client = request(0);
     assertThat(lastSent().hop().version()).isEqualTo(2);
     lastSent().result().onFailure(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"), null);
     answerHere();

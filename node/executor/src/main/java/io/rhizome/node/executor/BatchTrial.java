@@ -50,7 +50,7 @@ final class BatchTrial {
   private BatchTrial() {}
 
   /** The largest first dimension that pays for calls of that model; 1 where none does. */
-  static int mostRows(Resident resident) throws InferenceException {
+  static int mostRows(ResidentModel resident) throws InferenceException {
     if (resident.inline() || !mayShare(resident.manifest())) {
       return 1;
     }
@@ -89,7 +89,7 @@ final class BatchTrial {
         && model.inputs().stream().noneMatch(spec -> spec.datatype() == Datatype.BYTES);
   }
 
-  private static double nanosPerRow(Resident resident, int rows) throws InferenceException {
+  private static double nanosPerRow(ResidentModel resident, int rows) throws InferenceException {
     List<Tensor> zeros = new ArrayList<>();
     for (TensorSpec spec : resident.manifest().inputs()) {
       long size = spec.shape().size() == IMAGE_RANK ? IMAGE_SIZE : LENGTH;
@@ -109,7 +109,7 @@ final class BatchTrial {
     return (double) least / rows;
   }
 
-  private static long nanos(Resident resident) {
+  private static long nanos(ResidentModel resident) {
     return resident.device().isGpu() ? System.nanoTime() : THREADS.getCurrentThreadCpuTime();
   }
 }

@@ -68,7 +68,7 @@ public final class LocalExecutor implements Executor {
   /** A model that is being loaded or is loaded. */
   private static final class Slot {
     final CompletableFuture<Void> ready = new CompletableFuture<>();
-    volatile @Nullable Resident resident;
+    volatile @Nullable ResidentModel resident;
   }
 
   /**
@@ -171,7 +171,7 @@ public final class LocalExecutor implements Executor {
 
   private void fill(Slot slot, Digest id, Manifest manifest, Path directory, Device device) {
     try {
-      Resident resident = warmed(id, manifest, directory, device);
+      ResidentModel resident = warmed(id, manifest, directory, device);
       slot.resident = resident;
       slot.ready.complete(null);
     } catch (InferenceException e) {
@@ -185,7 +185,7 @@ public final class LocalExecutor implements Executor {
     }
   }
 
-  private Resident warmed(Digest id, Manifest manifest, Path directory, Device device)
+  private ResidentModel warmed(Digest id, Manifest manifest, Path directory, Device device)
       throws InferenceException {
     if (closed) {
       throw closedFailure();
@@ -200,7 +200,7 @@ public final class LocalExecutor implements Executor {
     try {
       model = engine.load(manifest, directory, device);
       boolean inline = engine.runsInline() && steps.isEmpty();
-      Resident resident = new Resident(manifest, steps, model, inline, device);
+      ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device);
       WarmUp.run(resident);
       long taken = memory.taken(device) - before;
       OptionalInt known = trials.mostRows(id, device);
@@ -251,7 +251,7 @@ public final class LocalExecutor implements Executor {
   @Override
   public Device device(Digest id) {
     Slot slot = slots.get(id);
-    Resident resident = slot == null ? null : slot.resident;
+    ResidentModel resident = slot == null ? null : slot.resident;
     return resident == null ? Device.CPU : resident.device();
   }
 
@@ -274,7 +274,7 @@ public final class LocalExecutor implements Executor {
     return slot.ready.handle((none, failure) -> slot.resident).thenCompose(this::free);
   }
 
-  private CompletionStage<Void> free(@Nullable Resident resident) {
+  private CompletionStage<Void> free(@Nullable ResidentModel resident) {
     return resident == null
         ? CompletableFuture.completedStage(null)
         : resident.retire().thenRunAsync(resident::close, loader);
@@ -300,7 +300,7 @@ public final class LocalExecutor implements Executor {
   @Override
   public Optional<Batch> batch(Inference request) {
     Slot slot = slots.get(request.model());
-    Resident resident = slot == null ? null : slot.resident;
+    ResidentModel resident = slot == null ? null : slot.resident;
     if (resident == null || resident.mostRows() == 1 || request.inputs().isEmpty()) {
       return Optional.empty();
     }
@@ -358,7 +358,7 @@ public final class LocalExecutor implements Executor {
       throw closedFailure();
     }
     Slot slot = slots.get(request.model());
-    Resident resident = slot == null ? null : slot.resident;
+    ResidentModel resident = slot == null ? null : slot.resident;
     if (resident == null || !resident.acquire()) {
       throw new InferenceException(
           Code.NOT_LOADED, "model " + request.model().shortName() + " is not loaded here");

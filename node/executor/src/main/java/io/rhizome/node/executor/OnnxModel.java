@@ -54,7 +54,7 @@ final class OnnxModel implements LoadedModel {
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
     Map<String, OnnxTensor> arguments = new LinkedHashMap<>();
     try {
-      List<ByteBuffer> copies = Scratch.copies(inputs);
+      List<ByteBuffer> copies = ScratchMemory.copies(inputs);
       for (int i = 0; i < inputs.size(); i++) {
         Tensor input = inputs.get(i);
         arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));

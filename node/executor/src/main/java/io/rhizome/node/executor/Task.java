@@ -47,13 +47,17 @@ final class Task implements Runnable, Cancellable {
 
   private final AtomicReference<State> state = new AtomicReference<>(State.QUEUED);
   private final Owner owner;
-  private final Resident resident;
+  private final ResidentModel resident;
   private final Inference request;
   private final List<Tensor> inputs;
   private final Responses responses;
 
   Task(
-      Owner owner, Resident resident, Inference request, List<Tensor> inputs, Responses responses) {
+      Owner owner,
+      ResidentModel resident,
+      Inference request,
+      List<Tensor> inputs,
+      Responses responses) {
     this.owner = owner;
     this.resident = resident;
     this.request = request;
@@ -61,7 +65,7 @@ final class Task implements Runnable, Cancellable {
     this.responses = responses;
   }
 
-  Resident resident() {
+  ResidentModel resident() {
     return resident;
   }
 

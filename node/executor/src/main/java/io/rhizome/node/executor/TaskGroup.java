@@ -9,7 +9,8 @@ import org.slf4j.LoggerFactory;
  * Requests that run in one call of their model. Each begins, is cancelled and ends on its own. If
  * the call fails, each runs alone, so that a request fails by its own fault only.
  *
- * @param tasks requests for the same outputs of one model, with inputs that {@link Rows} can join
+ * @param tasks requests for the same outputs of one model, with inputs that {@link BatchRows} can
+ *     join
  */
 record TaskGroup(List<Task> tasks) implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(TaskGroup.class);
@@ -26,7 +27,7 @@ record TaskGroup(List<Task> tasks) implements Runnable {
     List<List<Tensor>> outputs;
     try {
       List<List<Tensor>> inputs = begun.stream().map(Task::inputs).toList();
-      outputs = Rows.split(begun.get(0).runModel(Rows.join(inputs)), inputs);
+      outputs = BatchRows.split(begun.get(0).runModel(BatchRows.join(inputs)), inputs);
     } catch (InferenceException | RuntimeException | Error e) {
       log.debug("{} requests that shared a call run alone", begun.size(), e);
       return false;

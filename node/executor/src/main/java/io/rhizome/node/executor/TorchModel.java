@@ -52,7 +52,7 @@ final class TorchModel implements LoadedModel {
     // A property of the calling thread: without it a second call of each new shape recompiles.
     JniUtils.setGraphExecutorOptimize(false);
     try (NDManager manager = model.getNDManager().newSubManager()) {
-      List<ByteBuffer> copies = Scratch.copies(inputs);
+      List<ByteBuffer> copies = ScratchMemory.copies(inputs);
       for (int i = 0; i < arguments.length; i++) {
         Tensor input = inputs.get(i);
         NDArray array =

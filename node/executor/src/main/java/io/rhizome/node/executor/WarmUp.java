@@ -31,7 +31,7 @@ final class WarmUp {
   private WarmUp() {}
 
   /** Runs the trial; fails with {@code UNLOADABLE} or {@code OUT_OF_MEMORY}. */
-  static void run(Resident resident) throws InferenceException {
+  static void run(ResidentModel resident) throws InferenceException {
     long start = System.nanoTime();
     List<Tensor> example = resident.steps().example();
     if (resident.manifest().task() != null) {
@@ -62,7 +62,7 @@ final class WarmUp {
   }
 
   /** The first sizes that the model takes; fails as it does with the least if it takes none. */
-  private static Sizes fit(Resident resident, long start) throws InferenceException {
+  private static Sizes fit(ResidentModel resident, long start) throws InferenceException {
     Sizes least = new Sizes(1, 1);
     try {
       trial(resident, least);
@@ -84,7 +84,7 @@ final class WarmUp {
     }
   }
 
-  private static boolean takes(Resident resident, Sizes sizes) throws InferenceException {
+  private static boolean takes(ResidentModel resident, Sizes sizes) throws InferenceException {
     try {
       trial(resident, sizes);
       return true;
@@ -96,14 +96,14 @@ final class WarmUp {
     }
   }
 
-  private static long elements(Resident resident, Sizes sizes) {
+  private static long elements(ResidentModel resident, Sizes sizes) {
     return resident.manifest().inputs().stream()
         .mapToLong(spec -> Tensors.elements(shape(resident, spec, sizes)))
         .max()
         .orElse(0);
   }
 
-  private static List<Long> shape(Resident resident, TensorSpec spec, Sizes sizes) {
+  private static List<Long> shape(ResidentModel resident, TensorSpec spec, Sizes sizes) {
     return resident.model().exampleShape(spec, sizes.batch(), sizes.others());
   }
 
@@ -123,13 +123,13 @@ final class WarmUp {
     }
   }
 
-  private static void repeat(Resident resident, Sizes sizes) throws InferenceException {
+  private static void repeat(ResidentModel resident, Sizes sizes) throws InferenceException {
     for (int i = 1; i < RUNS; i++) {
       trial(resident, sizes);
     }
   }
 
-  private static void trial(Resident resident, Sizes sizes) throws InferenceException {
+  private static void trial(ResidentModel resident, Sizes sizes) throws InferenceException {
     List<Tensor> zeros = new ArrayList<>();
     try {
       for (var spec : resident.manifest().inputs()) {
@@ -141,7 +141,7 @@ final class WarmUp {
     trial(resident, sizes, zeros);
   }
 
-  private static void trial(Resident resident, Sizes sizes, List<Tensor> inputs)
+  private static void trial(ResidentModel resident, Sizes sizes, List<Tensor> inputs)
       throws InferenceException {
     try {
       resident.run(inputs, resident.manifest().outputs().stream().map(TensorSpec::name).toList());

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +14,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayOutputStream;
@@ -126,9 +126,10 @@ class DeclaredStepsTest {
   void givesImageMemoryBackHoweverTheModelEnds() throws Exception {
     Manifest manifest = manifest("FP32[-1,1,256,256]", "decode(gray) resize(256,256)", "");
     DeclaredSteps steps = DeclaredSteps.of(manifest, Path.of(""), new ImageMemory(700 << 10));
-    Resident echo = new Resident(manifest, steps, inputs -> rename(inputs), false, Device.CPU);
-    Resident broken =
-        new Resident(
+    ResidentModel echo =
+        new ResidentModel(manifest, steps, inputs -> rename(inputs), false, Device.CPU);
+    ResidentModel broken =
+        new ResidentModel(
             manifest,
             steps,
             inputs -> {
@@ -152,7 +153,7 @@ class DeclaredStepsTest {
   void classifiesAsTritonDoes() throws Exception {
     load(SCORES, "", "softmax topk(2,cat,dog,fish)");
 
-    Answer answer =
+    RecordingListener answer =
         infer(executor, request(id("m"), floats("x", List.of(2L, 3L), 0, 2, 1, 5, 5, 5)));
 
     Tensor classes = answer.outputs().get(1);
@@ -183,7 +184,8 @@ class DeclaredStepsTest {
       assertThat(failure.code()).isEqualTo(Code.MODEL_FAILED);
       assertThat(failure).hasMessageContaining("output 'y' has NaN for item 1");
       var asked =
-          new Executor.Inference(id("m"), List.of(scores), List.of("y"), Models.inMillis(20_000));
+          new Executor.Inference(
+              id("m"), List.of(scores), List.of("y"), ModelFixtures.inMillis(20_000));
       assertThat(infer(executor, asked).outputs()).hasSize(1);
       await(executor.unload(id("m")));
     }
@@ -216,7 +218,8 @@ class DeclaredStepsTest {
     load(SCORES, "", "topk(1)");
     List<Tensor> inputs = List.of(floats("x", List.of(1L, 3L), 1, 2, 3));
     var asked =
-        new Executor.Inference(id("m"), inputs, List.of("classification"), Models.inMillis(20_000));
+        new Executor.Inference(
+            id("m"), inputs, List.of("classification"), ModelFixtures.inMillis(20_000));
 
     assertThat(infer(executor, asked).outputs())
         .extracting(Tensor::name)
@@ -288,8 +291,8 @@ class DeclaredStepsTest {
         List.of(TensorSpec.parse("x:" + spec)),
         List.of(TensorSpec.parse("y:" + spec)),
         new TreeMap<>(),
-        Step.parseAll(before),
-        Step.parseAll(after),
+        ProcessingStep.parseAll(before),
+        ProcessingStep.parseAll(after),
         null);
   }
 

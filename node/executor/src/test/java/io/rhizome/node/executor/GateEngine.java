@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Models that start and return when the test says so. Its trial run passes by itself. */
 final class GateEngine implements Engine {
-  static final Manifest MANIFEST = Models.manifest("gate", "", "x:FP32[1]", "y:FP32[1]");
+  static final Manifest MANIFEST = ModelFixtures.manifest("gate", "", "x:FP32[1]", "y:FP32[1]");
 
   private final Semaphore entered = new Semaphore(0);
   private final Semaphore permits = new Semaphore(0);
@@ -36,10 +36,11 @@ final class GateEngine implements Engine {
           runs.incrementAndGet();
           pass();
         }
-        if (Models.floats(inputs.get(0))[0] == 13) {
+        if (ModelFixtures.floats(inputs.get(0))[0] == 13) {
           throw new IllegalStateException("unlucky");
         }
-        return List.of(Models.floats("y", List.of(1L), Models.floats(inputs.get(0))[0] + 1));
+        return List.of(
+            ModelFixtures.floats("y", List.of(1L), ModelFixtures.floats(inputs.get(0))[0] + 1));
       }
 
       @Override

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -87,8 +87,8 @@ class GpuModelsTest {
         1,
         engine,
         List.of(new Manifest.File("weights", mib << 20, id("weights"))),
-        Models.manifest(engine, "", "x:FP32[1]", "y:FP32[1]").inputs(),
-        Models.manifest(engine, "", "x:FP32[1]", "y:FP32[1]").outputs(),
+        ModelFixtures.manifest(engine, "", "x:FP32[1]", "y:FP32[1]").inputs(),
+        ModelFixtures.manifest(engine, "", "x:FP32[1]", "y:FP32[1]").outputs(),
         new TreeMap<>());
   }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class LocalExecutorTest {
-  private static final Digest ID = Models.id("gate");
+  private static final Digest ID = ModelFixtures.id("gate");
   private static final Path NOWHERE = Path.of(".");
 
   private final GateEngine gate = new GateEngine();
@@ -55,8 +55,8 @@ class LocalExecutorTest {
     return request(ID, floats("x", List.of(1L), value));
   }
 
-  private Answer running(float value) throws InterruptedException {
-    Answer answer = infer(executor, x(value));
+  private RecordingListener running(float value) throws InterruptedException {
+    RecordingListener answer = infer(executor, x(value));
     gate.awaitRunning(1);
     return answer;
   }
@@ -76,15 +76,15 @@ class LocalExecutorTest {
 
   @Test
   void refusesAtOnceWhenTheQueueIsFull() throws Exception {
-    Answer running = running(1);
-    List<Answer> queued = List.of(infer(executor, x(2)), infer(executor, x(3)));
-    Answer refused = infer(executor, x(4));
+    RecordingListener running = running(1);
+    List<RecordingListener> queued = List.of(infer(executor, x(2)), infer(executor, x(3)));
+    RecordingListener refused = infer(executor, x(4));
     assertThat(refused.ends()).isEqualTo(1);
     assertThat(refused.failure().code()).isEqualTo(Code.OVERLOADED);
     assertThat(refused.failure()).hasMessageContaining("3 requests are in flight");
     gate.open(3);
     running.outputs();
-    for (Answer answer : queued) {
+    for (RecordingListener answer : queued) {
       answer.outputs();
     }
   }
@@ -92,7 +92,7 @@ class LocalExecutorTest {
   @Test
   void freesAPlaceBeforeItAnswers() throws Exception {
     CountDownLatch seen = new CountDownLatch(1);
-    Answer answer = new Answer();
+    RecordingListener answer = new RecordingListener();
     executor.infer(
         x(1),
         new Responses() {
@@ -119,16 +119,16 @@ class LocalExecutorTest {
 
   @Test
   void doesNotRunARequestWhoseDeadlinePassedInTheQueue() throws Exception {
-    Inference late = new Inference(ID, x(1).inputs(), List.of(), Models.inMillis(-1));
-    Answer answer = infer(executor, late);
+    Inference late = new Inference(ID, x(1).inputs(), List.of(), ModelFixtures.inMillis(-1));
+    RecordingListener answer = infer(executor, late);
     assertThat(answer.failure().code()).isEqualTo(Code.DEADLINE_EXCEEDED);
     assertThat(gate.runs()).isZero();
   }
 
   @Test
   void failsARequestWhoseDeadlinePassesWhileItRuns() throws Exception {
-    Inference tight = new Inference(ID, x(1).inputs(), List.of(), Models.inMillis(500));
-    Answer answer = infer(executor, tight);
+    Inference tight = new Inference(ID, x(1).inputs(), List.of(), ModelFixtures.inMillis(500));
+    RecordingListener answer = infer(executor, tight);
     gate.awaitRunning(1);
     await().until(() -> System.nanoTime() - tight.deadlineNanos() > 0);
     gate.open(1);
@@ -137,8 +137,8 @@ class LocalExecutorTest {
 
   @Test
   void dropsQueuedWorkAtOnceWhenCancelled() throws Exception {
-    Answer first = running(1);
-    Answer queued = new Answer();
+    RecordingListener first = running(1);
+    RecordingListener queued = new RecordingListener();
     Cancellable handle = executor.infer(x(2), queued);
     assertThat(executor.inFlight()).isEqualTo(2);
     handle.cancel();
@@ -154,7 +154,7 @@ class LocalExecutorTest {
 
   @Test
   void discardsTheResultOfCancelledRunningWorkWhenItReturns() throws Exception {
-    Answer answer = new Answer();
+    RecordingListener answer = new RecordingListener();
     Cancellable handle = executor.infer(x(1), answer);
     gate.awaitRunning(1);
     handle.cancel();
@@ -171,10 +171,10 @@ class LocalExecutorTest {
     LocalExecutor racing = start(new ExecutorConfig(4, 16));
     gate.open(1_000_000);
     SplittableRandom random = new SplittableRandom(11);
-    List<Answer> answers = new ArrayList<>();
+    List<RecordingListener> answers = new ArrayList<>();
     List<Thread> cancellers = new ArrayList<>();
     for (int i = 0; i < 4000; i++) {
-      Answer answer = new Answer();
+      RecordingListener answer = new RecordingListener();
       long deadline = random.nextInt(4) == 0 ? System.nanoTime() + random.nextInt(50_000) : 0;
       Inference request =
           deadline == 0 ? x(i) : new Inference(ID, x(i).inputs(), List.of(), deadline);
@@ -237,8 +237,8 @@ class LocalExecutorTest {
 
   @Test
   void unloadsOnceItsRequestsHaveEnded() throws Exception {
-    Answer running = running(1);
-    Answer queued = infer(executor, x(2));
+    RecordingListener running = running(1);
+    RecordingListener queued = infer(executor, x(2));
     CompletionStage<Void> unloaded = executor.unload(ID);
     assertThat(infer(executor, x(3)).failure().code()).isEqualTo(Code.NOT_LOADED);
     assertThat(unloaded.toCompletableFuture()).isNotDone();
@@ -254,7 +254,7 @@ class LocalExecutorTest {
   void loadsWhatIsLoadedAndUnloadsWhatIsNotAtOnce() {
     assertThat(executor.load(ID, GateEngine.MANIFEST, NOWHERE, Device.CPU).toCompletableFuture())
         .isDone();
-    assertThat(executor.unload(Models.id("other")).toCompletableFuture()).isDone();
+    assertThat(executor.unload(ModelFixtures.id("other")).toCompletableFuture()).isDone();
   }
 
   @Test
@@ -267,8 +267,9 @@ class LocalExecutorTest {
 
   @Test
   void refusesAnUnknownEngineByName() {
-    var manifest = Models.manifest("abacus", "", "x:FP32[1]", "y:FP32[1]");
-    assertThatThrownBy(() -> await(executor.load(Models.id("a"), manifest, NOWHERE, Device.CPU)))
+    var manifest = ModelFixtures.manifest("abacus", "", "x:FP32[1]", "y:FP32[1]");
+    assertThatThrownBy(
+            () -> await(executor.load(ModelFixtures.id("a"), manifest, NOWHERE, Device.CPU)))
         .hasMessage("unknown engine 'abacus'; this node has [gate, echo, timer]")
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.UNLOADABLE);
@@ -276,8 +277,8 @@ class LocalExecutorTest {
 
   @Test
   void failsTheQueuedAndFinishesTheRunningWhenClosed() throws Exception {
-    Answer running = running(1);
-    Answer queued = infer(executor, x(2));
+    RecordingListener running = running(1);
+    RecordingListener queued = infer(executor, x(2));
     Thread closer = new Thread(executor::close);
     closer.start();
     assertThat(queued.failure().code()).isEqualTo(Code.CLOSED);
@@ -288,7 +289,9 @@ class LocalExecutorTest {
     assertThat(gate.freed()).isTrue();
     assertThat(infer(executor, x(3)).failure().code()).isEqualTo(Code.CLOSED);
     assertThatThrownBy(
-            () -> await(executor.load(Models.id("b"), GateEngine.MANIFEST, NOWHERE, Device.CPU)))
+            () ->
+                await(
+                    executor.load(ModelFixtures.id("b"), GateEngine.MANIFEST, NOWHERE, Device.CPU)))
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.CLOSED);
   }

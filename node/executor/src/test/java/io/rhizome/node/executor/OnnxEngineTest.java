@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.manifest;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.manifest;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -63,16 +63,16 @@ class OnnxEngineTest {
 
   private static void load(String name, String inputs, String outputs) throws Exception {
     Manifest manifest = manifest("onnx", name + ".onnx", inputs, outputs);
-    await(executor.load(id(name), manifest, Models.RESOURCES, Device.CPU));
+    await(executor.load(id(name), manifest, ModelFixtures.RESOURCES, Device.CPU));
   }
 
   @Test
   void answersABatchOfDigitsAsPyTorchDoes() throws Exception {
     JsonNode test =
-        new ObjectMapper().readTree(Models.DEPLOYED.resolve("digits-test.json").toFile());
+        new ObjectMapper().readTree(ModelFixtures.DEPLOYED.resolve("digits-test.json").toFile());
     Manifest manifest =
         manifest("onnx", "digits.onnx", "pixels:FP32[-1,1,8,8]", "logits:FP32[-1,10]");
-    await(executor.load(id("digits"), manifest, Models.DEPLOYED, Device.CPU));
+    await(executor.load(id("digits"), manifest, ModelFixtures.DEPLOYED, Device.CPU));
     int images = test.get("images").size();
     float[] pixels = new float[images * 64];
     for (int i = 0; i < pixels.length; i++) {
@@ -134,7 +134,7 @@ class OnnxEngineTest {
     assertThat(floats(loud.get(1))).containsExactly(2f);
     assertThat(silent.get(0).shape()).containsExactly(0L, 2L);
     assertThat(silent.get(0).data().remaining()).isZero();
-    Answer tooShort =
+    RecordingListener tooShort =
         infer(
             executor, request(id("detector"), floats("audio", List.of(1L, 399L), new float[399])));
     assertThat(tooShort.failure().code()).isEqualTo(Code.MODEL_FAILED);
@@ -209,7 +209,7 @@ class OnnxEngineTest {
 
   private static void assertUnloadable(String inputs, String outputs, String message) {
     Manifest manifest = manifest("onnx", "external.onnx", inputs, outputs);
-    assertUnloadable(manifest, Models.RESOURCES, message);
+    assertUnloadable(manifest, ModelFixtures.RESOURCES, message);
   }
 
   private static void assertUnloadable(Manifest manifest, Path directory, String message) {
@@ -233,7 +233,7 @@ class OnnxEngineTest {
     assertThatThrownBy(
             () -> {
               engine.start();
-              engine.load(manifest, Models.RESOURCES, new Device(0));
+              engine.load(manifest, ModelFixtures.RESOURCES, new Device(0));
             })
         .hasMessageContaining("Failed to find CUDA shared provider")
         .extracting(e -> ((InferenceException) e).code())
@@ -244,7 +244,7 @@ class OnnxEngineTest {
   void refusesOutputsThatAreNoTensors() {
     assertUnloadable(
         manifest("onnx", "sequence.onnx", "x:FP32[-1]", "list:FP32[-1]"),
-        Models.RESOURCES,
+        ModelFixtures.RESOURCES,
         "output 'list' is no tensor");
   }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.manifest;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.manifest;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.executor.Executor.Call;
@@ -94,11 +94,11 @@ class SharedCallTest {
     return request(MODEL, floats("x", List.of((long) values.length, 1L), values));
   }
 
-  private List<Answer> together(Inference... requests) {
-    List<Answer> answers = new ArrayList<>();
+  private List<RecordingListener> together(Inference... requests) {
+    List<RecordingListener> answers = new ArrayList<>();
     List<Call> calls = new ArrayList<>();
     for (Inference request : requests) {
-      answers.add(new Answer());
+      answers.add(new RecordingListener());
       calls.add(new Call(request, answers.get(answers.size() - 1)));
     }
     assertThat(executor.inferTogether(calls)).hasSameSizeAs(calls);
@@ -109,7 +109,7 @@ class SharedCallTest {
   void eachRequestGetsItsOwnRows() throws Exception {
     Doubler engine = load(4 * MILLI, 0, "x:FP32[-1,1]");
 
-    List<Answer> answers = together(rows(1), rows(2, 3), rows(4));
+    List<RecordingListener> answers = together(rows(1), rows(2, 3), rows(4));
 
     assertThat(floats(answers.get(0).outputs().get(0))).containsExactly(2);
     assertThat(floats(answers.get(1).outputs().get(0))).containsExactly(4, 6);
@@ -122,7 +122,7 @@ class SharedCallTest {
   void aRequestThatFailsDoesNotFailTheOthers() throws Exception {
     load(4 * MILLI, 0, "x:FP32[-1,1]");
 
-    List<Answer> answers = together(rows(1), rows(13), rows(3));
+    List<RecordingListener> answers = together(rows(1), rows(13), rows(3));
 
     assertThat(floats(answers.get(0).outputs().get(0))).containsExactly(2);
     assertThat(answers.get(1).failure()).hasMessage("unlucky");
@@ -136,7 +136,7 @@ class SharedCallTest {
           throw new StackOverflowError();
         };
 
-    List<Answer> answers = together(rows(1), rows(13));
+    List<RecordingListener> answers = together(rows(1), rows(13));
 
     assertThat(floats(answers.get(0).outputs().get(0))).containsExactly(2);
     assertThat(answers.get(1).failure().code()).isEqualTo(Code.MODEL_FAILED);
@@ -147,8 +147,8 @@ class SharedCallTest {
     Doubler engine = load(4 * MILLI, 0, "x:FP32[-1,1]");
     CompletableFuture<List<Cancellable>> started = new CompletableFuture<>();
     engine.beforeFailure = () -> started.join().get(1).cancel();
-    Answer unlucky = new Answer();
-    Answer cancelled = new Answer();
+    RecordingListener unlucky = new RecordingListener();
+    RecordingListener cancelled = new RecordingListener();
 
     started.complete(
         executor.inferTogether(
@@ -164,7 +164,7 @@ class SharedCallTest {
     Doubler engine = load(4 * MILLI, 0, "x:FP32[-1,1]");
     Inference late = new Inference(MODEL, rows(5).inputs(), List.of(), System.nanoTime() - 1);
 
-    List<Answer> answers = together(rows(1), late, rows(3));
+    List<RecordingListener> answers = together(rows(1), late, rows(3));
 
     assertThat(answers.get(1).failure().code()).isEqualTo(Code.DEADLINE_EXCEEDED);
     assertThat(floats(answers.get(2).outputs().get(0))).containsExactly(6);

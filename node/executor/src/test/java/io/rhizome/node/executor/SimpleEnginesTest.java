@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.manifest;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.manifest;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -47,7 +47,7 @@ class SimpleEnginesTest {
     load(manifest("echo", "", "x:FP32[-1] n:FP32[-1]", "y:FP32[-1] n:FP32[-1]"));
     Tensor x = floats("x", List.of(1L), 3);
     Tensor n = floats("n", List.of(1L), 4);
-    Answer answer = infer(executor, request(id("m"), n, x));
+    RecordingListener answer = infer(executor, request(id("m"), n, x));
     assertThat(answer.ends()).isEqualTo(1);
     assertThat(answer.outputs()).extracting(Tensor::name).containsExactly("y", "n");
     assertThat(answer.outputs().get(0).data()).isSameAs(x.data());
@@ -59,9 +59,11 @@ class SimpleEnginesTest {
   void givesOnlyTheOutputsAskedFor() throws Exception {
     load(manifest("echo", "", "x:FP32[1] n:FP32[1]", "y:FP32[1] n:FP32[1]"));
     List<Tensor> inputs = List.of(floats("x", List.of(1L), 3), floats("n", List.of(1L), 4));
-    var asked = new Executor.Inference(id("m"), inputs, List.of("n"), Models.inMillis(20_000));
+    var asked =
+        new Executor.Inference(id("m"), inputs, List.of("n"), ModelFixtures.inMillis(20_000));
     assertThat(infer(executor, asked).outputs()).extracting(Tensor::name).containsExactly("n");
-    var unknown = new Executor.Inference(id("m"), inputs, List.of("z"), Models.inMillis(20_000));
+    var unknown =
+        new Executor.Inference(id("m"), inputs, List.of("z"), ModelFixtures.inMillis(20_000));
     assertThat(infer(executor, unknown).failure().code()).isEqualTo(Code.INVALID_ARGUMENT);
   }
 
@@ -83,7 +85,8 @@ class SimpleEnginesTest {
             "y:FP32[-1,3]",
             Map.of("service_millis", "20.5", "jitter", "0.1", "seed", "7")));
     long start = System.nanoTime();
-    Answer answer = infer(executor, request(id("m"), floats("x", List.of(2L, 2L), 1, 2, 3, 4)));
+    RecordingListener answer =
+        infer(executor, request(id("m"), floats("x", List.of(2L, 2L), 1, 2, 3, 4)));
     assertThat(answer.outputs().get(0).shape()).containsExactly(2L, 3L);
     assertThat(floats(answer.outputs().get(0))).containsOnly(0f).hasSize(6);
     assertThat(System.nanoTime() - start).isGreaterThan(18_000_000L);
@@ -108,11 +111,11 @@ class SimpleEnginesTest {
   void aTimersRequestBringsItsOwnTimeWhereTheManifestSaysSo() throws Exception {
     load(timerScaledBy("x"));
     long start = System.nanoTime();
-    Answer scaled = infer(executor, request(id("m"), floats("x", List.of(2L), 3, 9)));
+    RecordingListener scaled = infer(executor, request(id("m"), floats("x", List.of(2L), 3, 9)));
     assertThat(scaled.outputs()).hasSize(1);
     assertThat(System.nanoTime() - start).isGreaterThan(59_000_000L);
     for (float bad : new float[] {-1, Float.NaN, 30_001}) {
-      Answer refused = infer(executor, request(id("m"), floats("x", List.of(1L), bad)));
+      RecordingListener refused = infer(executor, request(id("m"), floats("x", List.of(1L), bad)));
       assertThat(refused.failure().code()).isEqualTo(Code.INVALID_ARGUMENT);
       assertThat(refused.failure()).hasMessageContaining("input 'x' begins with " + bad);
     }

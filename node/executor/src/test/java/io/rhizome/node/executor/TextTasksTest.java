@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.within;
@@ -108,8 +108,8 @@ class TextTasksTest {
   @Test
   void textsOfSeveralRequestsShareACall() throws Exception {
     load("embedding", TOKENS, HIDDEN);
-    Answer cat = new Answer();
-    Answer others = new Answer();
+    RecordingListener cat = new RecordingListener();
+    RecordingListener others = new RecordingListener();
 
     List<Cancellable> unused =
         executor.inferTogether(
@@ -212,7 +212,7 @@ class TextTasksTest {
     ByteBuffer ids = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
     ids.putLong(0, 8);
 
-    Answer answer =
+    RecordingListener answer =
         infer(
             executor,
             request(

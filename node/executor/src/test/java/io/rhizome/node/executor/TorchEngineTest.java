@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import static io.rhizome.node.executor.Models.await;
-import static io.rhizome.node.executor.Models.floats;
-import static io.rhizome.node.executor.Models.id;
-import static io.rhizome.node.executor.Models.infer;
-import static io.rhizome.node.executor.Models.manifest;
-import static io.rhizome.node.executor.Models.request;
+import static io.rhizome.node.executor.ModelFixtures.await;
+import static io.rhizome.node.executor.ModelFixtures.floats;
+import static io.rhizome.node.executor.ModelFixtures.id;
+import static io.rhizome.node.executor.ModelFixtures.infer;
+import static io.rhizome.node.executor.ModelFixtures.manifest;
+import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -56,9 +56,9 @@ class TorchEngineTest {
   @BeforeAll
   static void load() throws Exception {
     executor = LocalExecutor.start(new ExecutorConfig(2, 4 * IMAGES));
-    await(executor.load(id("digits"), DIGITS, Models.DEPLOYED, Device.CPU));
-    await(executor.load(id("pair"), PAIR, Models.RESOURCES, Device.CPU));
-    test = new ObjectMapper().readTree(Models.DEPLOYED.resolve("digits-test.json").toFile());
+    await(executor.load(id("digits"), DIGITS, ModelFixtures.DEPLOYED, Device.CPU));
+    await(executor.load(id("pair"), PAIR, ModelFixtures.RESOURCES, Device.CPU));
+    test = new ObjectMapper().readTree(ModelFixtures.DEPLOYED.resolve("digits-test.json").toFile());
   }
 
   @AfterAll
@@ -213,7 +213,7 @@ class TorchEngineTest {
         executor.load(
             id(type),
             manifest("pytorch", "same.pt", "x" + spec, "y" + spec),
-            Models.RESOURCES,
+            ModelFixtures.RESOURCES,
             Device.CPU));
     Tensor x = Tensors.zeros(TensorSpec.parse("x" + spec), 2, 1);
     for (int i = 0; i < x.data().remaining(); i++) {
@@ -233,7 +233,7 @@ class TorchEngineTest {
   void refusesDatatypesItLacks(String type) {
     assertUnloadable(
         manifest("pytorch", "same.pt", "x:" + type + "[1]", "y:" + type + "[1]"),
-        Models.RESOURCES,
+        ModelFixtures.RESOURCES,
         "the pytorch engine cannot take 'x:" + type + "[1]'");
   }
 
@@ -241,14 +241,14 @@ class TorchEngineTest {
   void findsTheOutputsOfADictionaryByTheirKeys() throws Exception {
     Manifest manifest =
         manifest("pytorch", "keys.pt", "x:FP32[1]", "b:FP32[1] c:FP32[1] a:FP32[1]");
-    await(executor.load(id("keys"), manifest, Models.RESOURCES, Device.CPU));
+    await(executor.load(id("keys"), manifest, ModelFixtures.RESOURCES, Device.CPU));
     Tensor x = floats("x", List.of(1L), 10);
     List<Tensor> outputs = infer(executor, request(id("keys"), x)).outputs();
     assertThat(outputs).extracting(Tensor::name).containsExactly("b", "c", "a");
     assertThat(outputs).extracting(t -> floats(t)[0]).containsExactly(12f, 13f, 11f);
     assertUnloadable(
         manifest("pytorch", "keys.pt", "x:FP32[1]", "a:FP32[1] b:FP32[1] d:FP32[1]"),
-        Models.RESOURCES,
+        ModelFixtures.RESOURCES,
         "no key 'd'");
   }
 
@@ -256,23 +256,23 @@ class TorchEngineTest {
   void refusesAModelThatBreaksItsManifest() {
     assertUnloadable(
         manifest("pytorch", "digits.pt", "pixels:FP32[-1,1,8,8]", "logits:FP32[-1,11]"),
-        Models.DEPLOYED,
+        ModelFixtures.DEPLOYED,
         "output 'logits': expected shape [-1, 11], got [1, 10]");
     assertUnloadable(
         manifest("pytorch", "digits.pt", "pixels:FP32[-1,1,8,8]", "logits:FP64[-1,10]"),
-        Models.DEPLOYED,
+        ModelFixtures.DEPLOYED,
         "output 'logits': expected datatype FP64, got FP32");
     assertUnloadable(
         manifest("pytorch", "digits.pt", "pixels:FP32[-1,1,8,8]", "a:FP32[-1,10] b:FP32[-1]"),
-        Models.DEPLOYED,
+        ModelFixtures.DEPLOYED,
         "expected 2 outputs");
     assertUnloadable(
         manifest("pytorch", "digits.pt", "pixels:FP32[-1,2,8,8]", "logits:FP32[-1,10]"),
-        Models.DEPLOYED,
+        ModelFixtures.DEPLOYED,
         "to have 1 channels, but got 2 channels");
     assertUnloadable(
         manifest("pytorch", "pair.pt", "a:FP32[-1,-1]", "sum:FP32[-1,-1]"),
-        Models.RESOURCES,
+        ModelFixtures.RESOURCES,
         "forward() is missing value for argument 'b'");
   }
 
@@ -280,13 +280,13 @@ class TorchEngineTest {
   void refusesAModelThatTakesNoBatchesWhereTheManifestDeclaresThem() throws Exception {
     assertUnloadable(
         manifest("pytorch", "one.pt", "x:FP32[-1,2]", "y:FP32[-1,2]"),
-        Models.RESOURCES,
+        ModelFixtures.RESOURCES,
         "at batch size 2");
     await(
         executor.load(
             id("one"),
             manifest("pytorch", "one.pt", "x:FP32[1,2]", "y:FP32[1,2]"),
-            Models.RESOURCES,
+            ModelFixtures.RESOURCES,
             Device.CPU));
   }
 
@@ -294,14 +294,14 @@ class TorchEngineTest {
   void saysSoWhenMemoryIsShort() {
     Manifest manifest = manifest("pytorch", "huge.pt", "x:FP32[1]", "y:FP32[1]");
     assertThatThrownBy(
-            () -> await(executor.load(id("huge"), manifest, Models.RESOURCES, Device.CPU)))
+            () -> await(executor.load(id("huge"), manifest, ModelFixtures.RESOURCES, Device.CPU)))
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.OUT_OF_MEMORY);
   }
 
   @Test
   void refusesAFileThatIsNoModel() throws Exception {
-    byte[] good = Files.readAllBytes(Models.DEPLOYED.resolve("digits.pt"));
+    byte[] good = Files.readAllBytes(ModelFixtures.DEPLOYED.resolve("digits.pt"));
     Files.write(scratch.resolve("digits.pt"), java.util.Arrays.copyOf(good, good.length / 2));
     assertUnloadable(DIGITS, scratch, "PyTorch cannot load 'digits.pt'");
     Files.write(scratch.resolve("digits.pt"), new byte[0]);
@@ -324,14 +324,14 @@ class TorchEngineTest {
 
   @Test
   void unloadsWhileRequestsRun() throws Exception {
-    await(executor.load(id("leaving"), DIGITS, Models.DEPLOYED, Device.CPU));
+    await(executor.load(id("leaving"), DIGITS, ModelFixtures.DEPLOYED, Device.CPU));
     Tensor pixels = floats("pixels", List.of(1L, 1L, 8L, 8L), image(0));
-    List<Answer> answers = new ArrayList<>();
+    List<RecordingListener> answers = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       answers.add(infer(executor, request(id("leaving"), pixels)));
     }
     var unloaded = executor.unload(id("leaving"));
-    for (Answer answer : answers) {
+    for (RecordingListener answer : answers) {
       requireStored(0, floats(answer.outputs().get(0)));
     }
     await(unloaded);

@@ -39,7 +39,7 @@ public final class AnswerFiles {
 
   private final long maxBytes;
   private final DiskReserve reserve;
-  private final Leftovers leftovers = new Leftovers();
+  private final StaleFiles leftovers = new StaleFiles();
   private final AtomicLong bytes = new AtomicLong();
 
   /**

@@ -79,7 +79,7 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     out.writeUTF(spec.source().region());
     out.writeUTF(spec.source().site());
     out.writeByte(spec.placement().objective().code());
-    out.writeUTF(spec.placement().window().map(Window::toString).orElse(""));
+    out.writeUTF(spec.placement().window().map(DailyWindow::toString).orElse(""));
     out.writeBoolean(spec.placement().mains());
     out.writeInt(items);
     out.writeLong(submittedMillis);
@@ -100,12 +100,12 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     return new Job(spec, in.readInt(), in.readLong());
   }
 
-  private static Placement placement(DataInput in) throws IOException {
-    Placement.Objective objective = Placement.Objective.of(in.readByte());
+  private static JobPlacement placement(DataInput in) throws IOException {
+    JobPlacement.Objective objective = JobPlacement.Objective.of(in.readByte());
     String window = in.readUTF();
-    return new Placement(
+    return new JobPlacement(
         objective,
-        window.isEmpty() ? Optional.empty() : Optional.of(Window.parse(window)),
+        window.isEmpty() ? Optional.empty() : Optional.of(DailyWindow.parse(window)),
         in.readBoolean());
   }
 }

@@ -22,10 +22,10 @@ public final class JobRunner implements AutoCloseable {
   private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(20);
   private static final long IDLE_MILLIS = 500;
 
-  private final JobParts parts;
+  private final JobContext parts;
   private final ItemRunner items;
   private final ItemMemory memory = new ItemMemory();
-  private final Claims claims;
+  private final ClaimQueue claims;
   private final List<Thread> threads = new ArrayList<>();
   private final Semaphore wake = new Semaphore(0);
   private volatile boolean closed;
@@ -35,11 +35,11 @@ public final class JobRunner implements AutoCloseable {
    *
    * @param conditions what must hold before items begin here
    */
-  public JobRunner(JobParts parts, ItemRunner items, Conditions conditions) {
+  public JobRunner(JobContext parts, ItemRunner items, StartConditions conditions) {
     this.parts = parts;
     this.items = items;
-    Conditions room = job -> parts.journal().room().objection();
-    this.claims = new Claims(parts.self(), parts.open(), room.and(conditions), LEASE_NANOS);
+    StartConditions room = job -> parts.journal().room().objection();
+    this.claims = new ClaimQueue(parts.self(), parts.open(), room.and(conditions), LEASE_NANOS);
     for (int i = 0; i < THREADS; i++) {
       threads.add(new JobThread(this::work, "jobs-" + i));
     }
@@ -91,11 +91,11 @@ public final class JobRunner implements AutoCloseable {
 
   private boolean step() throws JobException, IOException, InterruptedException {
     JobStore store = parts.stores().current();
-    Optional<Claims.Claim> claimed = claims.next(System.nanoTime(), store);
+    Optional<ClaimQueue.Claim> claimed = claims.next(System.nanoTime(), store);
     if (claimed.isEmpty()) {
       return false;
     }
-    Claims.Claim claim = claimed.get();
+    ClaimQueue.Claim claim = claimed.get();
     JobId job = claim.slice().job();
     SliceRun run = new SliceRun(parts, items, memory, store, claim);
     try {

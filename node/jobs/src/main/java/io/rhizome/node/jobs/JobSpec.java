@@ -23,7 +23,7 @@ public record JobSpec(
     int priority,
     Duration expires,
     JobSource source,
-    Placement placement) {
+    JobPlacement placement) {
   /** Highest priority. */
   public static final int MAX_PRIORITY = 9;
 
@@ -65,7 +65,7 @@ public record JobSpec(
   /** A job that comes from nowhere in particular and may run anywhere at any time. */
   public JobSpec(
       JobId id, String tenant, String model, long version, int priority, Duration expires) {
-    this(id, tenant, model, version, priority, expires, JobSource.UNKNOWN, Placement.ANY);
+    this(id, tenant, model, version, priority, expires, JobSource.UNKNOWN, JobPlacement.ANY);
   }
 
   /** The same job, called so. */

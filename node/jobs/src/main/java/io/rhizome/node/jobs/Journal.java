@@ -76,7 +76,7 @@ public final class Journal {
   /** The same by when they came. */
   private final NavigableMap<Long, JobId> arrivals = new TreeMap<>();
 
-  private final Leftovers leftovers = new Leftovers();
+  private final StaleFiles leftovers = new StaleFiles();
 
   /** Those whose files are not what they were: they are replaced where others have them. */
   private final Set<JobId> damaged = ConcurrentHashMap.newKeySet();

@@ -68,7 +68,7 @@ final class JournalRoom {
       reserve.require(bytes);
       wanted = jobs.get() + counted(items, bytes) + incomingBytes();
     } catch (IOException e) {
-      throw Submissions.full(e);
+      throw JobAcceptor.full(e);
     }
     if (wanted > maxBytes) {
       throw new JobException(

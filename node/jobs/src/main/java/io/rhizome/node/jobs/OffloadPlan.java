@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.OtherSites.Offer;
-import io.rhizome.node.jobs.Placement.Objective;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * is kept once. A part that the other site does not know, or gave up, is done anew. What is not
  * away any more, whatever came of it, the other site is told that it need not keep.
  */
-public final class Offloader implements Conditions, AutoCloseable {
+public final class Offloader implements StartConditions, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Offloader.class);
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final JobParts parts;
+  private final JobContext parts;
   private final String site;
   private final String region;
   private final OtherSites sites;
@@ -58,7 +58,7 @@ public final class Offloader implements Conditions, AutoCloseable {
    * @param site what it is called; where it has no name nothing is handed over
    * @param region where items come from whose job does not know
    */
-  public Offloader(JobParts parts, String site, String region, OtherSites sites) {
+  public Offloader(JobContext parts, String site, String region, OtherSites sites) {
     this.parts = parts;
     this.site = site;
     this.region = region;
@@ -144,7 +144,8 @@ public final class Offloader implements Conditions, AutoCloseable {
     boolean mine = isMine(store.site(), job);
     SortedMap<Offload, String> waiting = new TreeMap<>();
     for (Map.Entry<Offload, List<Integer>> slices : away.entrySet()) {
-      Away part = new Away(store, job, slices.getKey(), slices.getValue(), states);
+      OffloadedPart part =
+          new OffloadedPart(store, job, slices.getKey(), slices.getValue(), states);
       if (mine) {
         followed.put(part.to(), job);
         follow(part, cancelled);
@@ -204,7 +205,7 @@ public final class Offloader implements Conditions, AutoCloseable {
   }
 
   /** Fetches what is there of a part; has what will not come from there done here. */
-  private void follow(Away part, boolean cancelled) throws JobException {
+  private void follow(OffloadedPart part, boolean cancelled) throws JobException {
     Offload to = part.to();
     if (cancelled) {
       part.release();
@@ -225,7 +226,7 @@ public final class Offloader implements Conditions, AutoCloseable {
     }
   }
 
-  private String waiting(Away part) {
+  private String waiting(OffloadedPart part) {
     String at = "%d items are at site %s".formatted(part.items(), part.to().site());
     return sites.reaches(part.to().site()) ? at : at + ", to which there is no link now";
   }

@@ -19,7 +19,7 @@ final class PartFetcher {
   private static final long RENEW_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final OtherSites sites;
-  private final Answers answers;
+  private final ResultWriter answers;
   private final LongSupplier nanoTime;
   private final Map<Offload, Renewal> renewed = new TreeMap<>();
 
@@ -27,7 +27,7 @@ final class PartFetcher {
   private record Renewal(long atNanos, int progress) {}
 
   /** From these sites, by a clock such as {@link System#nanoTime}. */
-  PartFetcher(OtherSites sites, Answers answers, LongSupplier nanoTime) {
+  PartFetcher(OtherSites sites, ResultWriter answers, LongSupplier nanoTime) {
     this.sites = sites;
     this.answers = answers;
     this.nanoTime = nanoTime;
@@ -38,7 +38,7 @@ final class PartFetcher {
    *
    * @param done how many of the whole part's items are
    */
-  void fetch(Away part, int done) throws JobException, IOException {
+  void fetch(OffloadedPart part, int done) throws JobException, IOException {
     renew(part, done);
     if (done <= part.fetched()) {
       return;
@@ -54,7 +54,8 @@ final class PartFetcher {
   }
 
   /** The same of the slices from one to another. */
-  private void fetch(Away part, int done, Slice from, Slice to) throws JobException, IOException {
+  private void fetch(OffloadedPart part, int done, Slice from, Slice to)
+      throws JobException, IOException {
     Offload there = part.to();
     int base = there.first(part.job());
     int next = from.first();
@@ -78,7 +79,8 @@ final class PartFetcher {
   }
 
   /** This site's result of an item; a large answer is kept by then. */
-  private ItemResult own(Away part, int item, ItemResult theirs) throws JobException, IOException {
+  private ItemResult own(OffloadedPart part, int item, ItemResult theirs)
+      throws JobException, IOException {
     return theirs.failed()
         ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
         : answers.kept(part.store(), part.job(), item, theirs.value());
@@ -89,7 +91,7 @@ final class PartFetcher {
    *
    * @param taken those of the same slice that came before; of another they are dropped
    */
-  private static void take(Away part, ItemResult result, List<ItemResult> taken)
+  private static void take(OffloadedPart part, ItemResult result, List<ItemResult> taken)
       throws JobException {
     Slice slice = part.job().sliceOf(result.item());
     taken.removeIf(earlier -> earlier.item() < slice.first());
@@ -99,7 +101,7 @@ final class PartFetcher {
     }
   }
 
-  private void renew(Away part, int done) throws JobException {
+  private void renew(OffloadedPart part, int done) throws JobException {
     long now = nanoTime.getAsLong();
     int progress = done + part.fetched();
     Renewal last = renewed.get(part.to());

@@ -6,10 +6,10 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a job's {@link Placement} asks of the node that runs it: that its window is open, by this
+ * What a job's {@link JobPlacement} asks of the node that runs it: that its window is open, by this
  * node's clock, and that the node is on mains power where the job wants that. Any thread.
  */
-public final class PlacementConditions implements Conditions {
+public final class PlacementConditions implements StartConditions {
   private final String node;
   private final InstantSource clock;
   private final BooleanSupplier onMains;
@@ -28,8 +28,8 @@ public final class PlacementConditions implements Conditions {
 
   @Override
   public Optional<String> whyNot(Job job) {
-    Placement wanted = job.spec().placement();
-    Optional<Window> window = wanted.window();
+    JobPlacement wanted = job.spec().placement();
+    Optional<DailyWindow> window = wanted.window();
     if (window.isPresent() && !window.get().contains(clock.instant())) {
       return Optional.of("its window " + window.get() + " is shut");
     }

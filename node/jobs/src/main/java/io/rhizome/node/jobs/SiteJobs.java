@@ -18,12 +18,12 @@ public final class SiteJobs implements Jobs {
   private static final int PAUSE_MILLIS = 10;
   private static final byte[] NOTHING = {};
 
-  private final JobParts parts;
+  private final JobContext parts;
   private final Runnable added;
-  private final Answers answers;
+  private final ResultWriter answers;
   private final Residency residency;
-  private final Statuses statuses;
-  private final Submissions submissions;
+  private final JobStatusCache statuses;
+  private final JobAcceptor submissions;
 
   /**
    * Limits of one job.
@@ -54,13 +54,13 @@ public final class SiteJobs implements Jobs {
    * @param added hears of jobs that were accepted or go on
    */
   public SiteJobs(
-      JobParts parts, Limits limits, Residency residency, Reasons reasons, Runnable added) {
+      JobContext parts, Limits limits, Residency residency, Reasons reasons, Runnable added) {
     this.parts = parts;
     this.residency = residency;
     this.added = added;
     this.answers = parts.answers();
-    this.statuses = new Statuses(reasons);
-    this.submissions = new Submissions(parts, limits, statuses, added);
+    this.statuses = new JobStatusCache(reasons);
+    this.submissions = new JobAcceptor(parts, limits, statuses, added);
   }
 
   @Override
@@ -150,7 +150,7 @@ public final class SiteJobs implements Jobs {
     try {
       return parts.journal().uploaded(id, tenant);
     } catch (IOException e) {
-      throw Submissions.full(e);
+      throw JobAcceptor.full(e);
     }
   }
 

@@ -35,7 +35,7 @@ final class SliceRun {
 
   static final int MOST_CLAIMS = 5;
 
-  private final JobParts parts;
+  private final JobContext parts;
   private final ItemRunner runner;
   private final ItemMemory memory;
   private final JobStore store;
@@ -54,7 +54,11 @@ final class SliceRun {
   private record Ended(int item, int share, @Nullable Outcome outcome, @Nullable Throwable broke) {}
 
   SliceRun(
-      JobParts parts, ItemRunner runner, ItemMemory memory, JobStore store, Claims.Claim claim) {
+      JobContext parts,
+      ItemRunner runner,
+      ItemMemory memory,
+      JobStore store,
+      ClaimQueue.Claim claim) {
     this.parts = parts;
     this.runner = runner;
     this.memory = memory;

@@ -6,9 +6,10 @@
  * disk at a majority of the site's nodes before it is accepted; the {@link
  * io.rhizome.node.jobs.JobStore} says how far it is and keeps the results, and can be made anew
  * from the journals. {@link io.rhizome.node.jobs.JobRunner} claims slices of jobs ({@link
- * io.rhizome.node.jobs.SliceState}) and runs them where {@link io.rhizome.node.jobs.Conditions}
- * allow it; {@link io.rhizome.node.jobs.Upkeep} brings journal and store together after a node was
- * away. Ignite appears in {@code jobs.ignite} only.
+ * io.rhizome.node.jobs.SliceState}) and runs them where {@link
+ * io.rhizome.node.jobs.StartConditions} allow it; {@link io.rhizome.node.jobs.JournalReconciler}
+ * brings journal and store together after a node was away. Ignite appears in {@code jobs.ignite}
+ * only.
  *
  * <p>An item may run more than once, as where the node that ran it died before it could say so; its
  * first result stands.

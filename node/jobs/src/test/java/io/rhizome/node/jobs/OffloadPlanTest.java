@@ -4,8 +4,8 @@ package io.rhizome.node.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.OtherSites.Offer;
-import io.rhizome.node.jobs.Placement.Objective;
 import io.rhizome.store.Digest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class OffloadPlanTest {
             0,
             Duration.ofHours(1),
             new JobSource("", from),
-            new Placement(objective, Optional.empty(), false)),
+            new JobPlacement(objective, Optional.empty(), false)),
         20_000,
         0);
   }

@@ -3,21 +3,22 @@ package io.rhizome.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.jobs.Placement.Objective;
+import io.rhizome.node.jobs.JobPlacement.Objective;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class PlacementConditionsTest {
-  private static final Optional<Window> NIGHT =
-      Optional.of(Window.parse("22:00-06:00 Europe/Rome"));
+  private static final Optional<DailyWindow> NIGHT =
+      Optional.of(DailyWindow.parse("22:00-06:00 Europe/Rome"));
 
   private Instant now = Instant.parse("2026-07-01T12:00:00Z");
   private boolean onMains;
-  private final Conditions conditions = new PlacementConditions("node-1", () -> now, () -> onMains);
+  private final StartConditions conditions =
+      new PlacementConditions("node-1", () -> now, () -> onMains);
 
-  private static Job job(Placement placement) {
+  private static Job job(JobPlacement placement) {
     JobId id = new JobId("a");
     return new Job(
         new JobSpec(id, "", "digits", 0, 0, Duration.ofDays(7), JobSource.UNKNOWN, placement),
@@ -27,12 +28,12 @@ final class PlacementConditionsTest {
 
   @Test
   void aJobThatWantsNothingRunsAtAnyHourAndOnAnyPower() {
-    assertThat(conditions.whyNot(job(Placement.ANY))).isEmpty();
+    assertThat(conditions.whyNot(job(JobPlacement.ANY))).isEmpty();
   }
 
   @Test
   void itemsWaitWhileTheWindowIsShut() {
-    Job job = job(new Placement(Objective.COST, NIGHT, false));
+    Job job = job(new JobPlacement(Objective.COST, NIGHT, false));
 
     assertThat(conditions.whyNot(job)).contains("its window 22:00-06:00 Europe/Rome is shut");
     now = Instant.parse("2026-07-01T20:00:00Z");
@@ -43,7 +44,7 @@ final class PlacementConditionsTest {
 
   @Test
   void itemsThatWantMainsWaitWhileTheNodeIsOnBattery() {
-    Job job = job(new Placement(Objective.LATENCY, Optional.empty(), true));
+    Job job = job(new JobPlacement(Objective.LATENCY, Optional.empty(), true));
 
     assertThat(conditions.whyNot(job))
         .contains("it waits for nodes on mains power; node-1 is on battery");
@@ -55,8 +56,8 @@ final class PlacementConditionsTest {
 
   @Test
   void ofTwoConditionsBothMustHold() {
-    Job job = job(new Placement(Objective.LATENCY, NIGHT, true));
-    Conditions busy = any -> Optional.of("another site does it");
+    Job job = job(new JobPlacement(Objective.LATENCY, NIGHT, true));
+    StartConditions busy = any -> Optional.of("another site does it");
 
     assertThat(conditions.and(busy).whyNot(job))
         .contains("its window 22:00-06:00 Europe/Rome is shut");
@@ -66,6 +67,6 @@ final class PlacementConditionsTest {
     onMains = true;
     assertThat(conditions.and(busy).whyNot(job)).contains("another site does it");
     assertThat(busy.and(conditions).whyNot(job)).contains("another site does it");
-    assertThat(conditions.and(Conditions.NONE).whyNot(job)).isEmpty();
+    assertThat(conditions.and(StartConditions.NONE).whyNot(job)).isEmpty();
   }
 }

@@ -250,8 +250,9 @@ final class SiteJobsTest {
               return new Answered(item);
             });
     one.conditions = new PlacementConditions("a", now::get, () -> true);
-    Window window = Window.parse("22:00-06:00");
-    Placement atNight = new Placement(Placement.Objective.LATENCY, Optional.of(window), false);
+    DailyWindow window = DailyWindow.parse("22:00-06:00");
+    JobPlacement atNight =
+        new JobPlacement(JobPlacement.Objective.LATENCY, Optional.of(window), false);
     submit(one, spec(JobSource.UNKNOWN, atNight), 100);
     one.runner.start();
 
@@ -274,20 +275,20 @@ final class SiteJobsTest {
   void sentAgainFromAnotherRegionItIsTheSameJob() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
-    JobSpec first = spec(new JobSource("eu", ""), Placement.ANY);
+    JobSpec first = spec(new JobSource("eu", ""), JobPlacement.ANY);
     submit(one, first, 20);
 
-    JobStatus again = submit(one, spec(new JobSource("us", ""), Placement.ANY), 20);
+    JobStatus again = submit(one, spec(new JobSource("us", ""), JobPlacement.ANY), 20);
 
     assertThat(again.job().spec()).isEqualTo(first);
-    Placement onMains = new Placement(Placement.Objective.LATENCY, Optional.empty(), true);
+    JobPlacement onMains = new JobPlacement(JobPlacement.Objective.LATENCY, Optional.empty(), true);
     assertThatThrownBy(() -> submit(one, spec(new JobSource("eu", ""), onMains), 20))
         .hasMessageContaining("another job is called night-1");
-    assertThatThrownBy(() -> submit(one, spec(new JobSource("eu", "rome"), Placement.ANY), 20))
+    assertThatThrownBy(() -> submit(one, spec(new JobSource("eu", "rome"), JobPlacement.ANY), 20))
         .hasMessageContaining("another job is called night-1");
   }
 
-  private static JobSpec spec(JobSource source, Placement placement) {
+  private static JobSpec spec(JobSource source, JobPlacement placement) {
     return new JobSpec(
         SPEC.id(),
         SPEC.tenant(),
@@ -349,7 +350,7 @@ final class SiteJobsTest {
     site.cut.add("c");
     again.upkeep.once();
     assertThat(empty.jobs()).as("whoever took it in tells the store").isEmpty();
-    again.pass(Duration.ofNanos(Upkeep.UNTOLD_NANOS));
+    again.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
     again.upkeep.once();
     assertThat(empty.jobs()).as("no majority keeps it").isEmpty();
     site.cut.clear();
@@ -398,7 +399,7 @@ final class SiteJobsTest {
       two.journal.seal(two.journal.end(new Job(later, 1, TestNode.NOW), items));
     }
     two.upkeep.once();
-    two.pass(Duration.ofNanos(Upkeep.UNTOLD_NANOS));
+    two.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
     two.upkeep.once();
     assertThat(store.jobs())
         .as("the one that cannot be kept by both does not hold up the next")

@@ -34,12 +34,12 @@ final class TestNode implements AutoCloseable {
   final Journal journal;
   final SiteJobs jobs;
   final JobRunner runner;
-  final Upkeep upkeep;
+  final JournalReconciler upkeep;
   private final AtomicLong passedMillis = new AtomicLong();
   private final AtomicLong wrongMillis = new AtomicLong();
 
   /** What must hold before items begin. */
-  volatile Conditions conditions = Conditions.NONE;
+  volatile StartConditions conditions = StartConditions.NONE;
 
   /** Whether the site has a store now. */
   volatile boolean open = true;
@@ -47,7 +47,7 @@ final class TestNode implements AutoCloseable {
   /** What policy has against items being kept here. */
   volatile Optional<String> objection = Optional.empty();
 
-  private final JobParts parts;
+  private final JobContext parts;
   private final ExecutorService executor = Executors.newCachedThreadPool();
 
   TestNode(String name, Path directory, JobStore store, Nodes nodes, ItemRunner items)
@@ -58,7 +58,7 @@ final class TestNode implements AutoCloseable {
     LongSupplier wall = () -> NOW + passedMillis.get() + wrongMillis.get();
     nodes.clocks.put(name, wall);
     SiteClock clock = new SiteClock(wall, this::nanos, peers::clocks);
-    parts = new JobParts(name, stores(store), journal, peers, clock, executor);
+    parts = new JobContext(name, stores(store), journal, peers, clock, executor);
     runner = new JobRunner(parts, items, job -> conditions.whyNot(job));
     jobs =
         new SiteJobs(
@@ -67,7 +67,7 @@ final class TestNode implements AutoCloseable {
             spec -> objection,
             runner::waiting,
             runner::wake);
-    upkeep = new Upkeep(parts, runner);
+    upkeep = new JournalReconciler(parts, runner);
   }
 
   private long nanos() {

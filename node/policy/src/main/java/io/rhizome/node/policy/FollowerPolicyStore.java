@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Policy of a node without a vote: a copy, which follows one voter at a time by version, and is
  * kept on disk so that the node starts with it where no voter can be reached. Only what a voter
- * sends is taken. Drives {@link Following}; that and the copy are touched on {@code thread} only.
+ * sends is taken. Drives {@link FollowerState}; that and the copy are touched on {@code thread}
+ * only.
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
@@ -31,7 +32,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private final LongSupplier nanoTime;
   private final PolicyMachine machine;
   private final PolicyFeed feed;
-  private final Following following;
+  private final FollowerState following;
   private final ScheduledFuture<?> ticks;
   private volatile List<NodeId> voters;
   private final LastConfirmed confirmed = new LastConfirmed();
@@ -65,7 +66,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.machine = new PolicyMachine(saved.image());
     this.confirmed.onVersion(machine.version());
     this.feed = new PolicyFeed(saved.image());
-    this.following = new Following(random, nanoTime.getAsLong());
+    this.following = new FollowerState(random, nanoTime.getAsLong());
     this.voters = saved.voters();
     following.onVoters(voters);
     this.ticks = thread.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);

@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * How one outage was noticed by the nodes that ran all the while, and were back from an outage of
- * their own for {@link Outage#RETURN} when it began; seconds from its begin, {@link Outage#LENGTH}
- * for what was not noticed before its end.
+ * their own for {@link PlannedOutage#RETURN} when it began; seconds from its begin, {@link
+ * PlannedOutage#LENGTH} for what was not noticed before its end.
  *
  * @param firstSuspected by the first of them
  * @param allSuspected by the last of them; whoever saw it dead at once had its suspicion then
@@ -24,14 +24,18 @@ record Detection(
     double firstDead,
     double allDead,
     List<Integer> missedBy) {
-  private static final double LIMIT_SECONDS = Outage.LENGTH.toNanos() / 1e9;
+  private static final double LIMIT_SECONDS = PlannedOutage.LENGTH.toNanos() / 1e9;
 
-  static Detection of(Outage outage, int nodes, List<Outage> schedule, Collection<Notice> notices) {
+  static Detection of(
+      PlannedOutage outage,
+      int nodes,
+      List<PlannedOutage> schedule,
+      Collection<StatusObservation> notices) {
     double[] suspected = new double[nodes + 1];
     double[] dead = new double[nodes + 1];
     Arrays.fill(suspected, LIMIT_SECONDS);
     Arrays.fill(dead, LIMIT_SECONDS);
-    for (Notice notice : notices) {
+    for (StatusObservation notice : notices) {
       double seconds = (notice.atNanos() - outage.atNanos()) / 1e9;
       boolean inTime = seconds >= 0 && seconds < LIMIT_SECONDS;
       if (inTime && notice.subject() == outage.victim() && notice.kind() != Kind.JOINED) {
@@ -55,17 +59,18 @@ record Detection(
     return new Detection(suspicions[0], suspicions[last], deaths[0], deaths[last], missedBy);
   }
 
-  private static boolean ranThroughout(int node, Outage during, List<Outage> schedule) {
+  private static boolean ranThroughout(
+      int node, PlannedOutage during, List<PlannedOutage> schedule) {
     return schedule.stream()
         .noneMatch(
             other ->
                 other.victim() == node
                     && other.atNanos() < during.endNanos()
-                    && other.endNanos() + Outage.RETURN.toNanos() > during.atNanos());
+                    && other.endNanos() + PlannedOutage.RETURN.toNanos() > during.atNanos());
   }
 
   /** Deaths of nodes that ran, as some node saw them. */
-  static long falseDeaths(List<Outage> schedule, Collection<Notice> notices) {
+  static long falseDeaths(List<PlannedOutage> schedule, Collection<StatusObservation> notices) {
     return notices.stream()
         .filter(notice -> notice.kind() == Kind.DIED && notice.atNanos() >= 0)
         .filter(
@@ -75,7 +80,8 @@ record Detection(
                         outage ->
                             outage.victim() == notice.subject()
                                 && notice.atNanos() >= outage.atNanos()
-                                && notice.atNanos() < outage.endNanos() + Outage.GAP.toNanos()))
+                                && notice.atNanos()
+                                    < outage.endNanos() + PlannedOutage.GAP.toNanos()))
         .count();
   }
 }

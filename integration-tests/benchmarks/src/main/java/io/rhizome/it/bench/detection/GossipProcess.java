@@ -8,7 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.gossip.transport.NoStreams;
+import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.gossip.transport.PacketSeal;
 import io.rhizome.simulator.SimAuthority;
 import java.io.IOException;
@@ -78,7 +78,7 @@ final class GossipProcess {
                     .toList(),
                 new Random(),
                 "gossip-real",
-                new NoStreams(),
+                new NoStreamTransport(),
                 event -> print(numbers, event)));
     while (System.in.read() >= 0) {}
     loop.close();

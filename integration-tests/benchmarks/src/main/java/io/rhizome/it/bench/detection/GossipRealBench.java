@@ -2,7 +2,7 @@
 package io.rhizome.it.bench.detection;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.it.bench.Benchmark;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Result;
@@ -33,7 +33,7 @@ public final class GossipRealBench implements Benchmark {
   private final int stops;
 
   /** One step of the schedule. */
-  private record Step(long atNanos, Outage outage, boolean begins) {}
+  private record Step(long atNanos, PlannedOutage outage, boolean begins) {}
 
   /** One of {@link Detection}'s times. */
   private record Measure(String name, ToDoubleFunction<Detection> value) {}
@@ -71,11 +71,11 @@ public final class GossipRealBench implements Benchmark {
     """
         .formatted(
             NODES,
-            Outage.GAP.toSeconds(),
-            Outage.LENGTH.toSeconds(),
+            PlannedOutage.GAP.toSeconds(),
+            PlannedOutage.LENGTH.toSeconds(),
             kills,
             stops,
-            Outage.RETURN.toSeconds(),
+            PlannedOutage.RETURN.toSeconds(),
             SIMULATIONS)
         .lines()
         .toList();
@@ -83,15 +83,15 @@ public final class GossipRealBench implements Benchmark {
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    List<Outage> schedule = Outage.schedule(new Random(SEED), NODES, kills, stops);
+    List<PlannedOutage> schedule = PlannedOutage.schedule(new Random(SEED), NODES, kills, stops);
     List<Detection> simulated = new ArrayList<>();
     long simulatedFalse = 0;
     for (int seed = 1; seed <= SIMULATIONS; seed++) {
-      List<Notice> notices = SimulatedMesh.run(seed, NODES, schedule);
+      List<StatusObservation> notices = SimulatedMesh.run(seed, NODES, schedule);
       simulated.addAll(detections(schedule, notices));
       simulatedFalse += Detection.falseDeaths(schedule, notices);
     }
-    List<Notice> notices = inReality(schedule);
+    List<StatusObservation> notices = inReality(schedule);
     List<Detection> real = detections(schedule, notices);
     System.out.print(table(real, simulated));
     List<Figure> figures = new ArrayList<>();
@@ -107,9 +107,10 @@ public final class GossipRealBench implements Benchmark {
     return new Result(name(), method(), quick, SEED, figures, rows(schedule, real, simulated));
   }
 
-  private List<Notice> inReality(List<Outage> schedule) throws IOException, InterruptedException {
+  private List<StatusObservation> inReality(List<PlannedOutage> schedule)
+      throws IOException, InterruptedException {
     List<Step> steps = new ArrayList<>();
-    for (Outage outage : schedule) {
+    for (PlannedOutage outage : schedule) {
       steps.add(new Step(outage.atNanos(), outage, true));
       steps.add(new Step(outage.endNanos(), outage, false));
     }
@@ -135,7 +136,8 @@ public final class GossipRealBench implements Benchmark {
     }
   }
 
-  private static List<Detection> detections(List<Outage> schedule, List<Notice> notices) {
+  private static List<Detection> detections(
+      List<PlannedOutage> schedule, List<StatusObservation> notices) {
     return schedule.stream().map(outage -> Detection.of(outage, NODES, schedule, notices)).toList();
   }
 
@@ -158,8 +160,9 @@ public final class GossipRealBench implements Benchmark {
     return sorted[(int) Math.ceil(share * sorted.length) - 1];
   }
 
-  private static Table table(List<Detection> real, List<Detection> simulated) {
-    Table table = new Table("seconds", "real median", "sim median", "real p90", "sim p90");
+  private static ReportTable table(List<Detection> real, List<Detection> simulated) {
+    ReportTable table =
+        new ReportTable("seconds", "real median", "sim median", "real p90", "sim p90");
     for (Measure measure : MEASURES) {
       table.row(
           measure.name(),
@@ -172,7 +175,7 @@ public final class GossipRealBench implements Benchmark {
   }
 
   private static List<Map<String, Object>> rows(
-      List<Outage> schedule, List<Detection> real, List<Detection> simulated) {
+      List<PlannedOutage> schedule, List<Detection> real, List<Detection> simulated) {
     List<Map<String, Object>> rows = new ArrayList<>();
     for (Measure measure : MEASURES) {
       Map<String, Object> row = new LinkedHashMap<>();

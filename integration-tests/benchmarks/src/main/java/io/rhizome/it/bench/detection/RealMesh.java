@@ -117,14 +117,14 @@ final class RealMesh implements AutoCloseable {
     return Objects.requireNonNull(processes[node], "not started");
   }
 
-  void begin(Outage outage) throws IOException, InterruptedException {
+  void begin(PlannedOutage outage) throws IOException, InterruptedException {
     switch (outage.kind()) {
       case KILL -> process(outage.victim()).destroyForcibly().waitFor();
       case STOP -> signal("STOP", outage.victim());
     }
   }
 
-  void end(Outage outage) throws IOException, InterruptedException {
+  void end(PlannedOutage outage) throws IOException, InterruptedException {
     switch (outage.kind()) {
       case KILL -> launch(outage.victim());
       case STOP -> signal("CONT", outage.victim());
@@ -142,13 +142,14 @@ final class RealMesh implements AutoCloseable {
   }
 
   /** What was noticed since that moment. */
-  List<Notice> since(Instant start) {
+  List<StatusObservation> since(Instant start) {
     long startNanos = start.getEpochSecond() * 1_000_000_000L + start.getNano();
-    List<Notice> notices = new ArrayList<>();
+    List<StatusObservation> notices = new ArrayList<>();
     for (Seen one : seen) {
       if (one.atNanos() >= startNanos) {
         notices.add(
-            new Notice(one.atNanos() - startNanos, one.observer(), one.kind(), one.subject()));
+            new StatusObservation(
+                one.atNanos() - startNanos, one.observer(), one.kind(), one.subject()));
       }
     }
     return notices;

@@ -22,7 +22,7 @@ final class SimulatedMesh {
   private final Simulation simulation;
   private final Map<Integer, SimNode> nodes = new LinkedHashMap<>();
   private final Map<NodeId, Integer> numbers = new LinkedHashMap<>();
-  private final List<Notice> notices = new ArrayList<>();
+  private final List<StatusObservation> notices = new ArrayList<>();
   private long startNanos;
 
   private record Step(long atNanos, Runnable action) {}
@@ -34,13 +34,13 @@ final class SimulatedMesh {
   }
 
   /** What is noticed while a schedule runs. */
-  static List<Notice> run(long seed, int nodes, List<Outage> schedule) {
+  static List<StatusObservation> run(long seed, int nodes, List<PlannedOutage> schedule) {
     SimulatedMesh mesh = new SimulatedMesh(seed);
     mesh.run(nodes, schedule);
     return mesh.notices;
   }
 
-  private void run(int count, List<Outage> schedule) {
+  private void run(int count, List<PlannedOutage> schedule) {
     for (int node = 1; node <= count; node++) {
       numbers.put(SimNode.idOf(host(node)), node);
       start(node);
@@ -49,7 +49,7 @@ final class SimulatedMesh {
     startNanos = simulation.nowNanos();
     PriorityQueue<Step> steps =
         new PriorityQueue<>(java.util.Comparator.comparingLong(Step::atNanos));
-    for (Outage outage : schedule) {
+    for (PlannedOutage outage : schedule) {
       steps.add(new Step(outage.atNanos(), () -> begin(outage)));
       steps.add(new Step(outage.endNanos(), () -> end(outage)));
     }
@@ -69,19 +69,19 @@ final class SimulatedMesh {
     nodes.put(node, simulation.start(host(node), Simulation.stateOf(host(node)), seeds));
   }
 
-  private void begin(Outage outage) {
+  private void begin(PlannedOutage outage) {
     SimNode victim = nodes.get(outage.victim());
     if (victim == null) {
       throw new IllegalStateException("no node " + outage.victim());
     }
     switch (outage.kind()) {
       case KILL -> simulation.crash(victim);
-      case STOP -> simulation.starve(victim, Outage.LENGTH);
+      case STOP -> simulation.starve(victim, PlannedOutage.LENGTH);
     }
   }
 
-  private void end(Outage outage) {
-    if (outage.kind() == Outage.Kind.KILL) {
+  private void end(PlannedOutage outage) {
+    if (outage.kind() == PlannedOutage.Kind.KILL) {
       start(outage.victim());
     }
   }
@@ -92,7 +92,7 @@ final class SimulatedMesh {
     if (kind != null && event instanceof SwimEvent.OfMember about && from != null) {
       Integer of = numbers.get(about.id());
       if (of != null && startNanos > 0) {
-        notices.add(new Notice(simulation.nowNanos() - startNanos, from, kind, of));
+        notices.add(new StatusObservation(simulation.nowNanos() - startNanos, from, kind, of));
       }
     }
   }

@@ -32,8 +32,8 @@ final class CancelRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.PLAIN;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.PLAIN;
   }
 
   private static int wanted(Scale scale) {
@@ -60,7 +60,7 @@ final class CancelRow implements FaultsRow {
     int otherwise = 0;
     int queuedLeft = 0;
     int runningLeft = 0;
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     try (Connection connection = Connection.open(mesh.entryPort(), 1).get(0)) {
       for (int i = 0; i < MOST_ROUNDS && cancelled < wanted(scale); i++) {
         Round round = round(mesh, connection, random.nextLong(10, 200), complaints);
@@ -80,23 +80,23 @@ final class CancelRow implements FaultsRow {
   }
 
   private static Round round(
-      FaultMesh mesh, Connection connection, long afterMillis, Complaints complaints)
+      FaultMesh mesh, Connection connection, long afterMillis, ErrorCounts complaints)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(MODEL, REQUEST_BYTES);
-    List<InferCall> calls = new ArrayList<>();
+    List<PendingRequest> calls = new ArrayList<>();
     AtomicInteger cancelled = new AtomicInteger();
     CountDownLatch open = new CountDownLatch(AT_ONCE);
     connection.execute(
         () -> {
           for (int i = 0; i < AT_ONCE; i++) {
             calls.add(
-                InferCall.start(
+                PendingRequest.start(
                     connection,
                     request,
                     "standard",
                     System.nanoTime(),
                     call -> {
-                      if (call.ending() == Ending.CANCELLED) {
+                      if (call.ending() == RequestOutcome.CANCELLED) {
                         cancelled.incrementAndGet();
                       } else {
                         complaints.add(call.words());
@@ -106,7 +106,7 @@ final class CancelRow implements FaultsRow {
           }
         });
     Thread.sleep(afterMillis);
-    connection.execute(() -> calls.forEach(InferCall::cancel));
+    connection.execute(() -> calls.forEach(PendingRequest::cancel));
     if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(open.getCount() + " calls had no end for their client");
     }

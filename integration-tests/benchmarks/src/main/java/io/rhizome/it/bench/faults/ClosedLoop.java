@@ -27,7 +27,7 @@ public final class ClosedLoop implements AutoCloseable {
   private final byte[] request;
   private final String priority;
   private final List<String> nodes;
-  private final Complaints complaints;
+  private final ErrorCounts complaints;
   private final List<Connection> connections;
   private final List<Client> clients = new ArrayList<>();
   private final CountDownLatch stopped;
@@ -49,7 +49,7 @@ public final class ClosedLoop implements AutoCloseable {
       int clients,
       byte[] request,
       String priority,
-      Complaints complaints) {
+      ErrorCounts complaints) {
     this.request = request;
     this.priority = priority;
     this.nodes = nodes;
@@ -80,12 +80,12 @@ public final class ClosedLoop implements AutoCloseable {
   }
 
   /** Lets the requests under way end, and gives all that happened. */
-  public Recording stop() throws InterruptedException {
+  public RequestWindow stop() throws InterruptedException {
     stopping = true;
     if (!stopped.await(STOP_MILLIS, TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(stopped.getCount() + " clients did not stop");
     }
-    return Recording.of(clients.stream().map(client -> client.journal).toList());
+    return RequestWindow.of(clients.stream().map(client -> client.journal).toList());
   }
 
   @Override
@@ -96,9 +96,9 @@ public final class ClosedLoop implements AutoCloseable {
 
   private final class Client {
     private final Connection connection;
-    private final Journal journal = new Journal();
+    private final RequestLog journal = new RequestLog();
     private final int number;
-    private @Nullable InferCall current;
+    private @Nullable PendingRequest current;
 
     Client(Connection connection, int number) {
       this.connection = connection;
@@ -110,18 +110,18 @@ public final class ClosedLoop implements AutoCloseable {
         stopped.countDown();
         return;
       }
-      current = InferCall.start(connection, request, priority, System.nanoTime(), this::onEnd);
+      current = PendingRequest.start(connection, request, priority, System.nanoTime(), this::onEnd);
     }
 
-    private void onEnd(InferCall call) {
+    private void onEnd(PendingRequest call) {
       current = null;
       int server = nodes.indexOf(call.servedBy()) + 1;
       journal.add(call.startNanos(), System.nanoTime(), call.ending(), server);
       ended.incrementAndGet();
-      if (call.ending() == Ending.ANSWERED) {
+      if (call.ending() == RequestOutcome.ANSWERED) {
         answeredBy.incrementAndGet(server);
         next();
-      } else if (call.ending() == Ending.REJECTED) {
+      } else if (call.ending() == RequestOutcome.REJECTED) {
         connection.schedule(this::next, told(call.hintMillis()));
       } else {
         complaints.add(call.words());
@@ -137,7 +137,7 @@ public final class ClosedLoop implements AutoCloseable {
     }
 
     private void abandonIfLate() {
-      InferCall call = current;
+      PendingRequest call = current;
       if (call != null) {
         var unused = call.abandonIfLate(System.nanoTime());
       }

@@ -3,8 +3,8 @@ package io.rhizome.it.bench.faults;
 
 import io.grpc.ManagedChannel;
 import io.netty.channel.EventLoopGroup;
+import io.rhizome.it.bench.BenchEventLoops;
 import io.rhizome.it.bench.ClientChannels;
-import io.rhizome.it.bench.EventLoops;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Connection implements AutoCloseable {
 
-  private final EventLoopGroup loop = EventLoops.epoll("faults-client", 1);
+  private final EventLoopGroup loop = BenchEventLoops.epoll("faults-client", 1);
   private final ManagedChannel channel;
 
   private Connection(int port) {
@@ -54,6 +54,6 @@ final class Connection implements AutoCloseable {
   @Override
   public void close() {
     channel.shutdownNow();
-    EventLoops.stop(loop);
+    BenchEventLoops.stop(loop);
   }
 }

@@ -18,8 +18,8 @@ final class CrowdRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.PLAIN;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.PLAIN;
   }
 
   private static Duration length(Scale scale) {
@@ -47,9 +47,9 @@ final class CrowdRow implements FaultsRow {
 
   private static Readings crowd(FaultMesh mesh, Duration length)
       throws IOException, InterruptedException {
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     double before = mesh.counters().ejections();
-    Recording all;
+    RequestWindow all;
     try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, complaints)) {
       Thread.sleep(length.toMillis());
       all = load.stop();

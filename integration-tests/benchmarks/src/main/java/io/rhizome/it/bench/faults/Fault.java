@@ -6,7 +6,7 @@ import java.io.IOException;
 /** What befalls one holder, for a while. */
 enum Fault {
   /** Gone, and started again. */
-  KILL(Stage.PLAIN, "kill -9; then started again") {
+  KILL(MeshEnvironment.PLAIN, "kill -9; then started again") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) {
       mesh.node(holder).kill();
@@ -18,7 +18,7 @@ enum Fault {
     }
   },
   /** Not running, its connections open. */
-  HANG(Stage.PLAIN, "SIGSTOP; then SIGCONT") {
+  HANG(MeshEnvironment.PLAIN, "SIGSTOP; then SIGCONT") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
       mesh.node(holder).suspend();
@@ -31,7 +31,7 @@ enum Fault {
   },
   /** Accepts and never answers. */
   SILENT(
-      Stage.LINKS,
+      MeshEnvironment.LINKS,
       "its mesh port accepts and acknowledges, and no data comes from it; its gossip datagrams do") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
@@ -45,7 +45,7 @@ enum Fault {
   },
   /** Runs take longer. */
   SLOW(
-      Stage.PLAIN,
+      MeshEnvironment.PLAIN,
       "its runs take " + SlowRuns.FACTOR + " times as long; nothing else of it is slower") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException {
@@ -59,7 +59,7 @@ enum Fault {
   },
   /** The link from the entry works one way only. */
   ONE_WAY(
-      Stage.LINKS,
+      MeshEnvironment.LINKS,
       "no packet of the entry's reaches it; in every second round, none of its packets the entry") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
@@ -73,7 +73,9 @@ enum Fault {
     }
   },
   /** The link from the entry does not work; by way of the other holder it can be reached. */
-  RELAY(Stage.LINKS, "no packet gets from it to the entry or back; the other holder reaches both") {
+  RELAY(
+      MeshEnvironment.LINKS,
+      "no packet gets from it to the entry or back; the other holder reaches both") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
       mesh.links().cut(FaultMesh.ENTRY, holder);
@@ -85,16 +87,16 @@ enum Fault {
     }
   };
 
-  private final Stage stage;
+  private final MeshEnvironment stage;
   private final String what;
 
-  Fault(Stage stage, String what) {
+  Fault(MeshEnvironment stage, String what) {
     this.stage = stage;
     this.what = what;
   }
 
   /** What a mesh must run on for it. */
-  Stage stage() {
+  MeshEnvironment stage() {
     return stage;
   }
 

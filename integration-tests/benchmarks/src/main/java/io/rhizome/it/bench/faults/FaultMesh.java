@@ -7,7 +7,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.bench.Compilers;
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
@@ -43,17 +43,17 @@ final class FaultMesh implements MeshRow.Mesh {
   private static final Duration LOOK = Duration.ofMillis(250);
   private static final double FAIR_SHARE = 0.1;
 
-  private final Stage stage;
+  private final MeshEnvironment stage;
   private final LocalMesh mesh;
   private final PortPlan ports;
-  private final @Nullable Links links;
+  private final @Nullable NamespaceNetwork links;
   private final @Nullable SlowRuns slowRuns;
 
   private FaultMesh(
-      Stage stage,
+      MeshEnvironment stage,
       LocalMesh mesh,
       PortPlan ports,
-      @Nullable Links links,
+      @Nullable NamespaceNetwork links,
       @Nullable SlowRuns slowRuns) {
     this.stage = stage;
     this.mesh = mesh;
@@ -63,14 +63,15 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** Starts it; returns when the entry knows both holders. */
-  static FaultMesh found(Checkout checkout, Stage stage) throws IOException, InterruptedException {
+  static FaultMesh found(Checkout checkout, MeshEnvironment stage)
+      throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
-    Links links = stage == Stage.LINKS ? Links.open(NODES) : null;
+    NamespaceNetwork links = stage == MeshEnvironment.LINKS ? NamespaceNetwork.open(NODES) : null;
     try {
       LocalMesh mesh = LocalMesh.found(checkout, NODES, List.of(), ports);
       try {
         SlowRuns slowRuns =
-            stage == Stage.PLAIN && NativeLibrary.possible()
+            stage == MeshEnvironment.PLAIN && NativeLibrary.possible()
                 ? SlowRuns.build(checkout, mesh.directory())
                 : null;
         FaultMesh made = new FaultMesh(stage, mesh, ports, links, slowRuns);
@@ -157,7 +158,7 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** What a row of this mesh's stage is about. */
-  Stage stage() {
+  MeshEnvironment stage() {
     return stage;
   }
 
@@ -181,7 +182,7 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** The network that the nodes are on. */
-  Links links() {
+  NamespaceNetwork links() {
     if (links == null) {
       throw new IllegalStateException("the stage " + stage + " has no network of its own");
     }
@@ -194,12 +195,12 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** Eight clients of the entry, with small requests of the standard class. */
-  ClosedLoop load(Complaints complaints) {
+  ClosedLoop load(ErrorCounts complaints) {
     return load(CLIENTS, SMALL_BYTES, complaints);
   }
 
   /** Clients of the entry, of the standard class. */
-  ClosedLoop load(int clients, int requestBytes, Complaints complaints) {
+  ClosedLoop load(int clients, int requestBytes, ErrorCounts complaints) {
     byte[] request = TimerRequest.encode(MODEL, requestBytes);
     return new ClosedLoop(entryPort(), names(), clients, request, "standard", complaints);
   }
@@ -283,8 +284,8 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** The compilers of all nodes, and of this process. */
-  Compilers compilers() throws IOException {
-    return new Compilers(mesh.nodes().stream().map(NodeProcess::pid).toList());
+  JitActivity compilers() throws IOException {
+    return new JitActivity(mesh.nodes().stream().map(NodeProcess::pid).toList());
   }
 
   @Override

@@ -10,15 +10,15 @@ import java.util.Optional;
 /** One row of {@code deploy/bench faults}. Rows of one stage share a mesh. */
 interface FaultsRow extends MeshRow<FaultMesh> {
   /** The mesh that the row runs on. */
-  Stage stage();
+  MeshEnvironment stage();
 
   @Override
   default Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return stage() == Stage.LINKS ? Links.missing() : Optional.empty();
+    return stage() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
   }
 
   @Override
-  default Stage kind(Scale scale) {
+  default MeshEnvironment kind(Scale scale) {
     return stage();
   }
 

@@ -26,8 +26,8 @@ final class LossyRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.LINKS;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.LINKS;
   }
 
   private static Duration clean(Scale scale) {
@@ -49,7 +49,7 @@ final class LossyRow implements FaultsRow {
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, complaints)) {
       mesh.settle(load);
       long start = System.nanoTime();
@@ -70,19 +70,19 @@ final class LossyRow implements FaultsRow {
       } finally {
         mesh.links().mend();
       }
-      Recording all = load.stop();
+      RequestWindow all = load.stop();
       complaints.lines().forEach(line -> System.out.println("  failed: " + line));
-      Recording clean = all.span(start, from);
-      Recording lossy = all.span(from, to);
+      RequestWindow clean = all.span(start, from);
+      RequestWindow lossy = all.span(from, to);
       System.out.printf(
           "  after %d s: %.0f attempts sent, %.0f answered by the clean holder%n",
           TO_LEARN.toSeconds(), sent, answered);
-      double cleanP99 = clean.quantileMillis(Ending.ANSWERED, 0.99);
+      double cleanP99 = clean.quantileMillis(RequestOutcome.ANSWERED, 0.99);
       return lossy
           .readings()
           .with("clean_requests", clean.count())
           .with("clean_p99_ms", cleanP99)
-          .with("p99_ratio", lossy.quantileMillis(Ending.ANSWERED, 0.99) / cleanP99)
+          .with("p99_ratio", lossy.quantileMillis(RequestOutcome.ANSWERED, 0.99) / cleanP99)
           .with("share", Math.max(0, sent - answered) / Math.max(1, sent));
     }
   }

@@ -23,14 +23,14 @@ final class OpenLoop implements AutoCloseable {
   private final List<Connection> connections;
   private final byte[] request;
   private final List<String> kinds;
-  private final Complaints complaints;
+  private final ErrorCounts complaints;
 
   /**
    * Sends nothing yet.
    *
    * @param kinds the class of each kind of request
    */
-  OpenLoop(int port, byte[] request, List<String> kinds, Complaints complaints) {
+  OpenLoop(int port, byte[] request, List<String> kinds, ErrorCounts complaints) {
     this.connections = Connection.open(port, CONNECTIONS);
     this.request = request;
     this.kinds = kinds;
@@ -38,7 +38,7 @@ final class OpenLoop implements AutoCloseable {
   }
 
   /** Sends them all, waits until they have ended, and gives what happened to each kind. */
-  List<Recording> run(Arrivals arrivals) throws InterruptedException {
+  List<RequestWindow> run(ArrivalSchedule arrivals) throws InterruptedException {
     CountDownLatch open = new CountDownLatch(arrivals.count());
     List<Sender> senders = connections.stream().map(c -> new Sender(c, open)).toList();
     long start = System.nanoTime();
@@ -52,10 +52,10 @@ final class OpenLoop implements AutoCloseable {
     if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(open.getCount() + " requests had no end for their client");
     }
-    List<Recording> recordings = new ArrayList<>();
+    List<RequestWindow> recordings = new ArrayList<>();
     for (int i = 0; i < kinds.size(); i++) {
       int kind = i;
-      recordings.add(Recording.of(senders.stream().map(s -> s.journals.get(kind)).toList()));
+      recordings.add(RequestWindow.of(senders.stream().map(s -> s.journals.get(kind)).toList()));
     }
     return recordings;
   }
@@ -64,8 +64,8 @@ final class OpenLoop implements AutoCloseable {
   private final class Sender {
     private final Connection connection;
     private final CountDownLatch open;
-    private final List<Journal> journals = kinds.stream().map(kind -> new Journal()).toList();
-    private final Set<InferCall> underWay = new LinkedHashSet<>();
+    private final List<RequestLog> journals = kinds.stream().map(kind -> new RequestLog()).toList();
+    private final Set<PendingRequest> underWay = new LinkedHashSet<>();
 
     Sender(Connection connection, CountDownLatch open) {
       this.connection = connection;
@@ -75,14 +75,14 @@ final class OpenLoop implements AutoCloseable {
 
     void send(int kind, long at) {
       underWay.add(
-          InferCall.start(
+          PendingRequest.start(
               connection, request, kinds.get(kind), at, call -> onEnd(call, journals.get(kind))));
     }
 
-    private void onEnd(InferCall call, Journal journal) {
+    private void onEnd(PendingRequest call, RequestLog journal) {
       underWay.remove(call);
       journal.add(call.startNanos(), System.nanoTime(), call.ending(), 0);
-      if (call.ending() == Ending.FAILED) {
+      if (call.ending() == RequestOutcome.FAILED) {
         complaints.add(call.words());
       }
       open.countDown();
@@ -91,7 +91,7 @@ final class OpenLoop implements AutoCloseable {
     /** The oldest come first. */
     private void abandonLate() {
       long now = System.nanoTime();
-      for (InferCall call : List.copyOf(underWay)) {
+      for (PendingRequest call : List.copyOf(underWay)) {
         if (!call.abandonIfLate(now)) {
           return;
         }

@@ -33,7 +33,7 @@ final class OutageRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
+  public MeshEnvironment stage() {
     return fault.stage();
   }
 
@@ -61,8 +61,8 @@ final class OutageRow implements FaultsRow {
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Complaints complaints = new Complaints();
-    List<Spell> spells = new ArrayList<>();
+    ErrorCounts complaints = new ErrorCounts();
+    List<FaultInterval> spells = new ArrayList<>();
     try (ClosedLoop load = mesh.load(complaints)) {
       mesh.settle(load);
       for (int round = 0; round < rounds(scale); round++) {
@@ -75,23 +75,24 @@ final class OutageRow implements FaultsRow {
           fault.end(mesh, victim);
         }
         mesh.settle(load);
-        spells.add(new Spell(from, System.nanoTime()));
+        spells.add(new FaultInterval(from, System.nanoTime()));
       }
       return readings(load.stop(), spells, complaints);
     }
   }
 
-  private static Readings readings(Recording all, List<Spell> spells, Complaints complaints) {
+  private static Readings readings(
+      RequestWindow all, List<FaultInterval> spells, ErrorCounts complaints) {
     double gap = 0;
     double slowest = 0;
     for (int round = 0; round < spells.size(); round++) {
-      Recording spell = all.span(spells.get(round).from(), spells.get(round).to());
+      RequestWindow spell = all.span(spells.get(round).from(), spells.get(round).to());
       System.out.printf(
           "  round %d, %.1f s: %d requests, %d failed, gap %.0f ms, slowest %.0f ms%n",
           round + 1,
           (spells.get(round).to() - spells.get(round).from()) / 1e9,
           spell.count(),
-          spell.count(Ending.FAILED) + spell.count(Ending.REJECTED),
+          spell.count(RequestOutcome.FAILED) + spell.count(RequestOutcome.REJECTED),
           spell.longestGapMillis(),
           spell.slowestMillis());
       gap = Math.max(gap, spell.longestGapMillis());

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
-import io.rhizome.it.Table;
-import io.rhizome.it.bench.Compilers;
+import io.rhizome.it.ReportTable;
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
@@ -28,8 +28,8 @@ final class OverloadRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.WIDE;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.WIDE;
   }
 
   private static Duration alone(Scale scale) {
@@ -55,7 +55,7 @@ final class OverloadRow implements FaultsRow {
         "capacity %.0f requests/s; spells of %d s of the same arrivals, which do not count, until the"
             .formatted(capacity, warming(scale).toSeconds()),
         "compilers of all processes use %.0f%% of a core at most in one, %d times at most; one"
-            .formatted(100 * Compilers.DONE, mostSpells(scale)),
+            .formatted(100 * JitActivity.DONE, mostSpells(scale)),
         "interactive client for %d s; then arrivals drawn with seed"
             .formatted(alone(scale).toSeconds()),
         "%d (Poisson), %.0f/s interactive and %.0f/s batch, for %d s; latency from when a request"
@@ -69,16 +69,16 @@ final class OverloadRow implements FaultsRow {
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     double before = mesh.counters().ejections();
     warm(mesh, scale);
-    Recording alone = alone(mesh, scale, complaints);
+    RequestWindow alone = alone(mesh, scale, complaints);
     double capacity = stage().capacity();
-    List<Recording> found = arrive(mesh, scale.seed(), length(scale), complaints);
+    List<RequestWindow> found = arrive(mesh, scale.seed(), length(scale), complaints);
     complaints.lines().forEach(line -> System.out.println("  failed: " + line));
     Readings readings = readings(alone, found.get(0), found.get(1));
     double good = 0;
-    for (Recording ofKind : found) {
+    for (RequestWindow ofKind : found) {
       good += ofKind.answeredWithin(DEADLINE_NANOS);
     }
     return readings
@@ -87,7 +87,7 @@ final class OverloadRow implements FaultsRow {
   }
 
   private void warm(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    try (ClosedLoop load = mesh.load(WARM_CLIENTS, REQUEST_BYTES, new Complaints())) {
+    try (ClosedLoop load = mesh.load(WARM_CLIENTS, REQUEST_BYTES, new ErrorCounts())) {
       Thread.sleep(scale.seconds(5, 4).toMillis());
       var unused = load.stop();
     }
@@ -95,17 +95,18 @@ final class OverloadRow implements FaultsRow {
         .awaitDone(
             mostSpells(scale),
             number -> {
-              var unused = arrive(mesh, scale.seed() + number, warming(scale), new Complaints());
+              var unused = arrive(mesh, scale.seed() + number, warming(scale), new ErrorCounts());
               return "spell " + number;
             });
   }
 
   /** Sends it what arrives in that time, and gives what happened to each kind. */
-  private List<Recording> arrive(FaultMesh mesh, long seed, Duration length, Complaints complaints)
+  private List<RequestWindow> arrive(
+      FaultMesh mesh, long seed, Duration length, ErrorCounts complaints)
       throws InterruptedException {
     double capacity = stage().capacity();
-    Arrivals arrivals =
-        Arrivals.poisson(
+    ArrivalSchedule arrivals =
+        ArrivalSchedule.poisson(
             new Random(seed),
             length.toNanos(),
             INTERACTIVE_SHARE * capacity,
@@ -116,7 +117,7 @@ final class OverloadRow implements FaultsRow {
     }
   }
 
-  private static Recording alone(FaultMesh mesh, Scale scale, Complaints complaints)
+  private static RequestWindow alone(FaultMesh mesh, Scale scale, ErrorCounts complaints)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(FaultMesh.MODEL, REQUEST_BYTES);
     try (ClosedLoop load =
@@ -126,54 +127,58 @@ final class OverloadRow implements FaultsRow {
     }
   }
 
-  private static Readings readings(Recording alone, Recording interactive, Recording batch) {
-    Table table =
-        new Table(
+  private static Readings readings(
+      RequestWindow alone, RequestWindow interactive, RequestWindow batch) {
+    ReportTable table =
+        new ReportTable(
             "class", "requests", "answered", "shed", "failed", "p50 ms", "p99 ms", "shed p99 ms");
     row(table, "one at a time", alone);
     row(table, KINDS.get(0), interactive);
     row(table, KINDS.get(1), batch);
     System.out.print(table);
-    double alone99 = alone.quantileMillis(Ending.ANSWERED, 0.99);
+    double alone99 = alone.quantileMillis(RequestOutcome.ANSWERED, 0.99);
     int requests = interactive.count() + batch.count();
     return new Readings()
         .with("requests", requests)
-        .with("failed", interactive.count(Ending.FAILED) + batch.count(Ending.FAILED))
-        .with("endless", interactive.longerThan(Endless.NANOS) + batch.longerThan(Endless.NANOS))
+        .with(
+            "failed", interactive.count(RequestOutcome.FAILED) + batch.count(RequestOutcome.FAILED))
+        .with(
+            "endless",
+            interactive.longerThan(DeadlineOverrun.NANOS) + batch.longerThan(DeadlineOverrun.NANOS))
         .with("alone_requests", alone.count())
         .with("alone_p99_ms", alone99)
-        .with("interactive_p50_ms", interactive.quantileMillis(Ending.ANSWERED, 0.5))
-        .with("interactive_p99_ms", interactive.quantileMillis(Ending.ANSWERED, 0.99))
-        .with("batch_p50_ms", batch.quantileMillis(Ending.ANSWERED, 0.5))
-        .with("batch_p99_ms", batch.quantileMillis(Ending.ANSWERED, 0.99))
+        .with("interactive_p50_ms", interactive.quantileMillis(RequestOutcome.ANSWERED, 0.5))
+        .with("interactive_p99_ms", interactive.quantileMillis(RequestOutcome.ANSWERED, 0.99))
+        .with("batch_p50_ms", batch.quantileMillis(RequestOutcome.ANSWERED, 0.5))
+        .with("batch_p99_ms", batch.quantileMillis(RequestOutcome.ANSWERED, 0.99))
         .with("interactive_shed", share(interactive))
         .with("batch_shed", share(batch))
         .with(
             "reject_p99_ms",
             Math.max(
-                interactive.quantileMillis(Ending.REJECTED, 0.99),
-                batch.quantileMillis(Ending.REJECTED, 0.99)))
+                interactive.quantileMillis(RequestOutcome.REJECTED, 0.99),
+                batch.quantileMillis(RequestOutcome.REJECTED, 0.99)))
         .with(
             "reject_max_ms",
             Math.max(
-                interactive.quantileMillis(Ending.REJECTED, 1),
-                batch.quantileMillis(Ending.REJECTED, 1)))
-        .with("p99_ratio", interactive.quantileMillis(Ending.ANSWERED, 0.99) / alone99);
+                interactive.quantileMillis(RequestOutcome.REJECTED, 1),
+                batch.quantileMillis(RequestOutcome.REJECTED, 1)))
+        .with("p99_ratio", interactive.quantileMillis(RequestOutcome.ANSWERED, 0.99) / alone99);
   }
 
-  private static double share(Recording recording) {
-    return (double) recording.count(Ending.REJECTED) / Math.max(1, recording.count());
+  private static double share(RequestWindow recording) {
+    return (double) recording.count(RequestOutcome.REJECTED) / Math.max(1, recording.count());
   }
 
-  private static void row(Table table, String name, Recording recording) {
+  private static void row(ReportTable table, String name, RequestWindow recording) {
     table.row(
         name,
         recording.count(),
-        recording.count(Ending.ANSWERED),
+        recording.count(RequestOutcome.ANSWERED),
         "%.1f%%".formatted(100 * share(recording)),
-        recording.count(Ending.FAILED),
-        "%.1f".formatted(recording.quantileMillis(Ending.ANSWERED, 0.5)),
-        "%.1f".formatted(recording.quantileMillis(Ending.ANSWERED, 0.99)),
-        "%.1f".formatted(recording.quantileMillis(Ending.REJECTED, 0.99)));
+        recording.count(RequestOutcome.FAILED),
+        "%.1f".formatted(recording.quantileMillis(RequestOutcome.ANSWERED, 0.5)),
+        "%.1f".formatted(recording.quantileMillis(RequestOutcome.ANSWERED, 0.99)),
+        "%.1f".formatted(recording.quantileMillis(RequestOutcome.REJECTED, 0.99)));
   }
 }

@@ -14,8 +14,8 @@ final class RollRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.PLAIN;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.PLAIN;
   }
 
   private static int rounds(Scale scale) {
@@ -30,7 +30,7 @@ final class RollRow implements FaultsRow {
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     try (ClosedLoop load = mesh.load(complaints)) {
       mesh.settle(load);
       long from = System.nanoTime();
@@ -42,9 +42,9 @@ final class RollRow implements FaultsRow {
         }
       }
       long to = System.nanoTime();
-      Recording all = load.stop();
+      RequestWindow all = load.stop();
       complaints.lines().forEach(line -> System.out.println("  failed: " + line));
-      Recording rolling = all.span(from, to);
+      RequestWindow rolling = all.span(from, to);
       return rolling.readings().with("gap_ms", rolling.longestGapMillis());
     }
   }

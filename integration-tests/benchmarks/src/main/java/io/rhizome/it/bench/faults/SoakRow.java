@@ -25,8 +25,8 @@ final class SoakRow implements FaultsRow {
   }
 
   @Override
-  public Stage stage() {
-    return Stage.LINKS;
+  public MeshEnvironment stage() {
+    return MeshEnvironment.LINKS;
   }
 
   @Override
@@ -46,7 +46,7 @@ final class SoakRow implements FaultsRow {
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     RandomGenerator random = new Random(scale.seed());
-    Complaints complaints = new Complaints();
+    ErrorCounts complaints = new ErrorCounts();
     long began = System.nanoTime();
     try (ClosedLoop load = mesh.load(complaints)) {
       mesh.settle(load);
@@ -57,7 +57,7 @@ final class SoakRow implements FaultsRow {
         faults++;
         Thread.sleep(random.nextLong(LEAST_MILLIS, MOST_MILLIS));
       }
-      Recording all = load.stop();
+      RequestWindow all = load.stop();
       System.out.printf(
           "  %d faults in %.0f s; gap %.0f ms%n",
           faults, (System.nanoTime() - began) / 1e9, all.longestGapMillis());

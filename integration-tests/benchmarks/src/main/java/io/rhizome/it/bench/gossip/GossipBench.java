@@ -7,7 +7,7 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.SimulatedBenchmark;
-import io.rhizome.simulator.experiment.Catalogue;
+import io.rhizome.simulator.experiment.GossipCatalogue;
 import io.rhizome.simulator.experiment.plain.PlainConfig;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class GossipBench extends SimulatedBenchmark {
 
   @Override
   public List<String> rows() {
-    return Catalogue.NAMES;
+    return GossipCatalogue.NAMES;
   }
 
   @Override

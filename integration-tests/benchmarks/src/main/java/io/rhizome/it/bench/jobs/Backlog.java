@@ -2,7 +2,7 @@
 package io.rhizome.it.bench.jobs;
 
 import io.grpc.StatusRuntimeException;
-import io.rhizome.it.bench.faults.Complaints;
+import io.rhizome.it.bench.faults.ErrorCounts;
 import io.rhizome.v1.JobInfo;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ final class Backlog implements AutoCloseable {
   private final JobClient client;
   private final String prefix;
   private final int items;
-  private final Complaints complaints = new Complaints();
+  private final ErrorCounts complaints = new ErrorCounts();
   private final List<String> accepted = new ArrayList<>();
   private final Thread thread = new Thread(this::feed, "jobs-backlog");
   private volatile boolean stopping;

@@ -31,15 +31,15 @@ final class DiskRow implements JobsRow {
   public List<String> method(Scale scale) {
     return List.of(
         "each node's jobs lie on a tmpfs (%s); a job of %,d items, and when 30%% are done, a file of"
-            .formatted(SIZE_OPTION, Sizes.items(scale)),
+            .formatted(SIZE_OPTION, JobSizes.items(scale)),
         "ours fills all three for %d s, then is deleted; another job, and when 30%% are done, kill -9"
             .formatted(length(scale).toSeconds()),
         "of all, which start on read-only disks (no disk becomes read-only whose files are being",
         "written), writable again after %d s. Meanwhile a job of %d items is submitted to each node"
-            .formatted(length(scale).toSeconds(), Sizes.SMALL),
+            .formatted(length(scale).toSeconds(), JobSizes.SMALL),
         "in turn, five times a second; reasoned: refusals that name the reason; accepted_last: of",
         "the last %d, those that were accepted; recover: until each node accepts one again"
-            .formatted(Sizes.NODES));
+            .formatted(JobSizes.NODES));
   }
 
   @Override
@@ -62,7 +62,7 @@ final class DiskRow implements JobsRow {
 
   @Override
   public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
-    return JobsMesh.onLoopback(checkout, Sizes.NODES);
+    return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
 
   @Override
@@ -76,8 +76,8 @@ final class DiskRow implements JobsRow {
       }
       mesh.start();
       Readings readings = new Readings();
-      Tally full = befall(mesh, scale, new Full(disks), readings);
-      Tally readOnly = befall(mesh, scale, new ReadOnly(mesh, disks), readings);
+      ResultCounts full = befall(mesh, scale, new Full(disks), readings);
+      ResultCounts readOnly = befall(mesh, scale, new ReadOnly(mesh, disks), readings);
       full.plus(readOnly).readings().values().forEach(readings::with);
       return readings;
     } finally {
@@ -88,13 +88,13 @@ final class DiskRow implements JobsRow {
     }
   }
 
-  private static Tally befall(JobsMesh mesh, Scale scale, DiskFault fault, Readings readings)
+  private static ResultCounts befall(JobsMesh mesh, Scale scale, DiskFault fault, Readings readings)
       throws IOException, InterruptedException {
-    int items = Sizes.items(scale);
+    int items = JobSizes.items(scale);
     String job = fault.name();
     var unused = mesh.client(1).submit(job, items);
     mesh.awaitDone(1, job, items * 3 / 10);
-    Submissions submissions = new Submissions(mesh, job, fault.reason());
+    RetryingSubmitter submissions = new RetryingSubmitter(mesh, job, fault.reason());
     try {
       fault.begin();
       submissions.tryFor(length(scale));
@@ -104,7 +104,7 @@ final class DiskRow implements JobsRow {
     int acceptedLast = submissions.acceptedLast();
     double recover = submissions.secondsUntilAllAccept();
     mesh.awaitDone(1, job, items);
-    Tally small = submissions.awaitAndCheck();
+    ResultCounts small = submissions.awaitAndCheck();
     readings
         .with(job + "_reasoned", submissions.reasoned())
         .with(job + "_accepted", submissions.accepted())

@@ -30,7 +30,7 @@ final class HangRow implements JobsRow {
   public List<String> method(Scale scale) {
     return List.of(
         "jobs of %,d items one after the other, so that there is always work; SIGSTOP of node"
-            .formatted(Sizes.items(scale)),
+            .formatted(JobSizes.items(scale)),
         "%s for %d s, then SIGCONT; resume: the longest time between two growths of what is done,"
             .formatted(
                 String.join(", then ", victims(scale).stream().map(String::valueOf).toList()),
@@ -46,15 +46,15 @@ final class HangRow implements JobsRow {
 
   @Override
   public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
-    return JobsMesh.onLoopback(checkout, Sizes.NODES);
+    return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
 
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = Sizes.items(scale);
+    int items = JobSizes.items(scale);
     JobClient asked = mesh.client(ASKED);
-    try (Watch watch = Watch.at(asked);
+    try (ProgressPoller watch = ProgressPoller.at(asked);
         Backlog backlog = Backlog.of(asked, "hang", items)) {
       double resume = 0;
       double back = 0;

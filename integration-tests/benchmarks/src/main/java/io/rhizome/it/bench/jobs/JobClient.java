@@ -3,7 +3,7 @@ package io.rhizome.it.bench.jobs;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.rhizome.it.NodeClient;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobRequest;
@@ -24,11 +24,11 @@ final class JobClient implements AutoCloseable {
   private static final Duration ITEM_LIMIT = Duration.ofMillis(2);
   private static final Duration READ_LIMIT = Duration.ofMinutes(2);
 
-  private final NodeClient node;
+  private final PublicPortClient node;
 
   /** Connects when first used. */
   JobClient(String host, int port) {
-    this.node = new NodeClient(host, port);
+    this.node = new PublicPortClient(host, port);
   }
 
   /** Admin calls of the same node. */
@@ -63,7 +63,7 @@ final class JobClient implements AutoCloseable {
     JobSpec spec = JobSpec.newBuilder().setId(id).setModel(JobsMesh.MODEL).build();
     call.onNext(SubmitJobRequest.newBuilder().setSpec(spec).build());
     for (int i = 0; i < items; i++) {
-      call.onNext(SubmitJobRequest.newBuilder().setItem(Items.request(i)).build());
+      call.onNext(SubmitJobRequest.newBuilder().setItem(TimerItems.request(i)).build());
     }
     call.onCompleted();
     return accepted;
@@ -104,7 +104,7 @@ final class JobClient implements AutoCloseable {
   }
 
   /** Reads a job's results from the first to the last, and checks each. */
-  Tally check(String id, int items) {
+  ResultCounts check(String id, int items) {
     ResultCheck check = new ResultCheck(items);
     jobs(READ_LIMIT)
         .readResults(ReadResultsRequest.newBuilder().setId(id).build())
@@ -116,8 +116,8 @@ final class JobClient implements AutoCloseable {
   }
 
   /** The same for several jobs of so many items each. */
-  Tally check(List<String> ids, int items) {
-    return ids.stream().map(id -> check(id, items)).reduce(Tally.NONE, Tally::plus);
+  ResultCounts check(List<String> ids, int items) {
+    return ids.stream().map(id -> check(id, items)).reduce(ResultCounts.NONE, ResultCounts::plus);
   }
 
   /** Has it connect again at once, where its node was away. */

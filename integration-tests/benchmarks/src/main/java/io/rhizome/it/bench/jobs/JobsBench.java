@@ -13,9 +13,9 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   /** In the order in which they run; that of the disks leaves nothing to share. */
   private static final List<JobsRow> ROWS =
       List.of(
-          new KillRow(),
+          new NodeKillRow(),
           new HangRow(),
-          new RateRow(),
+          new JobRateRow(),
           new DiskRow(),
           new PartitionRow(),
           new SitesRow(),
@@ -64,7 +64,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   @Override
   public List<Figure> closing(Findings found) {
     return List.of(
-        found.atLeast("results", Sizes.items(scale), "kill.results").counted(),
+        found.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
         found.none("duplicates", ofAllChecked("duplicates")),
         found.none("lost", ofAllChecked("lost")),
         found.atMost("reruns", 0.01, "kill.reruns"),

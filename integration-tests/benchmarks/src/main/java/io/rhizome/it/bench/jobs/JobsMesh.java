@@ -7,7 +7,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.faults.Links;
+import io.rhizome.it.bench.faults.NamespaceNetwork;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
@@ -54,12 +54,13 @@ final class JobsMesh implements MeshRow.Mesh {
   private final LocalMesh mesh;
   private final PortPlan ports;
   private final List<String> sites;
-  private final @Nullable Links links;
+  private final @Nullable NamespaceNetwork links;
   private final List<JobClient> clients = new ArrayList<>();
   private boolean running;
   private boolean loaded;
 
-  private JobsMesh(LocalMesh mesh, PortPlan ports, List<String> sites, @Nullable Links links) {
+  private JobsMesh(
+      LocalMesh mesh, PortPlan ports, List<String> sites, @Nullable NamespaceNetwork links) {
     this.mesh = mesh;
     this.ports = ports;
     this.sites = sites;
@@ -86,7 +87,7 @@ final class JobsMesh implements MeshRow.Mesh {
   static JobsMesh onLinks(Checkout checkout, int nodes, List<String> sites)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(nodes, new Random());
-    Links links = Links.open(host(nodes));
+    NamespaceNetwork links = NamespaceNetwork.open(host(nodes));
     try {
       return new JobsMesh(LocalMesh.found(checkout, nodes, sites, ports), ports, sites, links);
     } catch (Throwable e) {
@@ -280,7 +281,7 @@ final class JobsMesh implements MeshRow.Mesh {
   }
 
   /** Returns when so many items more are done than were when this was called. */
-  void awaitMore(Growths growths, int items) {
+  void awaitMore(ProgressSamples growths, int items) {
     long wanted = growths.last() + items;
     Awaitility.await(items + " results more")
         .atMost(DONE_LIMIT)
@@ -351,7 +352,7 @@ final class JobsMesh implements MeshRow.Mesh {
     network().mend();
   }
 
-  private Links network() {
+  private NamespaceNetwork network() {
     if (links == null) {
       throw new IllegalStateException("this mesh has no network of its own");
     }

@@ -5,7 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
-import io.rhizome.it.bench.faults.Links;
+import io.rhizome.it.bench.faults.NamespaceNetwork;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -30,20 +30,20 @@ final class PartitionRow implements JobsRow {
   public List<String> method(Scale scale) {
     return List.of(
         "jobs of %,d items as above; no packet gets from node 1 to nodes 2 and 3 or back for %d s;"
-            .formatted(Sizes.items(scale), length(scale).toSeconds()),
+            .formatted(JobSizes.items(scale), length(scale).toSeconds()),
         "from %d s after the cut on: what is done at the majority, what node 1 has in work, and"
-            .formatted(Sizes.NOTICE.toSeconds()),
+            .formatted(JobSizes.NOTICE.toSeconds()),
         "whether it accepts a job; results are read at node 1 once it is back");
   }
 
   @Override
   public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return Links.missing();
+    return NamespaceNetwork.missing();
   }
 
   @Override
   public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
-    return JobsMesh.onLinks(checkout, Sizes.NODES, JobsMesh.ONE_SITE);
+    return JobsMesh.onLinks(checkout, JobSizes.NODES, JobsMesh.ONE_SITE);
   }
 
   /**
@@ -57,17 +57,17 @@ final class PartitionRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = Sizes.items(scale);
+    int items = JobSizes.items(scale);
     JobClient majority = mesh.client(MAJORITY);
-    try (Watch watch = Watch.at(majority);
+    try (ProgressPoller watch = ProgressPoller.at(majority);
         Backlog backlog = Backlog.of(majority, "partition", items)) {
-      Growths growths = watch.growths();
+      ProgressSamples growths = watch.growths();
       mesh.awaitMore(growths, items / 4);
       long cut = System.nanoTime();
-      for (int other = MAJORITY; other <= Sizes.NODES; other++) {
+      for (int other = MAJORITY; other <= JobSizes.NODES; other++) {
         mesh.cut(MINORITY, other);
       }
-      Thread.sleep(Sizes.NOTICE.toMillis());
+      Thread.sleep(JobSizes.NOTICE.toMillis());
       long noticed = System.nanoTime();
       Minority minority = observe(mesh, cut + length(scale).toNanos());
       long healed = System.nanoTime();
@@ -91,7 +91,7 @@ final class PartitionRow implements JobsRow {
   private static Minority observe(JobsMesh mesh, long untilNanos) throws InterruptedException {
     int accepted = 0;
     try {
-      var unused = mesh.client(MINORITY).submit("minority", Sizes.SMALL);
+      var unused = mesh.client(MINORITY).submit("minority", JobSizes.SMALL);
       accepted++;
     } catch (StatusRuntimeException e) {
       System.out.println("  the minority says: " + e.getMessage());

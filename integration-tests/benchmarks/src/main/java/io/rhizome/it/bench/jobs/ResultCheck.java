@@ -28,7 +28,7 @@ final class ResultCheck {
       return;
     }
     seen.set(item);
-    if (result.hasAnswer() && Items.isAnswer(item, result.getAnswer())) {
+    if (result.hasAnswer() && TimerItems.isAnswer(item, result.getAnswer())) {
       right.set(item);
     }
   }
@@ -43,8 +43,8 @@ final class ResultCheck {
   }
 
   /** What came of it. */
-  Tally tally() {
+  ResultCounts tally() {
     int good = right.cardinality();
-    return new Tally(good, more, items - good);
+    return new ResultCounts(good, more, items - good);
   }
 }

@@ -5,7 +5,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
-import io.rhizome.it.bench.faults.Links;
+import io.rhizome.it.bench.faults.NamespaceNetwork;
 import io.rhizome.v1.JobInfo;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,15 +33,15 @@ final class SitesRow implements JobsRow {
   public List<String> method(Scale scale) {
     return List.of(
         "two sites of two nodes, each with jobs of %,d items as above; no packet gets from one site"
-            .formatted(Sizes.items(scale)),
+            .formatted(JobSizes.items(scale)),
         "to the other for %d s; worked: what is done meanwhile, from %d s after the cut on, at the"
-            .formatted(LENGTH.toSeconds(), Sizes.NOTICE.toSeconds()),
+            .formatted(LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds()),
         "site where that is less; handed: items that a site worked on for the other");
   }
 
   @Override
   public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : Links.missing();
+    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : NamespaceNetwork.missing();
   }
 
   @Override
@@ -52,15 +52,15 @@ final class SitesRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = Sizes.items(scale);
+    int items = JobSizes.items(scale);
     JobClient east = mesh.client(EAST.get(0));
     JobClient west = mesh.client(WEST.get(0));
-    try (Watch eastWatch = Watch.at(east);
-        Watch westWatch = Watch.at(west);
+    try (ProgressPoller eastWatch = ProgressPoller.at(east);
+        ProgressPoller westWatch = ProgressPoller.at(west);
         Backlog eastBacklog = Backlog.of(east, "east", items);
         Backlog westBacklog = Backlog.of(west, "west", items)) {
-      Growths eastern = eastWatch.growths();
-      Growths western = westWatch.growths();
+      ProgressSamples eastern = eastWatch.growths();
+      ProgressSamples western = westWatch.growths();
       mesh.awaitMore(eastern, items / 4);
       mesh.awaitMore(western, items / 4);
       long cut = System.nanoTime();
@@ -74,7 +74,7 @@ final class SitesRow implements JobsRow {
       mesh.mend();
       List<String> eastJobs = eastBacklog.finish();
       List<String> westJobs = westBacklog.finish();
-      long noticed = cut + Sizes.NOTICE.toNanos();
+      long noticed = cut + JobSizes.NOTICE.toNanos();
       return mesh.client(EAST.get(1))
           .check(eastJobs, items)
           .plus(mesh.client(WEST.get(1)).check(westJobs, items))

@@ -5,7 +5,7 @@
  *
  * <p>Real processes, spoken to over gRPC as any client would; faults come from outside of them.
  * Start reading at {@link io.rhizome.it.bench.jobs.JobsBench}, then {@link
- * io.rhizome.it.bench.jobs.KillRow}.
+ * io.rhizome.it.bench.jobs.NodeKillRow}.
  */
 @NullMarked
 package io.rhizome.it.bench.jobs;

@@ -34,7 +34,7 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
       mesh.awaitVersion(i, version);
     }
     for (int i = 1; i <= mesh.size(); i++) {
-      Feed feed = mesh.feeds().get(i - 1);
+      FeedChecker feed = mesh.feeds().get(i - 1);
       if (mesh.votes(i)) {
         mesh.await("a feed at " + version, () -> feed.last() >= version);
       }
@@ -58,7 +58,7 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
 
   private static List<String> compareImages(PolicyMesh mesh, long version) {
     List<String> faults = new ArrayList<>();
-    SortedMap<ResourceKey, Long> expected = mesh.sequence().state(Author.KIND, version);
+    SortedMap<ResourceKey, Long> expected = mesh.sequence().state(ProposalSigner.KIND, version);
     String digest = "";
     for (int i = 1; i <= mesh.size(); i++) {
       PolicyImage image = mesh.image(i);
@@ -70,7 +70,7 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
         faults.add("%s has digest %s, not %s".formatted(node, found, digest));
       }
       SortedMap<ResourceKey, Long> state = new TreeMap<>();
-      for (Resource resource : image.snapshot().list(Author.KIND).values()) {
+      for (Resource resource : image.snapshot().list(ProposalSigner.KIND).values()) {
         state.put(resource.key(), resource.version());
       }
       if (!state.equals(expected)) {

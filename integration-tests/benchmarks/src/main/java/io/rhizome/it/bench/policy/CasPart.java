@@ -43,7 +43,12 @@ final class CasPart {
   }
 
   private record Call(
-      int key, ProposalId id, long expected, Outcome outcome, long calledNanos, long endNanos) {}
+      int key,
+      ProposalId id,
+      long expected,
+      ProposalOutcome outcome,
+      long calledNanos,
+      long endNanos) {}
 
   /**
    * What came of it.
@@ -90,20 +95,21 @@ final class CasPart {
       long expected = known.get(key);
       ProposalId id = ProposalId.random(random);
       Change change =
-          Change.put(Author.key(prefix + key), Author.body("worker-" + worker), expected);
+          Change.put(
+              ProposalSigner.key(prefix + key), ProposalSigner.body("worker-" + worker), expected);
       long called = System.nanoTime();
-      Outcome outcome =
+      ProposalOutcome outcome =
           mesh.nodes()
               .propose(
                   node,
                   mesh.author().request(id, mesh.acks().newest(), change),
                   called + LIMIT_NANOS);
       long ended = System.nanoTime();
-      if (outcome instanceof Outcome.Acknowledged acknowledged) {
+      if (outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
         mesh.acks().add(id, acknowledged.version());
         node = acknowledged.node();
         learn(key, acknowledged.version());
-      } else if (outcome instanceof Outcome.Refused refused) {
+      } else if (outcome instanceof ProposalOutcome.Refused refused) {
         found(refused).ifPresent(version -> learn(key, version));
       }
       synchronized (done) {
@@ -117,7 +123,7 @@ final class CasPart {
   }
 
   /** The version that a refusal names; empty where it was refused for something else. */
-  private static Optional<Long> found(Outcome.Refused refused) {
+  private static Optional<Long> found(ProposalOutcome.Refused refused) {
     Matcher names = FOUND.matcher(refused.why());
     if (refused.code() != Status.Code.ABORTED || !names.find()) {
       return Optional.empty();
@@ -135,11 +141,11 @@ final class CasPart {
     for (Call call : List.copyOf(done)) {
       String register = prefix + call.key;
       Optional<Long> shown = mesh.sequence().version(call.id);
-      if (call.outcome instanceof Outcome.Acknowledged acknowledged) {
+      if (call.outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
         written++;
         history.wrote(
             register, call.expected, acknowledged.version(), call.calledNanos, call.endNanos);
-      } else if (call.outcome instanceof Outcome.Refused refused) {
+      } else if (call.outcome instanceof ProposalOutcome.Refused refused) {
         refusals++;
         found(refused)
             .ifPresent(

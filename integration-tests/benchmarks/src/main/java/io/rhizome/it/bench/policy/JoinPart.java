@@ -10,10 +10,10 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.KeyFile;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.NodeClient;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PinnedTls;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
@@ -81,7 +81,7 @@ final class JoinPart implements AutoCloseable {
       long started = System.nanoTime();
       NodeProcess node = mesh.join(token);
       await(() -> listens(node.apiPort()));
-      try (NodeClient client = new NodeClient(node.apiPort())) {
+      try (PublicPortClient client = new PublicPortClient(node.apiPort())) {
         await(() -> answers(client));
       }
       seconds[k] = (System.nanoTime() - started) / 1e9;
@@ -100,7 +100,7 @@ final class JoinPart implements AutoCloseable {
     }
   }
 
-  private boolean answers(NodeClient client) {
+  private boolean answers(PublicPortClient client) {
     try {
       return digits.isRight(0, client.infer(digits.rawRequest(0), CALL_LIMIT));
     } catch (StatusRuntimeException e) {

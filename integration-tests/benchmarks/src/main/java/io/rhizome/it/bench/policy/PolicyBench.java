@@ -168,9 +168,9 @@ public final class PolicyBench implements Benchmark {
 
   private void idle(PolicyMesh mesh) throws InterruptedException {
     say("idle");
-    long before = mesh.feeds().stream().mapToLong(Feed::messages).sum();
+    long before = mesh.feeds().stream().mapToLong(FeedChecker::messages).sum();
     TimeUnit.SECONDS.sleep(IDLE_SECONDS);
-    long after = mesh.feeds().stream().mapToLong(Feed::messages).sum();
+    long after = mesh.feeds().stream().mapToLong(FeedChecker::messages).sum();
     row("idle", "seconds", IDLE_SECONDS, "feeds", VOTERS, "messages_to_feeds", after - before);
   }
 
@@ -296,7 +296,7 @@ public final class PolicyBench implements Benchmark {
     Audit audit = Audit.of(mesh);
     acknowledged += audit.acknowledged();
     lost += audit.lost() + audit.faults().size();
-    long images = mesh.feeds().stream().mapToLong(Feed::images).sum();
+    long images = mesh.feeds().stream().mapToLong(FeedChecker::images).sum();
     row("audit", "acknowledged", audit.acknowledged(), "lost", audit.lost(), "images", images);
   }
 

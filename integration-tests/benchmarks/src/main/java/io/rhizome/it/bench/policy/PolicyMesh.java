@@ -40,14 +40,14 @@ final class PolicyMesh implements AutoCloseable {
   private final int voters;
   private final int mostSize;
   private int size;
-  private Nodes nodes;
+  private PolicyClients nodes;
   private final OperatorKey operator;
-  private final Sequence sequence = new Sequence();
+  private final ObservedRecords sequence = new ObservedRecords();
   private final Acks acks = new Acks();
-  private final List<Feed> feeds = new ArrayList<>();
+  private final List<FeedChecker> feeds = new ArrayList<>();
   private final List<NodeId> ids = new ArrayList<>();
   private final ScheduledExecutorService retries = Executors.newSingleThreadScheduledExecutor();
-  private final Author author;
+  private final ProposalSigner author;
 
   /** Something to do before the nodes start. */
   @FunctionalInterface
@@ -63,16 +63,16 @@ final class PolicyMesh implements AutoCloseable {
     this.voters = voters;
     this.mostSize = voters + followers;
     this.operator = OperatorKey.read(mesh.operatorKey());
-    this.nodes = new Nodes(List.of());
+    this.nodes = new PolicyClients(List.of());
     grow(voters);
     awaitVoters();
-    this.author = new Author(operator, nodes.status(1).orElseThrow().getMesh());
+    this.author = new ProposalSigner(operator, nodes.status(1).orElseThrow().getMesh());
   }
 
   private void grow(int to) throws IOException, InterruptedException {
     List<Integer> more = IntStream.rangeClosed(size + 1, to).boxed().toList();
     size = to;
-    nodes = new Nodes(all().stream().map(mesh::client).toList());
+    nodes = new PolicyClients(all().stream().map(mesh::client).toList());
     start(more);
     KeyFile watcher = mesh.node(mostSize + 1).key();
     for (int i : more) {
@@ -112,8 +112,8 @@ final class PolicyMesh implements AutoCloseable {
     }
   }
 
-  private Feed feed(int i, NodeId id, KeyFile watcher) throws IOException {
-    return new Feed(
+  private FeedChecker feed(int i, NodeId id, KeyFile watcher) throws IOException {
+    return new FeedChecker(
         name(i),
         NettyChannelBuilder.forAddress("127.0.0.1", ports.mesh(i))
             .sslContext(PinnedTls.client(id, watcher))
@@ -127,7 +127,7 @@ final class PolicyMesh implements AutoCloseable {
   }
 
   /** Those that run. */
-  Nodes nodes() {
+  PolicyClients nodes() {
     return nodes;
   }
 
@@ -142,12 +142,12 @@ final class PolicyMesh implements AutoCloseable {
   }
 
   /** A feed from each node, which has something to say while it votes. */
-  List<Feed> feeds() {
+  List<FeedChecker> feeds() {
     return List.copyOf(feeds);
   }
 
   /** All that was shown. */
-  Sequence sequence() {
+  ObservedRecords sequence() {
     return sequence;
   }
 
@@ -156,7 +156,7 @@ final class PolicyMesh implements AutoCloseable {
     return acks;
   }
 
-  Author author() {
+  ProposalSigner author() {
     return author;
   }
 
@@ -278,7 +278,7 @@ final class PolicyMesh implements AutoCloseable {
 
   @Override
   public void close() {
-    feeds.forEach(Feed::close);
+    feeds.forEach(FeedChecker::close);
     retries.shutdownNow();
     mesh.close();
   }

@@ -2,9 +2,9 @@
 package io.rhizome.it.bench.policy;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.Directories;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,9 +50,9 @@ final class PowerLoss {
    * @param kept what the library keeps of it; all of the directory counts as forced from now on
    */
   static void cut(Path directory, Path kept) throws IOException {
-    Trees.delete(directory);
+    Directories.delete(directory);
     restore(directory, kept, "d");
-    Trees.delete(kept);
+    Directories.delete(kept);
     Files.createDirectories(kept);
     Files.createFile(kept.resolve(ADOPT));
   }

@@ -54,13 +54,13 @@ final class PutPart {
                     id,
                     mesh.acks().newest(),
                     Change.put(
-                        Author.key("put-" + Math.floorMod(i, NAMES)),
-                        Author.body("mark-" + (i + warmUps)),
+                        ProposalSigner.key("put-" + Math.floorMod(i, NAMES)),
+                        ProposalSigner.body("mark-" + (i + warmUps)),
                         Change.ANY));
         long started = System.nanoTime();
-        Outcome outcome = mesh.nodes().propose(leader, request, started + LIMIT_NANOS);
+        ProposalOutcome outcome = mesh.nodes().propose(leader, request, started + LIMIT_NANOS);
         long putNanos = System.nanoTime() - started;
-        if (!(outcome instanceof Outcome.Acknowledged acknowledged)) {
+        if (!(outcome instanceof ProposalOutcome.Acknowledged acknowledged)) {
           throw new IllegalStateException("a write came to nothing: " + outcome);
         }
         mesh.acks().add(id, acknowledged.version());

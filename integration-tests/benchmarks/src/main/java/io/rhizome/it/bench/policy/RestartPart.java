@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.policy;
 
+import io.rhizome.it.Directories;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.Trees;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ final class RestartPart {
     try (Writers writers = new Writers(mesh, WRITERS, PAUSE_NANOS)) {
       writers.awaitMore(SETTLED_WRITES);
       mesh.node(wiped).kill();
-      Trees.delete(mesh.node(wiped).directory().resolve("policy"));
+      Directories.delete(mesh.node(wiped).directory().resolve("policy"));
       mesh.start(List.of(wiped));
       writers.awaitMore(SETTLED_WRITES);
       mesh.awaitVersion(wiped, mesh.acks().newest());

@@ -77,8 +77,8 @@ final class SpreadPart implements AutoCloseable {
             voter.snapshot().version(),
             List.of(
                 Change.put(
-                    Author.key("spread"),
-                    Author.body("mark-" + voter.snapshot().version()),
+                    ProposalSigner.key("spread"),
+                    ProposalSigner.body("mark-" + voter.snapshot().version()),
                     Change.ANY)),
             new Proof(Proof.By.OPERATOR, "anybody", Bytes.EMPTY, Bytes.EMPTY));
     return voter.propose(proposal).toCompletableFuture().join();

@@ -55,19 +55,19 @@ final class Writers implements AutoCloseable {
       ProposalId id = ProposalId.random(random);
       Change change =
           Change.put(
-              Author.key("writer-%d-%d".formatted(writer, i % NAMES)),
-              Author.body("mark-" + i),
+              ProposalSigner.key("writer-%d-%d".formatted(writer, i % NAMES)),
+              ProposalSigner.body("mark-" + i),
               Change.ANY);
-      Outcome outcome =
+      ProposalOutcome outcome =
           mesh.nodes()
               .propose(
                   node,
                   mesh.author().request(id, acks.newest(), change),
                   System.nanoTime() + LIMIT_NANOS);
-      if (outcome instanceof Outcome.Acknowledged acknowledged) {
+      if (outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
         acks.add(id, acknowledged.version());
         node = acknowledged.node();
-      } else if (outcome instanceof Outcome.Refused refused) {
+      } else if (outcome instanceof ProposalOutcome.Refused refused) {
         mesh.sequence().contradiction("a write was refused: " + refused);
       } else {
         unanswered.incrementAndGet();

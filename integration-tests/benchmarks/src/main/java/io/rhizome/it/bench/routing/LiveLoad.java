@@ -7,14 +7,14 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.channel.EventLoopGroup;
+import io.rhizome.it.bench.BenchEventLoops;
 import io.rhizome.it.bench.ClientChannels;
-import io.rhizome.it.bench.EventLoops;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.scheduler.Failure;
-import io.rhizome.simulator.routing.Arrivals;
-import io.rhizome.simulator.routing.Call;
+import io.rhizome.simulator.routing.ClientRequest;
 import io.rhizome.simulator.routing.Demand;
-import io.rhizome.simulator.routing.Tally;
+import io.rhizome.simulator.routing.RequestGenerator;
+import io.rhizome.simulator.routing.RequestStatistics;
 import io.rhizome.simulator.routing.Trial;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +32,7 @@ import java.util.concurrent.TimeoutException;
 final class LiveLoad implements AutoCloseable {
   private static final long SLACK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final EventLoopGroup loop = EventLoops.epoll("live-client", 1);
+  private final EventLoopGroup loop = BenchEventLoops.epoll("live-client", 1);
   private final List<ManagedChannel> channels = new ArrayList<>();
   private String lastFailure = "";
 
@@ -58,15 +58,15 @@ final class LiveLoad implements AutoCloseable {
    *
    * @throws IllegalStateException where something has no end long after its deadline
    */
-  Tally run(Trial trial, long seed) throws InterruptedException {
-    Arrivals.Plan plan = trial.plan();
+  RequestStatistics run(Trial trial, long seed) throws InterruptedException {
+    RequestGenerator.Plan plan = trial.plan();
     Demand demand = new Demand(seed, plan, trial.setup().serviceNanos(), 0);
-    Tally tally = trial.tally();
+    RequestStatistics tally = trial.tally();
     Phaser open = new Phaser(1);
     long start = System.nanoTime();
     for (Demand.Item item = demand.next(); item != null; item = demand.next()) {
-      Call call =
-          new Call(
+      ClientRequest call =
+          new ClientRequest(
               item.number(),
               item.entry(),
               plan.request(),
@@ -112,12 +112,12 @@ final class LiveLoad implements AutoCloseable {
 
   /** A request under way. */
   private final class Pending extends ClientCall.Listener<InputStream> {
-    private final Call call;
+    private final ClientRequest call;
     private final long start;
-    private final Tally tally;
+    private final RequestStatistics tally;
     private final Phaser open;
 
-    Pending(Call call, long start, Tally tally, Phaser open) {
+    Pending(ClientRequest call, long start, RequestStatistics tally, Phaser open) {
       this.call = call;
       this.start = start;
       this.tally = tally;
@@ -146,6 +146,6 @@ final class LiveLoad implements AutoCloseable {
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
-    EventLoops.stop(loop);
+    BenchEventLoops.stop(loop);
   }
 }

@@ -4,10 +4,10 @@ package io.rhizome.it.bench.routing;
 import com.google.protobuf.ByteString;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.NodeClient;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -94,7 +94,7 @@ final class LiveMesh implements AutoCloseable {
    * what they take where nothing comes between.
    */
   private long fastNanos(int entry) {
-    NodeClient client = mesh.client(entry);
+    PublicPortClient client = mesh.client(entry);
     ModelInferRequest request = request(NEAR, 0);
     Samples samples = new Samples();
     for (int i = 0; i < PROBES; i++) {

@@ -2,12 +2,12 @@
 package io.rhizome.it.bench.routing;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.Table;
+import io.rhizome.it.ReportTable;
 import io.rhizome.simulator.routing.Interval;
-import io.rhizome.simulator.routing.Policy;
-import io.rhizome.simulator.routing.Tally;
+import io.rhizome.simulator.routing.RequestObserver;
+import io.rhizome.simulator.routing.RequestStatistics;
+import io.rhizome.simulator.routing.RoutingPolicy;
 import io.rhizome.simulator.routing.Trial;
-import io.rhizome.simulator.routing.Watch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,8 +26,9 @@ final class LiveRow {
   private final LivePlan plan;
   private final long seed;
   private final Map<String, Double> readings = new LinkedHashMap<>();
-  private final Table table =
-      new Table("load", "requests", "failed", "p50 live", "sim", "p99 live", "sim", "cores busy");
+  private final ReportTable table =
+      new ReportTable(
+          "load", "requests", "failed", "p50 live", "sim", "p99 live", "sim", "cores busy");
   private double worst;
 
   private LiveRow(LivePlan plan, long seed) {
@@ -61,7 +62,7 @@ final class LiveRow {
       long hopNanos = mesh.hopNanos();
       readings.put("live_nodes", (double) plan.nodes());
       readings.put("live_hop_ms", hopNanos / NANOS_PER_MILLI);
-      Tally unused = load.run(plan.heat(), HEAT_SEED + seed);
+      RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
       for (int percent : LivePlan.PERCENTS) {
         compare(mesh, load, plan.trial(percent, hopNanos), percent);
       }
@@ -73,15 +74,16 @@ final class LiveRow {
       throws IOException, InterruptedException {
     long demandSeed = seed + percent;
     double cpuBefore = mesh.cpuSeconds();
-    Tally live = load.run(trial, demandSeed);
+    RequestStatistics live = load.run(trial, demandSeed);
     double seconds = (trial.warmUpNanos() + trial.countedNanos()) / (double) LivePlan.SECOND;
     double cores = (mesh.cpuSeconds() - cpuBefore) / seconds;
     if (live.failed() > 0) {
       System.out.println("  a failure: " + load.lastFailure());
     }
-    List<Tally> simulated = new ArrayList<>();
+    List<RequestStatistics> simulated = new ArrayList<>();
     for (int i = 0; i < plan.simulations(); i++) {
-      simulated.add(trial.run(demandSeed, seed + i, Policy.of(ROUTER), new Watch() {}));
+      simulated.add(
+          trial.run(demandSeed, seed + i, RoutingPolicy.of(ROUTER), new RequestObserver() {}));
     }
     put("requests", percent, (double) live.requests());
     put("failed", percent, (double) live.failed());
@@ -99,13 +101,17 @@ final class LiveRow {
         "%.2f".formatted(cores));
   }
 
-  private static double millis(Tally tally, double share) {
+  private static double millis(RequestStatistics tally, double share) {
     return tally.quantileNanos(share) / NANOS_PER_MILLI;
   }
 
   /** Keeps both and by how much they differ; gives the live one and the simulated one as text. */
   private List<String> compared(
-      String name, double share, int percent, Tally live, List<Tally> simulated) {
+      String name,
+      double share,
+      int percent,
+      RequestStatistics live,
+      List<RequestStatistics> simulated) {
     double real = millis(live, share);
     Interval sim = Interval.of(simulated.stream().map(tally -> millis(tally, share)).toList());
     double error = Math.abs(real / sim.mean() - 1);

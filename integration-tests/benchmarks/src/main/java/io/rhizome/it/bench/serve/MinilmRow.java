@@ -4,8 +4,8 @@ package io.rhizome.it.bench.serve;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
-import io.rhizome.it.Answers;
 import io.rhizome.it.Checkout;
+import io.rhizome.it.InferResponses;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -103,7 +103,7 @@ final class MinilmRow implements ServeRow {
       }
       ModelInferRequest request =
           ModelInferRequest.newBuilder().setModelName(name()).addInputs(input).build();
-      float[] got = Answers.floats(mesh.client().infer(request, CALL_LIMIT));
+      float[] got = InferResponses.floats(mesh.client().infer(request, CALL_LIMIT));
       for (int i = first; i < end; i++) {
         least = Math.min(least, cosine(expected, i * size, got, (i - first) * size, size));
       }

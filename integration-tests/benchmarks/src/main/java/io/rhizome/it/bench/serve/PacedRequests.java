@@ -4,8 +4,8 @@ package io.rhizome.it.bench.serve;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.rhizome.it.Answers;
-import io.rhizome.it.NodeClient;
+import io.rhizome.it.InferResponses;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.ClientChannels;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -18,13 +18,13 @@ import java.util.function.Supplier;
 
 /** Requests that are sent at a steady rate, whatever becomes of those before. */
 final class PacedRequests {
-  private final NodeClient node;
+  private final PublicPortClient node;
   private final Duration deadline;
   private final AtomicInteger answered = new AtomicInteger();
   private final AtomicInteger unexplained = new AtomicInteger();
 
   /** Sends nothing yet. */
-  PacedRequests(NodeClient node, Duration deadline) {
+  PacedRequests(PublicPortClient node, Duration deadline) {
     this.node = node;
     this.deadline = deadline;
   }
@@ -68,7 +68,7 @@ final class PacedRequests {
     @Override
     public void onError(Throwable failure) {
       Metadata trailers = Status.trailersFromThrowable(failure);
-      boolean explained = trailers != null && trailers.get(Answers.RETRY_HINT) != null;
+      boolean explained = trailers != null && trailers.get(InferResponses.RETRY_HINT) != null;
       if (!explained && unexplained.getAndIncrement() == 0) {
         System.out.println("  a failure without a hint: " + failure);
       }

@@ -4,9 +4,9 @@ package io.rhizome.it.bench.serve;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.NodeClient;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListModelsRequest;
@@ -51,7 +51,7 @@ final class ServeMesh implements MeshRow.Mesh {
     return mesh.node(1);
   }
 
-  NodeClient client() {
+  PublicPortClient client() {
     return mesh.client(1);
   }
 

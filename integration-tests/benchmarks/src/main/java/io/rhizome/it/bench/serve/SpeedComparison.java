@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.serve;
 
-import io.rhizome.it.bench.Compilers;
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.LoadClient;
 import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.ProcessCounters;
@@ -78,7 +78,7 @@ final class SpeedComparison {
   /** Has the node's code compiled by a model so small that this takes seconds, not minutes. */
   private void warmUp(int most) throws IOException, InterruptedException {
     byte[] small = mesh.pushDigits().toByteArray();
-    new Compilers(List.of(mesh.node().pid()))
+    new JitActivity(List.of(mesh.node().pid()))
         .awaitDone(
             most,
             number -> {

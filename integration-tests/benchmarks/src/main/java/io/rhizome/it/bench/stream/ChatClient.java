@@ -21,7 +21,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.rhizome.it.bench.EventLoops;
+import io.rhizome.it.bench.BenchEventLoops;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * answer is complete. Thread-safe; answers come on the only thread of the client.
  */
 final class ChatClient implements AutoCloseable {
-  private final EventLoopGroup loop = EventLoops.epoll("chat-client", 1);
+  private final EventLoopGroup loop = BenchEventLoops.epoll("chat-client", 1);
 
   /** Connections by port. Used on the loop. */
   private final Map<Integer, Deque<Channel>> idle = new HashMap<>();
@@ -67,7 +67,7 @@ final class ChatClient implements AutoCloseable {
             .channel(EpollSocketChannel.class)
             .option(ChannelOption.TCP_NODELAY, true)
             .handler(new Pipeline(free))
-            .connect(EventLoops.loopback(port));
+            .connect(BenchEventLoops.loopback(port));
     var unused =
         connecting.addListener(
             done -> {
@@ -159,6 +159,6 @@ final class ChatClient implements AutoCloseable {
 
   @Override
   public void close() {
-    EventLoops.stop(loop);
+    BenchEventLoops.stop(loop);
   }
 }

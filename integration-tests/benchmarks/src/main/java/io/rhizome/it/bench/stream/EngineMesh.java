@@ -5,7 +5,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
-import io.rhizome.it.bench.Compilers;
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
 import java.io.IOException;
 import java.time.Duration;
@@ -73,12 +73,12 @@ final class EngineMesh implements MeshRow.Mesh {
   }
 
   /** The compilers of all nodes, of engines, and of this process. */
-  Compilers compilers(EngineProcess... engines) throws IOException {
+  JitActivity compilers(EngineProcess... engines) throws IOException {
     List<Long> pids = new ArrayList<>(mesh.nodes().stream().map(NodeProcess::pid).toList());
     for (EngineProcess engine : engines) {
       pids.add(engine.pid());
     }
-    return new Compilers(pids);
+    return new JitActivity(pids);
   }
 
   @Override

@@ -10,7 +10,12 @@ import java.util.List;
 /** The cost and the faults of streams from engines through the mesh. */
 public final class StreamBench extends MeshBenchmark<EngineMesh> {
   private static final List<StreamRow> ROWS =
-      List.of(new FirstTokenRow(), new RateRow(), new KillRow(), new LeaveRow(), new MixedRow());
+      List.of(
+          new FirstTokenRow(),
+          new TokenRateRow(),
+          new EngineKillRow(),
+          new LeaveRow(),
+          new MixedRow());
 
   /** A benchmark at that scale. */
   public StreamBench(Scale scale) {

@@ -25,7 +25,7 @@ final class JobsIT {
       mesh.killAll();
       mesh.start();
       mesh.awaitDone(2, "night", ITEMS);
-      Tally tally = mesh.client(3).check("night", ITEMS);
+      ResultCounts tally = mesh.client(3).check("night", ITEMS);
       assertThat(tally.results()).isEqualTo(ITEMS);
       assertThat(tally.duplicates()).isZero();
       assertThat(tally.lost()).isZero();

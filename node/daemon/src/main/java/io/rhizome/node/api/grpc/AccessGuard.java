@@ -12,9 +12,9 @@ import io.grpc.Status;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
-import io.rhizome.node.access.Door;
 import io.rhizome.node.access.KeyText;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.serving.ServingError;
@@ -35,11 +35,11 @@ public final class AccessGuard implements ServerInterceptor {
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> API_KEY = key("x-api-key");
 
-  private final Door door;
+  private final PortAuthenticator door;
   private final AdminGuard operators;
 
   /** Guards that door. */
-  public AccessGuard(Door door, AdminGuard operators) {
+  public AccessGuard(PortAuthenticator door, AdminGuard operators) {
     this.door = door;
     this.operators = operators;
   }
@@ -51,7 +51,7 @@ public final class AccessGuard implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Optional<Right> right = Rights.of(call.getMethodDescriptor());
+    Optional<Permission> right = MethodPermissions.of(call.getMethodDescriptor());
     if (right.isEmpty() || operators.isByOperator(call.getMethodDescriptor(), headers)) {
       return operators.interceptCall(call, headers, next);
     }

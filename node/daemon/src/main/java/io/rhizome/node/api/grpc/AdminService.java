@@ -72,7 +72,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final NamedModels named;
   private final Supplier<MembershipView> membership;
   private final Supplier<StatusResponse> status;
-  private final Explaining explaining;
+  private final RouteExplainer explaining;
   private final LoadSurvey loads;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
@@ -84,7 +84,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       NamedModels named,
       Supplier<MembershipView> membership,
       Supplier<StatusResponse> status,
-      Explaining explaining,
+      RouteExplainer explaining,
       LoadSurvey loads,
       Supplier<NodeLoad> ownLoad,
       Consumer<Boolean> pause) {
@@ -218,7 +218,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public StreamObserver<PushModelRequest> pushModel(StreamObserver<PushModelResponse> observer) {
-    return new Push(models, (ServerCallStreamObserver<PushModelResponse>) observer);
+    return new ModelUploadStream(models, (ServerCallStreamObserver<PushModelResponse>) observer);
   }
 
   @Override
@@ -231,7 +231,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       return;
     }
     LoadReport report = new LoadReport((ServerCallStreamObserver<LoadModelProgress>) observer);
-    Outcomes.follow(
+    ModelResponses.follow(
         named.load(request.getName(), request.getVersion(), device, report::onProgress),
         loaded -> report.end(null),
         report::end);
@@ -240,7 +240,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public void unloadModel(
       UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
-    Outcomes.answer(
+    ModelResponses.answer(
         named.unload(request.getName(), request.getVersion()),
         count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
         observer);
@@ -249,7 +249,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public void removeModel(
       RemoveModelRequest request, StreamObserver<RemoveModelResponse> observer) {
-    Outcomes.answer(
+    ModelResponses.answer(
         named.remove(request.getName(), request.getVersion()),
         count -> RemoveModelResponse.newBuilder().setRemoved(count).build(),
         observer);
@@ -269,11 +269,11 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       SignedManifest manifest = named.find(request.getName(), request.getVersion());
       shown = StoreReports.shown(manifest, models);
     } catch (ModelException e) {
-      observer.onError(Outcomes.toStatus(e));
+      observer.onError(ModelResponses.toStatus(e));
       return;
     } catch (IOException e) {
       observer.onError(
-          Outcomes.toStatus(
+          ModelResponses.toStatus(
               new ModelException(
                   ModelException.Code.STORAGE,
                   "cannot read the files of '" + request.getName() + "': " + e.getMessage(),
@@ -287,14 +287,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public void verifyModels(
       VerifyModelsRequest request, StreamObserver<VerifyModelsResponse> observer) {
-    Outcomes.answer(
+    ModelResponses.answer(
         named.verify(request.getName(), request.getVersion()), StoreReports::verified, observer);
   }
 
   @Override
   public void collectGarbage(
       CollectGarbageRequest request, StreamObserver<CollectGarbageResponse> observer) {
-    Outcomes.answer(models.collectGarbage(request.getDryRun()), StoreReports::collected, observer);
+    ModelResponses.answer(
+        models.collectGarbage(request.getDryRun()), StoreReports::collected, observer);
   }
 
   /** Tells one operator how a load goes; an operator who went away does not stop it. */

@@ -70,7 +70,7 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
       observer.onError(Status.FAILED_PRECONDITION.withDescription(e.getMessage()).asException());
       return;
     } catch (Exception e) {
-      observer.onError(Outcomes.toStatus(e));
+      observer.onError(ModelResponses.toStatus(e));
       return;
     }
     observer.onNext(response);

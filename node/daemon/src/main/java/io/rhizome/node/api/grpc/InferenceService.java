@@ -14,8 +14,8 @@ import io.rhizome.node.access.Access;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.ModelControl;
+import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.Wishes;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.EventLoops;
 import io.rhizome.node.models.ModelException;
@@ -44,9 +44,9 @@ import io.rhizome.node.protocol.inference.ServerMetadataRequest;
 import io.rhizome.node.protocol.inference.ServerMetadataResponse;
 import io.rhizome.node.protocol.inference.ServerReadyRequest;
 import io.rhizome.node.protocol.inference.ServerReadyResponse;
-import io.rhizome.node.serving.Arrival;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.GrpcReply;
+import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.OtherVersions;
@@ -75,9 +75,9 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private static final Metadata.Key<String> POLICY_AGE =
       Metadata.Key.of("rhizome-policy-age-seconds", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> CLASS =
-      Metadata.Key.of(Wishes.CLASS, Metadata.ASCII_STRING_MARSHALLER);
+      Metadata.Key.of(RequestHints.CLASS, Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> AFFINITY =
-      Metadata.Key.of(Wishes.AFFINITY, Metadata.ASCII_STRING_MARSHALLER);
+      Metadata.Key.of(RequestHints.AFFINITY, Metadata.ASCII_STRING_MARSHALLER);
 
   private final Access access;
   private final Serving serving;
@@ -161,7 +161,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
         named = ModelNames.renamed(message, target.get());
       }
       request =
-          Wishes.of(headers.get(CLASS), headers.get(AFFINITY))
+          RequestHints.of(headers.get(CLASS), headers.get(AFFINITY))
               .request(target.get(), named.length, caller);
       others = served.names().others(head.modelName(), head.version(), target.get());
     } catch (MalformedException e) {
@@ -179,7 +179,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     long budget =
         deadline == null ? defaultTimeoutNanos : deadline.timeRemaining(TimeUnit.NANOSECONDS);
     return serving.serve(
-        new Arrival(
+        new InboundRequest(
             named, request, arrived + budget, loops.timers(), serving.caller(headers), others),
         new PermittedReply(reply, permit));
   }
@@ -301,9 +301,9 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
       observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
       return;
     } catch (ModelException e) {
-      observer.onError(Outcomes.toStatus(e));
+      observer.onError(ModelResponses.toStatus(e));
       return;
     }
-    Outcomes.answer(operation, message, observer);
+    ModelResponses.answer(operation, message, observer);
   }
 }

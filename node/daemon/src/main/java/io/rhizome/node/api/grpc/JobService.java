@@ -57,7 +57,8 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
 
   @Override
   public StreamObserver<SubmitJobRequest> submitJob(StreamObserver<JobInfo> observer) {
-    Submit submit = new Submit(jobs, caller(), (ServerCallStreamObserver<JobInfo>) observer);
+    JobUploadStream submit =
+        new JobUploadStream(jobs, caller(), (ServerCallStreamObserver<JobInfo>) observer);
     submit.watch(timers.get(), blocking);
     return submit;
   }

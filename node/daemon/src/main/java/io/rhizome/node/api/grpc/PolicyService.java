@@ -8,7 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.mesh.PolicyErrors;
-import io.rhizome.node.mesh.Proposing;
+import io.rhizome.node.mesh.ProposalResponder;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyCodec;
@@ -49,7 +49,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private final String mesh;
   private final PolicyStore store;
-  private final Recoveries recoveries;
+  private final PolicyRecoveryPort recoveries;
   private final ResourceRules rules = new ResourceRules();
 
   /**
@@ -57,7 +57,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
    *
    * @param mesh the mesh's id, which proposals must name
    */
-  public PolicyService(String mesh, PolicyStore store, Recoveries recoveries) {
+  public PolicyService(String mesh, PolicyStore store, PolicyRecoveryPort recoveries) {
     this.mesh = mesh;
     this.store = store;
     this.recoveries = recoveries;
@@ -65,7 +65,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    Proposing.answer(store, this::check, request, observer);
+    ProposalResponder.answer(store, this::check, request, observer);
   }
 
   private void check(Proposal proposal) throws PolicyException {

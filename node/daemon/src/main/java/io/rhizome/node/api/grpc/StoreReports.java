@@ -3,11 +3,11 @@ package io.rhizome.node.api.grpc;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.mesh.ManifestMessages;
+import io.rhizome.node.models.FileVerification;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.models.Verified;
-import io.rhizome.store.Garbage;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.store.UnreferencedFile;
 import io.rhizome.v1.CollectGarbageResponse;
 import io.rhizome.v1.ModelFile;
 import io.rhizome.v1.ShowModelResponse;
@@ -42,9 +42,9 @@ final class StoreReports {
     return shown.build();
   }
 
-  static VerifyModelsResponse verified(List<Verified> files) {
+  static VerifyModelsResponse verified(List<FileVerification> files) {
     VerifyModelsResponse.Builder response = VerifyModelsResponse.newBuilder();
-    for (Verified each : files) {
+    for (FileVerification each : files) {
       response.addFiles(
           VerifiedFile.newBuilder()
               .setModel(each.manifest().manifest().name())
@@ -56,9 +56,9 @@ final class StoreReports {
     return response.build();
   }
 
-  static CollectGarbageResponse collected(List<Garbage> garbage) {
+  static CollectGarbageResponse collected(List<UnreferencedFile> garbage) {
     CollectGarbageResponse.Builder response = CollectGarbageResponse.newBuilder();
-    for (Garbage each : garbage) {
+    for (UnreferencedFile each : garbage) {
       response.addFiles(
           io.rhizome.v1.Garbage.newBuilder()
               .setFile(each.file().toString())

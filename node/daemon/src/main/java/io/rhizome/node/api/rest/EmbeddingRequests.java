@@ -9,13 +9,13 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.Arrival;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.InboundRequest;
+import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.Reply;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.node.serving.StreamArrival;
 import io.rhizome.node.serving.StreamReply;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +40,7 @@ final class EmbeddingRequests {
    * Starts answering a request for a model that no engine has; see {@link
    * io.rhizome.node.serving.Serving#stream}.
    */
-  EngineCall embed(StreamArrival arrival, StreamReply reply) throws MalformedException {
+  EngineCall embed(InboundStream arrival, StreamReply reply) throws MalformedException {
     Embeddings embeddings = Embeddings.read(arrival.message().body());
     Run run = new Run(embeddings, reply);
     Target target = new Target(arrival.request().model(), arrival.request().version());
@@ -70,7 +70,7 @@ final class EmbeddingRequests {
       this.reply = reply;
     }
 
-    void start(StreamArrival arrival, ModelMetadataResponse model) {
+    void start(InboundStream arrival, ModelMetadataResponse model) {
       if (!Embeddings.isOffered(model)) {
         String why =
             "model '%s' makes no embeddings; ask it at /v2/models/%s/infer"
@@ -91,7 +91,7 @@ final class EmbeddingRequests {
           parts
               .serving()
               .serve(
-                  new Arrival(
+                  new InboundRequest(
                       message.toByteArray(),
                       arrival.request(),
                       System.nanoTime() + parts.defaultTimeoutNanos(),

@@ -15,7 +15,7 @@ import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.Wishes;
+import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.api.openai.AnswerRelay;
 import io.rhizome.node.api.openai.ApiRoute;
@@ -26,9 +26,9 @@ import io.rhizome.node.engines.ModelNaming;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.node.serving.StreamArrival;
 import io.rhizome.node.serving.StreamReply;
 import io.rhizome.node.serving.Timers;
 import io.rhizome.node.serving.TokenCounters;
@@ -146,7 +146,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
             passed(headers),
             addsUsage ? body.withUsage() : bytes);
     Request request =
-        Wishes.of(headers.get(Wishes.CLASS), headers.get(Wishes.AFFINITY))
+        RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, message.body().length, RestGuard.caller(ctx));
     parts.access().requireTokens(RestGuard.caller(ctx));
     permit = parts.access().admit(RestGuard.caller(ctx));
@@ -161,7 +161,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     TraceContext caller =
         parts.serving().caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE));
     call =
-        endpoint.start(new StreamArrival(message, request, Long.MAX_VALUE, timers, caller), this);
+        endpoint.start(new InboundStream(message, request, Long.MAX_VALUE, timers, caller), this);
     call.request(WINDOW);
   }
 

@@ -7,7 +7,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.StreamArrival;
+import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.StreamReply;
 
 /**
@@ -24,7 +24,7 @@ final class EngineEndpoint implements HttpService {
   }
 
   /** Starts serving a request: by an engine, unless nodes run the model themselves. */
-  EngineCall start(StreamArrival arrival, StreamReply reply) throws MalformedException {
+  EngineCall start(InboundStream arrival, StreamReply reply) throws MalformedException {
     String model = arrival.request().model();
     if (!parts.served().isStored(model)) {
       return parts.serving().stream(arrival, reply);

@@ -12,13 +12,13 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.Wishes;
+import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.node.serving.StreamArrival;
 import io.rhizome.node.serving.StreamReply;
 import io.rhizome.scheduler.Request;
 import java.util.HashMap;
@@ -77,7 +77,7 @@ final class EngineInference implements StreamReply {
 
   private void start(byte[] bytes) throws MalformedException, RefusedException, AccessException {
     Request request =
-        Wishes.of(headers.get(Wishes.CLASS), headers.get(Wishes.AFFINITY))
+        RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, bytes.length, RestGuard.caller(ctx));
     Permit permit = parts.access().admit(RestGuard.caller(ctx));
     Map<String, String> passed = new HashMap<>();
@@ -86,7 +86,7 @@ final class EngineInference implements StreamReply {
     ctx.clearRequestTimeout();
     EngineCall started =
         parts.serving().stream(
-            new StreamArrival(
+            new InboundStream(
                 new EngineRequest(headers.method().name(), headers.path(), passed, bytes),
                 request,
                 System.nanoTime() + parts.defaultTimeoutNanos(),

@@ -15,7 +15,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.Wishes;
+import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.json.InferBody;
 import io.rhizome.node.api.json.InferRequestReader;
 import io.rhizome.node.api.json.InferResponseWriter;
@@ -26,9 +26,9 @@ import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.Arrival;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.OtherVersions;
 import io.rhizome.node.serving.PermittedReply;
@@ -210,7 +210,7 @@ final class InferCall implements Reply {
   }
 
   private void begin(BodyReader.Body body, Reading reading) {
-    Arrival arrival;
+    InboundRequest arrival;
     try {
       arrival = arrival(reading.read(), body.hold());
     } catch (MalformedException | RefusedException | RuntimeException e) {
@@ -231,7 +231,7 @@ final class InferCall implements Reply {
     keep(parts.serving().serve(arrival, new PermittedReply(this, permit)));
   }
 
-  private Arrival arrival(InferBody read, InFlightBytes.Hold hold)
+  private InboundRequest arrival(InferBody read, InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
     forms = read.outputs();
     int maxBytes = parts.body().bytes();
@@ -248,12 +248,12 @@ final class InferCall implements Reply {
     RefusedException.unlessRoom(hold, named.getSerializedSize());
     byte[] message = named.toByteArray();
     Request request =
-        Wishes.of(headers.get(Wishes.CLASS), headers.get(Wishes.AFFINITY))
+        RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, message.length, RestGuard.caller(ctx));
     long deadline = arrivedNanos + budgetNanos(read.timeoutMicros());
     TraceContext caller =
         parts.serving().caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE));
-    return new Arrival(message, request, deadline, parts.loops().timers(), caller, others());
+    return new InboundRequest(message, request, deadline, parts.loops().timers(), caller, others());
   }
 
   private OtherVersions others() throws MalformedException, RefusedException {

@@ -13,7 +13,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.JobMessages;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.TenantJobs;
@@ -60,7 +60,7 @@ final class JobEndpoints {
     // A body may be longer than the heap: lines have a limit, and so has a job.
     RestServer.at(server, JOBS, HttpMethod.POST)
         .maxRequestLength(0)
-        .build(guard.of(Right.INFER, this::submit));
+        .build(guard.of(Permission.INFER, this::submit));
     TenantJobs jobs = parts.jobs();
     add(
         server,
@@ -93,7 +93,8 @@ final class JobEndpoints {
 
   private void add(ServerBuilder server, HttpMethod method, String path, Answer answer) {
     HttpService service = (ctx, request) -> onThread(ctx, answer);
-    RestServer.at(server, path, method).build(RestServer.packing(guard.of(Right.INFER, service)));
+    RestServer.at(server, path, method)
+        .build(RestServer.packing(guard.of(Permission.INFER, service)));
   }
 
   private HttpResponse onThread(ServiceRequestContext ctx, Answer answer) {

@@ -9,7 +9,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.text.Durations;
-import io.rhizome.text.Nearest;
+import io.rhizome.text.Suggestions;
 import java.time.Duration;
 import java.util.List;
 
@@ -39,7 +39,7 @@ final class JobParams {
       if (!known.contains(name)) {
         throw invalid(
             "unknown parameter %s%s"
-                .formatted(Excerpt.of(name), Nearest.suggestion("", name, known)));
+                .formatted(Excerpt.of(name), Suggestions.suggestion("", name, known)));
       }
     }
   }

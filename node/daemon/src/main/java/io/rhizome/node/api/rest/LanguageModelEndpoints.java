@@ -12,7 +12,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.engines.ModelNaming;
 import io.rhizome.node.serving.ErrorCode;
@@ -57,7 +57,7 @@ final class LanguageModelEndpoints {
 
   private HttpService of(Listing listing) {
     return guard.of(
-        Right.MODELS,
+        Permission.MODELS,
         (ctx, request) ->
             HttpResponse.of(
                 models.list(RestGuard.caller(ctx)).thenApply(usable -> listing.of(ctx, usable))));

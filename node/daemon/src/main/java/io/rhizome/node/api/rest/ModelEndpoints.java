@@ -13,7 +13,7 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.json.SizeLimit;
@@ -93,10 +93,10 @@ final class ModelEndpoints {
           (m, v) -> served.config(m, v).thenApply(ModelEndpoints::message));
       get(server, path + "/stats", (m, v) -> done(message(served.statistics(m, v))));
     }
-    post(server, Right.MODELS, "/v2/repository/index", (ctx, body) -> done(index(body)));
+    post(server, Permission.MODELS, "/v2/repository/index", (ctx, body) -> done(index(body)));
     post(
         server,
-        Right.CONTROL,
+        Permission.CONTROL,
         REPOSITORY + "/load",
         (ctx, body) -> {
           String model = String.valueOf(ctx.pathParam("model"));
@@ -104,7 +104,7 @@ final class ModelEndpoints {
         });
     post(
         server,
-        Right.CONTROL,
+        Permission.CONTROL,
         REPOSITORY + "/unload",
         (ctx, body) -> {
           String model = String.valueOf(ctx.pathParam("model"));
@@ -120,14 +120,14 @@ final class ModelEndpoints {
                     answer.get(
                         ctx.pathParams().getOrDefault("model", ""),
                         ctx.pathParams().getOrDefault("version", "")));
-    open(server, path, guard.of(Right.MODELS, service));
+    open(server, path, guard.of(Permission.MODELS, service));
   }
 
   private static void open(ServerBuilder server, String path, HttpService service) {
     RestServer.at(server, path, HttpMethod.GET, HttpMethod.HEAD).build(service);
   }
 
-  private void post(ServerBuilder server, Right right, String path, OfBody answer) {
+  private void post(ServerBuilder server, Permission right, String path, OfBody answer) {
     HttpService service =
         (ctx, request) ->
             HttpResponse.of(

@@ -9,9 +9,9 @@ import io.netty.util.AsciiString;
 import io.netty.util.AttributeKey;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
-import io.rhizome.node.access.Door;
 import io.rhizome.node.access.KeyText;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.serving.ServingError;
 import java.util.Objects;
 
@@ -23,14 +23,14 @@ final class RestGuard {
   private static final AttributeKey<Caller> CALLER =
       AttributeKey.valueOf(RestGuard.class, "CALLER");
 
-  private final Door door;
+  private final PortAuthenticator door;
 
-  RestGuard(Door door) {
+  RestGuard(PortAuthenticator door) {
     this.door = door;
   }
 
   /** That service for callers that have the right. */
-  HttpService of(Right right, HttpService service) {
+  HttpService of(Permission right, HttpService service) {
     return (ctx, request) -> {
       RequestHeaders headers = request.headers();
       try {

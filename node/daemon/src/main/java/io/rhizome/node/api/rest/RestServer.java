@@ -13,8 +13,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.encoding.DecodingService;
 import com.linecorp.armeria.server.encoding.EncodingService;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
-import io.rhizome.node.access.Door;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
@@ -91,7 +91,7 @@ public final class RestServer implements AutoCloseable {
   public static RestServer start(
       InetSocketAddress address,
       Settings settings,
-      Door door,
+      PortAuthenticator door,
       Serving serving,
       ServedModels served,
       ModelControl control,
@@ -119,14 +119,14 @@ public final class RestServer implements AutoCloseable {
     InferEndpoint infer = new InferEndpoint(parts);
     for (String version : new String[] {"", "/versions/{version}"}) {
       at(builder, "/v2/models/{model}" + version + "/infer", HttpMethod.POST)
-          .build(packing(guard.of(Right.INFER, infer)));
+          .build(packing(guard.of(Permission.INFER, infer)));
     }
     HttpService vision = new VisionEndpoint(guard, parts);
     for (String path : new String[] {"detection", "custom/{model}"}) {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
     LanguageModels models = new LanguageModels(served, door.access());
-    HttpService engines = guard.of(Right.INFER, new EngineEndpoint(parts));
+    HttpService engines = guard.of(Permission.INFER, new EngineEndpoint(parts));
     builder
         .route()
         .pathPrefix("/v1/")
@@ -145,7 +145,7 @@ public final class RestServer implements AutoCloseable {
             guard, new JobEndpoints.Parts(jobs, serving.inFlightBytes(), limit, errors, jobThreads))
         .addTo(builder);
     at(builder, "/metrics", HttpMethod.GET, HttpMethod.HEAD)
-        .build(packing(guard.of(Right.OBSERVE, new MetricsEndpoint(metrics, blocking))));
+        .build(packing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
     OriginGuard.addTo(
         builder,
         settings.corsOrigins(),

@@ -22,7 +22,7 @@ import com.linecorp.armeria.common.multipart.Multipart;
 import com.linecorp.armeria.common.util.Exceptions;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.access.Right;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.text.Excerpt;
@@ -103,7 +103,7 @@ final class VisionEndpoint implements HttpService {
     String model = ctx.pathParams().getOrDefault("model", MODEL);
     try {
       return guard
-          .of(Right.INFER, (same, request) -> infer.serve(same, request, model, ""))
+          .of(Permission.INFER, (same, request) -> infer.serve(same, request, model, ""))
           .serve(ctx, HttpRequest.of(inner.build(), image.content()))
           .mapData(new AnswerLimit()::count)
           .aggregate()

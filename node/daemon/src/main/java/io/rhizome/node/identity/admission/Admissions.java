@@ -3,7 +3,7 @@ package io.rhizome.node.identity.admission;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Admitted;
+import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.PublicKeys;
 import io.rhizome.node.identity.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The members of the mesh by one version of policy. Immutable; any thread. */
-public final class Admissions implements Admitted {
+public final class Admissions implements AdmittedMembers {
   /** No members. */
   public static final Admissions NONE = new Admissions(PolicySnapshot.EMPTY);
 

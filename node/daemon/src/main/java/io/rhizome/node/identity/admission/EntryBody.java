@@ -19,8 +19,8 @@ public final class EntryBody {
 
   /** What policy holds of it; {@link IllegalArgumentException} names what does not fit. */
   public static String of(Roster.Entry entry) {
-    Body.requireName("a name", entry.name());
-    ObjectNode body = Body.MAPPER.createObjectNode();
+    AdmissionJson.requireName("a name", entry.name());
+    ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("key", PublicKeys.text(entry.key()));
     ObjectNode labels = body.putObject("labels");
     entry
@@ -31,7 +31,7 @@ public final class EntryBody {
                 throw new IllegalArgumentException(
                     "label '%s' is not one of %s".formatted(label, String.join(", ", LABELS)));
               }
-              labels.put(label, Body.requireName("label " + label, value));
+              labels.put(label, AdmissionJson.requireName("label " + label, value));
             });
     body.put("name", entry.name());
     return body.toString();
@@ -42,7 +42,7 @@ public final class EntryBody {
    * names what does not fit.
    */
   public static Roster.Entry parse(ResourceKey key, String body) {
-    JsonNode json = Body.read(key, body);
+    JsonNode json = AdmissionJson.read(key, body);
     try {
       PublicKey publicKey = PublicKeys.parse(json.path("key").asText());
       NodeId id = NodeId.ofPublicKey(publicKey.getEncoded());
@@ -50,7 +50,7 @@ public final class EntryBody {
         throw new IllegalArgumentException("the id of that key is " + id);
       }
       return new Roster.Entry(
-          json.path("name").asText(), id, publicKey, Body.texts(json.path("labels")));
+          json.path("name").asText(), id, publicKey, AdmissionJson.texts(json.path("labels")));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(key + ": " + e.getMessage(), e);
     }

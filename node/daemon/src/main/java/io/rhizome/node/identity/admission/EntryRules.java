@@ -20,7 +20,7 @@ final class EntryRules {
   static void checkPut(PolicySnapshot policy, Proposal proposal, ResourceKey key, String body)
       throws PolicyException {
     Roster.Entry entry = EntryBody.parse(key, body);
-    Body.requireSame(key, body, EntryBody.of(entry));
+    AdmissionJson.requireSame(key, body, EntryBody.of(entry));
     ResourceKey revoked = AdmissionKind.REVOKED.key(entry.id());
     if (policy.resources().containsKey(revoked)
         || proposal.changes().stream().anyMatch(change -> change.key().equals(revoked))) {
@@ -46,7 +46,7 @@ final class EntryRules {
   }
 
   private static boolean named(ResourceKey key, String body, String name) {
-    return Body.read(key, body).path("name").asText().equals(name);
+    return AdmissionJson.read(key, body).path("name").asText().equals(name);
   }
 
   /** Somebody must remain who can admit others, and somebody who votes; who is revoked goes. */

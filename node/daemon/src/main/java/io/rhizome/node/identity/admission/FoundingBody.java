@@ -14,14 +14,14 @@ import io.rhizome.node.policy.ResourceKey;
  */
 record FoundingBody(NodeId founder, String mesh) {
   String text() {
-    ObjectNode body = Body.MAPPER.createObjectNode();
+    ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("founder", founder.toString());
-    body.put("mesh", Body.requireName("mesh", mesh));
+    body.put("mesh", AdmissionJson.requireName("mesh", mesh));
     return body.toString();
   }
 
   static FoundingBody parse(ResourceKey key, String body) {
-    JsonNode json = Body.read(key, body);
+    JsonNode json = AdmissionJson.read(key, body);
     return new FoundingBody(
         NodeId.parse(json.path("founder").asText()), json.path("mesh").asText());
   }

@@ -14,7 +14,7 @@ public final class MeshKeyBody {
 
   /** What policy holds of that key. */
   static String of(byte[] key) {
-    ObjectNode body = Body.MAPPER.createObjectNode();
+    ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("key", HexFormat.of().formatHex(key));
     return body.toString();
   }
@@ -27,7 +27,7 @@ public final class MeshKeyBody {
   }
 
   static Bytes parse(ResourceKey key, String body) {
-    byte[] bytes = HexFormat.of().parseHex(Body.read(key, body).path("key").asText());
+    byte[] bytes = HexFormat.of().parseHex(AdmissionJson.read(key, body).path("key").asText());
     if (bytes.length != MeshKey.BYTES) {
       throw new IllegalArgumentException(
           "%s: has %d bytes, not %d".formatted(key, bytes.length, MeshKey.BYTES));

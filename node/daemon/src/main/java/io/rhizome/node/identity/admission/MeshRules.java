@@ -145,15 +145,17 @@ public final class MeshRules implements ProposalGuard {
       switch (kind.get()) {
         case NODE, OPERATOR -> EntryRules.checkPut(policy, proposal, change.key(), body);
         case TOKEN ->
-            Body.requireSame(change.key(), body, TokenBody.parse(change.key(), body).text());
+            AdmissionJson.requireSame(
+                change.key(), body, TokenBody.parse(change.key(), body).text());
         case REVOKED ->
-            Body.requireSame(change.key(), body, RevokedBody.parse(change.key(), body).text());
+            AdmissionJson.requireSame(
+                change.key(), body, RevokedBody.parse(change.key(), body).text());
         case MESH_KEY -> {
           if (!change.key().equals(AdmissionKind.MESH_KEY.only())) {
             throw denied("there is one mesh key: " + AdmissionKind.MESH_KEY.only());
           }
           Bytes key = MeshKeyBody.parse(change.key(), body);
-          Body.requireSame(change.key(), body, MeshKeyBody.of(key.toArray()));
+          AdmissionJson.requireSame(change.key(), body, MeshKeyBody.of(key.toArray()));
         }
         case FOUNDING -> throw denied("a mesh is founded once");
       }

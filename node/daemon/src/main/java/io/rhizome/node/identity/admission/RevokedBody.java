@@ -15,7 +15,7 @@ public record RevokedBody(String name, String reason) {
   private static final int MAX_REASON = 256;
 
   public RevokedBody {
-    Body.requireName("name", name);
+    AdmissionJson.requireName("name", name);
     if (reason.length() > MAX_REASON) {
       throw new IllegalArgumentException(
           "reason: at most %d characters, not %d".formatted(MAX_REASON, reason.length()));
@@ -24,12 +24,12 @@ public record RevokedBody(String name, String reason) {
 
   /** A body with the name that people see if policy takes that, or else the admitted name. */
   public static RevokedBody of(String shown, String admitted, String reason) {
-    return new RevokedBody(Body.isName(shown) ? shown : admitted, reason);
+    return new RevokedBody(AdmissionJson.isName(shown) ? shown : admitted, reason);
   }
 
   /** The resource's body in policy. */
   public String text() {
-    ObjectNode body = Body.MAPPER.createObjectNode();
+    ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("name", name);
     body.put("reason", reason);
     return body.toString();
@@ -37,7 +37,7 @@ public record RevokedBody(String name, String reason) {
 
   /** Reads what {@link #text} wrote. */
   public static RevokedBody parse(ResourceKey key, String body) {
-    JsonNode json = Body.read(key, body);
+    JsonNode json = AdmissionJson.read(key, body);
     return new RevokedBody(json.path("name").asText(), json.path("reason").asText());
   }
 }

@@ -44,7 +44,7 @@ public record TokenBody(
             throw new IllegalArgumentException(
                 "label %s: 1 to %d values to choose from".formatted(label, MAX_VALUES));
           }
-          values.forEach(value -> Body.requireName("label " + label, value));
+          values.forEach(value -> AdmissionJson.requireName("label " + label, value));
         });
   }
 
@@ -55,7 +55,7 @@ public record TokenBody(
 
   /** What policy holds of it. */
   public String text() {
-    ObjectNode body = Body.MAPPER.createObjectNode();
+    ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("expires", expiresMillis);
     body.put("key", Base64.getEncoder().encodeToString(key.toArray()));
     ObjectNode claims = body.putObject("labels");
@@ -70,7 +70,7 @@ public record TokenBody(
 
   /** Reads it; {@link IllegalArgumentException} names what does not fit. */
   public static TokenBody parse(ResourceKey key, String body) {
-    JsonNode json = Body.read(key, body);
+    JsonNode json = AdmissionJson.read(key, body);
     try {
       SortedMap<String, List<String>> labels = new TreeMap<>();
       json.path("labels")

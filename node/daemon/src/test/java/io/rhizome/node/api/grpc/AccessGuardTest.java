@@ -15,11 +15,11 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.Caller;
-import io.rhizome.node.access.Door;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.identity.AdminGuard;
-import io.rhizome.node.identity.Admits;
+import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Roster;
@@ -71,7 +71,7 @@ class AccessGuardTest {
         new Roster(List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())), List.of());
     Access access = Access.over(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
-        new OperatorProofs(identity.nodeId(), Admits.of(roster), System::nanoTime);
+        new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Inference())
@@ -80,12 +80,12 @@ class AccessGuardTest {
                 new PolicyService(
                     "mesh",
                     policy.store(),
-                    new Recoveries(
+                    new PolicyRecoveryPort(
                         Optional::empty,
                         epoch ->
                             CompletableFuture.failedFuture(
                                 new UnsupportedOperationException("nobody recovers here")))))
-            .intercept(new AccessGuard(new Door(access, true), new AdminGuard(proofs)))
+            .intercept(new AccessGuard(new PortAuthenticator(access, true), new AdminGuard(proofs)))
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();

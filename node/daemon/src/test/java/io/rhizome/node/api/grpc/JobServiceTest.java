@@ -17,21 +17,21 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.access.Door;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.identity.AdminGuard;
-import io.rhizome.node.identity.Admits;
+import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Roster;
+import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
-import io.rhizome.node.jobs.Placement;
-import io.rhizome.node.jobs.Window;
 import io.rhizome.node.mesh.BlockingCalls;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -94,7 +94,7 @@ class JobServiceTest {
         new Roster(List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())), List.of());
     Access access = Access.over(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
-        new OperatorProofs(identity.nodeId(), Admits.of(roster), System::nanoTime);
+        new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
     Timers manual =
         (task, delayNanos) -> {
           timers.add(task);
@@ -114,7 +114,8 @@ class JobServiceTest {
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
             .addService(service)
-            .intercept(new AccessGuard(new Door(access, true), new AdminGuard(proofs)));
+            .intercept(
+                new AccessGuard(new PortAuthenticator(access, true), new AdminGuard(proofs)));
     builder.callExecutor(new BlockingCalls(blocking));
     server = builder.build().start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
@@ -242,13 +243,13 @@ class JobServiceTest {
     assertThat(jobs.spec("a").source()).isEqualTo(new JobSource("eu", ""));
     assertThat(jobs.spec("a").placement())
         .isEqualTo(
-            new Placement(
-                Placement.Objective.ENERGY,
-                Optional.of(Window.parse("22:00-06:00 Europe/Rome")),
+            new JobPlacement(
+                JobPlacement.Objective.ENERGY,
+                Optional.of(DailyWindow.parse("22:00-06:00 Europe/Rome")),
                 true));
     assertThat(usual.getObjective()).isEqualTo("latency");
     assertThat(usual.getWindow()).isEmpty();
-    assertThat(jobs.spec("b").placement()).isEqualTo(Placement.ANY);
+    assertThat(jobs.spec("b").placement()).isEqualTo(JobPlacement.ANY);
   }
 
   @Test

@@ -58,7 +58,9 @@ class PolicyServiceTest {
         InProcessServerBuilder.forName(name)
             .addService(
                 new PolicyService(
-                    "mesh", store, new Recoveries(Optional::empty, PolicyServiceTest::recovered)))
+                    "mesh",
+                    store,
+                    new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered)))
             .build()
             .start();
     channel = InProcessChannelBuilder.forName(name).build();

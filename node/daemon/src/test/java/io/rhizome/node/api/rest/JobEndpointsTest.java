@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
-import io.rhizome.node.jobs.Placement;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
@@ -72,7 +72,7 @@ class JobEndpointsTest {
 
     assertThat(answer.statusCode()).as(text(answer)).isEqualTo(200);
     assertThat(node.jobs.spec("a").source()).isEqualTo(new JobSource("eu", ""));
-    assertThat(node.jobs.spec("a").placement().objective()).isEqualTo(Placement.Objective.COST);
+    assertThat(node.jobs.spec("a").placement().objective()).isEqualTo(JobPlacement.Objective.COST);
     assertThat(text(answer))
         .contains("\"objective\":\"cost\"")
         .contains("\"window\":\"22:00-06:00 Europe/Rome\"")

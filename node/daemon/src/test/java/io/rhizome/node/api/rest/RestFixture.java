@@ -10,7 +10,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.access.Door;
+import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.ModelControl;
@@ -23,14 +23,14 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.mesh.EventLoops;
-import io.rhizome.node.models.Loaded;
-import io.rhizome.node.models.Manifests;
+import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
+import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.Forwarder;
-import io.rhizome.node.serving.Gate;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.PlainRouting;
@@ -142,14 +142,14 @@ final class RestFixture implements AutoCloseable {
                 null),
             access::requireModel,
             new PlainRouting(),
-            new Gate(new AdmissionConfig(8, 8, 64), System::nanoTime),
+            new AdmissionDriver(new AdmissionConfig(8, 8, 64), System::nanoTime),
             memory,
             System::nanoTime,
             () -> new Random(1));
     ServedModels served =
         new ServedModels(
             none,
-            new Manifests(none, none, (signer, id, signature) -> true, none::membership, 1),
+            new ManifestResolver(none, none, (signer, id, signature) -> true, none::membership, 1),
             ModelNames.over(policy.store(), model -> Holders.NONE),
             none::membership,
             serving.counters(),
@@ -160,7 +160,7 @@ final class RestFixture implements AutoCloseable {
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
               new RestServer.Settings(
                   Duration.ofSeconds(5), MAX_BYTES, List.of("https://app.example"), null),
-              new Door(access, false),
+              new PortAuthenticator(access, false),
               serving,
               served,
               new ModelControl(true, this::changed, this::changed),
@@ -271,14 +271,14 @@ final class RestFixture implements AutoCloseable {
       throw new AssertionError("there are no peers");
     }
 
-    private static final List<Loaded> MODELS =
+    private static final List<ReadyModel> MODELS =
         List.of(
             model("echo", "x:FP32[-1]", "x:FP32[-1]"),
             model("eye", "x:BYTES[-1]", "x:BYTES[-1]"),
             model("minilm", "text:BYTES[-1]", "embedding:FP32[-1,2]"));
 
-    private static Loaded model(String name, String input, String output) {
-      return new Loaded(
+    private static ReadyModel model(String name, String input, String output) {
+      return new ReadyModel(
           Digest.sha256(name.getBytes(StandardCharsets.UTF_8)),
           new Manifest(
               name,
@@ -301,14 +301,14 @@ final class RestFixture implements AutoCloseable {
     }
 
     @Override
-    public Optional<Loaded> ready(String name, long version) {
+    public Optional<ReadyModel> ready(String name, long version) {
       return version != 0 && version != 3
           ? Optional.empty()
           : MODELS.stream().filter(model -> model.manifest().name().equals(name)).findFirst();
     }
 
     @Override
-    public CompletableFuture<Loaded> loadStored(String name, long version) {
+    public CompletableFuture<ReadyModel> loadStored(String name, long version) {
       throw new AssertionError("nothing is on disk only");
     }
 

@@ -38,7 +38,7 @@ final class FoundedMesh {
   final Identity operator;
   final Founding founding;
   final PolicyStore store;
-  final JoinDesk desk;
+  final JoinHandler desk;
   private final Path dir;
   private final Random random = new Random(1);
 
@@ -59,7 +59,7 @@ final class FoundedMesh {
     MeshRules rules =
         new MeshRules(founding.mesh(), founding, FoundedMesh::declared, wallMillis::get);
     store = new InMemoryPolicyStore(first.nodeId(), rules, wallMillis::get);
-    desk = new JoinDesk(first.nodeId(), store, nanos::get);
+    desk = new JoinHandler(first.nodeId(), store, nanos::get);
   }
 
   private static void declared(Change change) {}

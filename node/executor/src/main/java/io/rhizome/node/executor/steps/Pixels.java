@@ -71,7 +71,7 @@ final class Pixels {
     }
     ImageReader reader = readers.next();
     Warning warning = new Warning();
-    try (var in = new InMemory(image.essence())) {
+    try (var in = new BufferImageInputStream(image.essence())) {
       reader.addIIOReadWarningListener((source, text) -> warning.text = text);
       reader.setInput(in, true, true);
       BufferedImage decoded = reader.read(0);

@@ -2,7 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import io.rhizome.store.Datatype;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -62,7 +62,7 @@ public final class Postprocess {
    * Reads declared steps; {@link IllegalArgumentException} names the step and the field that is
    * wrong.
    */
-  public static Postprocess compile(List<Step> steps, TensorSpec output) {
+  public static Postprocess compile(List<ProcessingStep> steps, TensorSpec output) {
     if (output.datatype() != Datatype.FP32
         || output.shape().size() != 2
         || output.shape().get(1) < 1) {
@@ -71,7 +71,7 @@ public final class Postprocess {
     }
     Scale scale = steps.isEmpty() ? Scale.NONE : scale(steps.get(0).op());
     if (scale != Scale.NONE) {
-      new Arguments(LIST, 0, steps.get(0), steps.get(0).op()).requireCount(0);
+      new StepArguments(LIST, 0, steps.get(0), steps.get(0).op()).requireCount(0);
     }
     int last = scale == Scale.NONE ? 0 : 1;
     if (steps.size() != last + 1 || !steps.get(last).op().equals("topk")) {
@@ -79,8 +79,8 @@ public final class Postprocess {
           "postprocess: expected topk(K,LABEL...), or softmax or sigmoid and then that, got "
               + shown(steps));
     }
-    Step topk = steps.get(last);
-    Arguments arguments = new Arguments(LIST, last, topk, "topk(K,LABEL...)");
+    ProcessingStep topk = steps.get(last);
+    StepArguments arguments = new StepArguments(LIST, last, topk, "topk(K,LABEL...)");
     long classes = output.shape().get(1);
     int k = arguments.whole(0, "k", 1, (int) Math.min(classes, MAX_K));
     List<String> labels = topk.arguments().subList(1, topk.arguments().size());
@@ -99,8 +99,8 @@ public final class Postprocess {
     };
   }
 
-  private static List<String> shown(List<Step> steps) {
-    return steps.stream().map(Step::op).toList();
+  private static List<String> shown(List<ProcessingStep> steps) {
+    return steps.stream().map(ProcessingStep::op).toList();
   }
 
   /** How many classes are given for each row. */

@@ -2,7 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import io.rhizome.store.Datatype;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -63,7 +63,7 @@ public final class Preprocess {
    * Reads declared steps; {@link IllegalArgumentException} names the step and the field that is
    * wrong, or how the result differs from the input.
    */
-  public static Preprocess compile(List<Step> steps, TensorSpec input) {
+  public static Preprocess compile(List<ProcessingStep> steps, TensorSpec input) {
     Compiler compiler = new Compiler();
     for (int i = 0; i < steps.size(); i++) {
       compiler.add(i, steps.get(i), i == steps.size() - 1);
@@ -127,7 +127,7 @@ public final class Preprocess {
    *
    * @throws ImageException names the image that is not taken, counted from 0, and why
    */
-  public Decoded decode(List<ByteBuffer> images, ImageMemory memory) throws ImageException {
+  public DecodedImages decode(List<ByteBuffer> images, ImageMemory memory) throws ImageException {
     if (images.size() > maxImages()) {
       throw new ImageException(
           "%d images; at most %d a request are taken".formatted(images.size(), maxImages()));
@@ -149,7 +149,7 @@ public final class Preprocess {
       }
       lease.keep(elements.capacity());
       good = true;
-      return new Decoded(shape(images.size(), seen), sizes, elements.flip(), lease);
+      return new DecodedImages(shape(images.size(), seen), sizes, elements.flip(), lease);
     } finally {
       if (!good) {
         lease.close();
@@ -245,29 +245,30 @@ public final class Preprocess {
     @Nullable Scaling scaling;
     boolean channelsFirst = true;
 
-    void add(int index, Step step, boolean last) {
+    void add(int index, ProcessingStep step, boolean last) {
       if ((index == 0) != step.op().equals("decode")) {
         throw new IllegalArgumentException(
             "preprocess[%d]: expected decode(gray) or decode(rgb) first and only there, got %s"
                 .formatted(index, step));
       }
       switch (step.op()) {
-        case "decode" -> decode(new Arguments(LIST, index, step, "decode(gray|rgb)"));
+        case "decode" -> decode(new StepArguments(LIST, index, step, "decode(gray|rgb)"));
         case "resize" ->
-            size(new Arguments(LIST, index, step, "resize(HEIGHT,WIDTH)"), Scaling::resize);
-        case "fit" -> size(new Arguments(LIST, index, step, "fit(SHORTEST,LONGEST)"), Scaling::fit);
-        case "crop" -> crop(new Arguments(LIST, index, step, "crop(HEIGHT,WIDTH)"));
-        case "scale" -> scale(new Arguments(LIST, index, step, "scale(FACTOR)"));
+            size(new StepArguments(LIST, index, step, "resize(HEIGHT,WIDTH)"), Scaling::resize);
+        case "fit" ->
+            size(new StepArguments(LIST, index, step, "fit(SHORTEST,LONGEST)"), Scaling::fit);
+        case "crop" -> crop(new StepArguments(LIST, index, step, "crop(HEIGHT,WIDTH)"));
+        case "scale" -> scale(new StepArguments(LIST, index, step, "scale(FACTOR)"));
         case "normalize" ->
-            normalize(new Arguments(LIST, index, step, "normalize(MEAN...,STD...)"));
-        case "layout" -> layout(new Arguments(LIST, index, step, "layout(CHW|HWC)"), last);
+            normalize(new StepArguments(LIST, index, step, "normalize(MEAN...,STD...)"));
+        case "layout" -> layout(new StepArguments(LIST, index, step, "layout(CHW|HWC)"), last);
         default ->
             throw new IllegalArgumentException(
                 "preprocess[%d]: unknown step '%s'; known: %s".formatted(index, step.op(), OPS));
       }
     }
 
-    private void decode(Arguments arguments) {
+    private void decode(StepArguments arguments) {
       arguments.requireCount(1);
       boolean rgb = arguments.oneOf(0, "colour", List.of("gray", "rgb")).equals("rgb");
       factors = new double[rgb ? 3 : 1];
@@ -275,21 +276,21 @@ public final class Preprocess {
       offsets = new double[factors.length];
     }
 
-    private void size(Arguments arguments, Function<Arguments, Scaling> reading) {
+    private void size(StepArguments arguments, Function<StepArguments, Scaling> reading) {
       if (scaling != null) {
         throw arguments.wrong("step", "one resize", "a second");
       }
       scaling = reading.apply(arguments);
     }
 
-    private void crop(Arguments arguments) {
+    private void crop(StepArguments arguments) {
       if (scaling == null || scaling.crop() != null) {
         throw arguments.wrong("step", "to come once, after resize", "another order");
       }
       scaling = scaling.crop(arguments);
     }
 
-    private void scale(Arguments arguments) {
+    private void scale(StepArguments arguments) {
       arguments.requireCount(1);
       double factor = arguments.number(0, "factor");
       for (int c = 0; c < factors.length; c++) {
@@ -298,7 +299,7 @@ public final class Preprocess {
       }
     }
 
-    private void normalize(Arguments arguments) {
+    private void normalize(StepArguments arguments) {
       int channels = factors.length;
       arguments.requireCount(2 * channels);
       for (int c = 0; c < channels; c++) {
@@ -312,7 +313,7 @@ public final class Preprocess {
       }
     }
 
-    private void layout(Arguments arguments, boolean last) {
+    private void layout(StepArguments arguments, boolean last) {
       arguments.requireCount(1);
       if (!last) {
         throw arguments.wrong("step", "to be the last", "steps after it");

@@ -19,7 +19,7 @@ record Scaling(
   private static final int MAX_LONGEST = 2_048;
 
   /** Reads {@code resize(HEIGHT,WIDTH[,FILTER])} or {@code resize(SHORTEST[,FILTER])}. */
-  static Scaling resize(Arguments arguments) {
+  static Scaling resize(StepArguments arguments) {
     int sides = sides(arguments);
     if (sides == 1) {
       int shortest = arguments.whole(0, "shortest", 1, MAX_SIDE);
@@ -31,18 +31,18 @@ record Scaling(
   }
 
   /** Reads {@code fit(SHORTEST,LONGEST[,FILTER])}. */
-  static Scaling fit(Arguments arguments) {
+  static Scaling fit(StepArguments arguments) {
     int shortest = arguments.whole(0, "shortest", 1, MAX_SIDE);
     int longest = arguments.whole(1, "longest", shortest, MAX_LONGEST);
     return new Scaling(0, 0, shortest, longest, filter(arguments, 2), null);
   }
 
   /** The number of sides before the filter. */
-  private static int sides(Arguments arguments) {
+  private static int sides(StepArguments arguments) {
     return arguments.count() > 1 && arguments.isNumber(1) ? 2 : 1;
   }
 
-  private static Filter filter(Arguments arguments, int at) {
+  private static Filter filter(StepArguments arguments, int at) {
     if (arguments.count() == at) {
       return Filter.BILINEAR;
     }
@@ -53,7 +53,7 @@ record Scaling(
   }
 
   /** Adds {@code crop(HEIGHT,WIDTH)}. */
-  Scaling crop(Arguments arguments) {
+  Scaling crop(StepArguments arguments) {
     arguments.requireCount(2);
     if (longest > 0) {
       throw arguments.wrong("step", "to come after resize", "after fit");

@@ -2,7 +2,7 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -31,12 +31,12 @@ final class ImageProcessor {
   }
 
   /** The steps; {@link IllegalArgumentException} names a field that is not known here. */
-  static List<Step> steps(TaskFiles files) throws IOException {
+  static List<ProcessingStep> steps(TaskFiles files) throws IOException {
     if (!files.has(FILE)) {
       throw new IllegalArgumentException("the file '" + FILE + "' is missing");
     }
     ImageProcessor processor = new ImageProcessor(files.json(FILE));
-    return Step.parseAll("decode(rgb) " + processor.sizes() + processor.colours());
+    return ProcessingStep.parseAll("decode(rgb) " + processor.sizes() + processor.colours());
   }
 
   /** A square of which the margins were cut off. */

@@ -5,14 +5,14 @@ import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.steps.Decoded;
+import io.rhizome.node.executor.steps.DecodedImages;
 import io.rhizome.node.executor.steps.ImageException;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.ImageSize;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.util.Base64;
@@ -58,7 +58,7 @@ public final class ImageSteps implements ModelTask {
     return of(manifest, ImageProcessor.steps(files), memory);
   }
 
-  private static ImageSteps of(Manifest manifest, List<Step> steps, ImageMemory memory) {
+  private static ImageSteps of(Manifest manifest, List<ProcessingStep> steps, ImageMemory memory) {
     TensorSpec input = manifest.inputs().get(0);
     return new ImageSteps(
         manifest.clientInputs().get(0), input, Preprocess.compile(steps, input), memory);
@@ -87,10 +87,10 @@ public final class ImageSteps implements ModelTask {
   /** Decoded images, and what is made of the model's outputs. */
   static final class Request implements PreparedRequest {
     private final String input;
-    private final Decoded images;
+    private final DecodedImages images;
     private final Answer answer;
 
-    private Request(String input, Decoded images, Answer answer) {
+    private Request(String input, DecodedImages images, Answer answer) {
       this.input = input;
       this.images = images;
       this.answer = answer;

@@ -4,7 +4,7 @@ package io.rhizome.node.executor.steps;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.offset;
 
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -73,13 +73,13 @@ class GoldenImagesTest {
   void keepsTheMiddleOfAnImageThatIsScaledByItsShortestSide() throws Exception {
     Preprocess steps =
         Preprocess.compile(
-            Step.parseAll("decode(rgb) resize(12,bicubic) crop(10,10) layout(HWC)"),
+            ProcessingStep.parseAll("decode(rgb) resize(12,bicubic) crop(10,10) layout(HWC)"),
             TensorSpec.parse("x:FP32[-1,10,10,3]"));
     List<String> wanted =
         List.of(Files.readString(Images.RESOURCES.resolve("bicubic.txt")).strip().split(" "));
     ByteBuffer file = ByteBuffer.wrap(Images.file("large.png"));
 
-    try (Decoded got = steps.decode(List.of(file), new ImageMemory(1 << 20))) {
+    try (DecodedImages got = steps.decode(List.of(file), new ImageMemory(1 << 20))) {
       assertThat(got.sizes()).containsExactly(new ImageSize(36, 48));
       for (String sample : wanted) {
         assertThat(got.elements().getFloat()).isCloseTo(Float.parseFloat(sample), offset(1.5f));

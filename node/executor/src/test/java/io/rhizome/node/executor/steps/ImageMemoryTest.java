@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -58,7 +58,7 @@ class ImageMemoryTest {
   void imagesTakeItWhileTheyAreDecodedAndTheirTensorUntilItIsClosed() throws Exception {
     Preprocess steps =
         Preprocess.compile(
-            Step.parseAll("decode(gray) resize(256,256)"),
+            ProcessingStep.parseAll("decode(gray) resize(256,256)"),
             TensorSpec.parse("x:FP32[-1,1,256,256]"));
     ByteBuffer good = ByteBuffer.wrap(image(1_000 * 1_001));
     ByteBuffer damaged = ByteBuffer.wrap(image(1_000 * 500));
@@ -67,7 +67,7 @@ class ImageMemoryTest {
         .hasMessageContaining("image 1: a damaged PNG");
     memory.take(4 * MIB).close();
 
-    try (Decoded decoded = steps.decode(List.of(good), memory)) {
+    try (DecodedImages decoded = steps.decode(List.of(good), memory)) {
       assertThat(decoded.elements().remaining()).isEqualTo(256 << 10);
       memory.take(4 * MIB - (256 << 10)).close();
     }

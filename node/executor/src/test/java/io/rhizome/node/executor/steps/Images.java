@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-import io.rhizome.store.Step;
+import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -37,9 +37,10 @@ final class Images {
     int channels = colours.equals("rgb") ? 3 : 1;
     Preprocess steps =
         Preprocess.compile(
-            Step.parseAll("decode(%s) resize(%d,%d) layout(HWC)".formatted(colours, height, width)),
+            ProcessingStep.parseAll(
+                "decode(%s) resize(%d,%d) layout(HWC)".formatted(colours, height, width)),
             TensorSpec.parse("x:FP32[-1,%d,%d,%d]".formatted(height, width, channels)));
-    try (Decoded decoded =
+    try (DecodedImages decoded =
         steps.decode(images.stream().map(ByteBuffer::wrap).toList(), new ImageMemory(64 << 20))) {
       float[] samples = new float[images.size() * height * width * channels];
       decoded.elements().asFloatBuffer().get(samples);

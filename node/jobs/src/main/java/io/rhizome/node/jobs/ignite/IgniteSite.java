@@ -121,8 +121,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   }
 
   /** What this node tells its neighbours. Any thread. */
-  public Neighbour.Part part() {
-    return new Neighbour.Part(
+  public SitePeer.Part part() {
+    return new SitePeer.Part(
         InetSocketAddress.createUnresolved(node.host(), node.discoveryPort()),
         used,
         current.ring().map(Ring::group));
@@ -130,7 +130,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   private void tick() {
     try {
-      Collection<Neighbour> neighbours = node.neighbours().get();
+      Collection<SitePeer> neighbours = node.neighbours().get();
       if (!used && neighbours.stream().noneMatch(IgniteSite::uses)) {
         return;
       }
@@ -146,11 +146,11 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     }
   }
 
-  private static boolean uses(Neighbour neighbour) {
-    return neighbour.said().map(Neighbour.Part::used).orElse(false);
+  private static boolean uses(SitePeer neighbour) {
+    return neighbour.said().map(SitePeer.Part::used).orElse(false);
   }
 
-  private void follow(@Nullable Cluster now, Collection<Neighbour> neighbours) throws IOException {
+  private void follow(@Nullable Cluster now, Collection<SitePeer> neighbours) throws IOException {
     Optional<Ring> ring = Optional.ofNullable(now).map(Cluster::ring);
     Action action = plan.next(System.nanoTime(), neighbours, ring);
     if (now == null) {
@@ -237,7 +237,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       alone.activate();
       alone.acceptLosses();
       Site site = site(alone.ring());
-      Carried.write(alone.store(() -> site), files.newCarried(System.currentTimeMillis()));
+      ResultMigration.write(alone.store(() -> site), files.newCarried(System.currentTimeMillis()));
       read = true;
     } catch (IgniteException | JobException e) {
       log.warn("jobs: its results could not be read and will be made anew: {}", e.getMessage());
@@ -268,7 +268,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     log.info("jobs: two parts of the site found each other; this one joins the other");
     boolean read = false;
     try {
-      Carried.write(now.store(() -> current.site()), files.newCarried(System.currentTimeMillis()));
+      ResultMigration.write(
+          now.store(() -> current.site()), files.newCarried(System.currentTimeMillis()));
       read = true;
     } catch (JobException e) {
       log.warn("jobs: results of this part could not be read: {}", e.getMessage());
@@ -311,7 +312,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   private boolean carryOver(JobStore store) throws IOException {
     for (Path file : files.carried()) {
       try {
-        Carried.Added added = Carried.add(file, store);
+        ResultMigration.Added added = ResultMigration.add(file, store);
         log.info("jobs: added the results of {} slices from before", added.slices());
         if (!added.left().isEmpty()) {
           log.warn(

@@ -28,7 +28,7 @@ public record SiteNode(
     String host,
     int discoveryPort,
     int dataPort,
-    Supplier<Collection<Neighbour>> neighbours,
+    Supplier<Collection<SitePeer>> neighbours,
     @Nullable SSLContext tls,
     boolean forced,
     Duration gone) {}

@@ -2,7 +2,7 @@
 package io.rhizome.node.jobs.ignite;
 
 import io.rhizome.node.jobs.Site;
-import io.rhizome.node.jobs.ignite.Neighbour.Group;
+import io.rhizome.node.jobs.ignite.SitePeer.Group;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
@@ -119,7 +119,7 @@ final class SitePlan {
   }
 
   /** What to do now, given the neighbours and the cluster, if this node is in one. */
-  Action next(long nowNanos, Collection<Neighbour> neighbours, Optional<Ring> ring) {
+  Action next(long nowNanos, Collection<SitePeer> neighbours, Optional<Ring> ring) {
     if (ring.isEmpty()) {
       return Action.of(mayStart(nowNanos, neighbours) ? Kind.START : Kind.NOTHING);
     }
@@ -136,7 +136,7 @@ final class SitePlan {
     return own.active() ? counting(nowNanos, own) : activation(nowNanos, own);
   }
 
-  private boolean mayStart(long now, Collection<Neighbour> neighbours) {
+  private boolean mayStart(long now, Collection<SitePeer> neighbours) {
     long waited = now - beganNanos;
     boolean allSaid = neighbours.stream().allMatch(neighbour -> neighbour.said().isPresent());
     if (!allSaid && waited < HELLO_NANOS) {
@@ -146,7 +146,7 @@ final class SitePlan {
       return true;
     }
     boolean first = true;
-    for (Neighbour neighbour : neighbours) {
+    for (SitePeer neighbour : neighbours) {
       if (neighbour.said().isPresent()) {
         if (neighbour.said().get().group().isPresent()) {
           return true;
@@ -158,11 +158,11 @@ final class SitePlan {
     return first;
   }
 
-  private boolean givesWay(long now, Collection<Neighbour> neighbours, Ring own) {
+  private boolean givesWay(long now, Collection<SitePeer> neighbours, Ring own) {
     boolean two = false;
     boolean givesWay = false;
-    for (Neighbour neighbour : neighbours) {
-      Optional<Group> group = neighbour.said().flatMap(Neighbour.Part::group);
+    for (SitePeer neighbour : neighbours) {
+      Optional<Group> group = neighbour.said().flatMap(SitePeer.Part::group);
       if (group.isPresent()
           && !own.present().contains(neighbour.name())
           && !group.get().lead().equals(own.lead())) {

@@ -153,8 +153,8 @@ final class SiteSettings {
       List<InetSocketAddress> all = new ArrayList<>();
       all.add(new InetSocketAddress(node.host(), node.discoveryPort()));
       if (!alone) {
-        for (Neighbour neighbour : node.neighbours().get()) {
-          neighbour.said().map(Neighbour.Part::store).map(Others::lookedUp).ifPresent(all::add);
+        for (SitePeer neighbour : node.neighbours().get()) {
+          neighbour.said().map(SitePeer.Part::store).map(Others::lookedUp).ifPresent(all::add);
         }
       }
       return all;

@@ -3,18 +3,18 @@ package io.rhizome.node.jobs.ignite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JournalEntry;
-import io.rhizome.node.jobs.Placement;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.jobs.SliceState;
-import io.rhizome.node.jobs.Window;
 import io.rhizome.store.Digest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -47,9 +47,9 @@ final class ReleasedFormsTest {
               3,
               Duration.ofDays(7),
               new JobSource("alps", "south"),
-              new Placement(
-                  Placement.Objective.COST,
-                  Optional.of(Window.parse("22:00-06:00 Europe/Rome")),
+              new JobPlacement(
+                  JobPlacement.Objective.COST,
+                  Optional.of(DailyWindow.parse("22:00-06:00 Europe/Rome")),
                   true)),
           20,
           1_766_000_000_000L);

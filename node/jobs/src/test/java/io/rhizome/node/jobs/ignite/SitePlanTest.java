@@ -3,7 +3,7 @@ package io.rhizome.node.jobs.ignite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.jobs.ignite.Neighbour.Group;
+import io.rhizome.node.jobs.ignite.SitePeer.Group;
 import io.rhizome.node.jobs.ignite.SitePlan.Action;
 import io.rhizome.node.jobs.ignite.SitePlan.Kind;
 import io.rhizome.node.jobs.ignite.SitePlan.Ring;
@@ -19,16 +19,16 @@ final class SitePlanTest {
   private static final long GONE = 60 * SECOND;
   private static final InetSocketAddress ANYWHERE = InetSocketAddress.createUnresolved("x", 1);
 
-  private static Neighbour silent(String name) {
-    return new Neighbour(name, Optional.empty());
+  private static SitePeer silent(String name) {
+    return new SitePeer(name, Optional.empty());
   }
 
-  private static Neighbour idle(String name) {
-    return new Neighbour(name, Optional.of(new Neighbour.Part(ANYWHERE, true, Optional.empty())));
+  private static SitePeer idle(String name) {
+    return new SitePeer(name, Optional.of(new SitePeer.Part(ANYWHERE, true, Optional.empty())));
   }
 
-  private static Neighbour in(String name, Group group) {
-    return new Neighbour(name, Optional.of(new Neighbour.Part(ANYWHERE, true, Optional.of(group))));
+  private static SitePeer in(String name, Group group) {
+    return new SitePeer(name, Optional.of(new SitePeer.Part(ANYWHERE, true, Optional.of(group))));
   }
 
   private static Optional<Ring> ring(
@@ -56,14 +56,14 @@ final class SitePlanTest {
         .isEqualTo(Kind.START);
     SitePlan second = plan("b", false);
     assertThat(kind(second.next(0, List.of(idle("a")), Optional.empty()))).isEqualTo(Kind.NOTHING);
-    List<Neighbour> founded = List.of(in("a", new Group("a", 1, true)));
+    List<SitePeer> founded = List.of(in("a", new Group("a", 1, true)));
     assertThat(kind(second.next(SECOND, founded, Optional.empty()))).isEqualTo(Kind.START);
   }
 
   @Test
   void doesNotWaitForOneThatHasNoUseForJobs() {
-    Neighbour idle =
-        new Neighbour("a", Optional.of(new Neighbour.Part(ANYWHERE, false, Optional.empty())));
+    SitePeer idle =
+        new SitePeer("a", Optional.of(new SitePeer.Part(ANYWHERE, false, Optional.empty())));
     assertThat(kind(plan("b", false).next(0, List.of(idle), Optional.empty())))
         .isEqualTo(Kind.START);
   }
@@ -150,7 +150,7 @@ final class SitePlanTest {
 
   @Test
   void ofTwoClustersTheSmallerGivesWayOnceTheySawEachOtherForAWhile() {
-    List<Neighbour> larger =
+    List<SitePeer> larger =
         List.of(in("b", new Group("b", 2, true)), in("c", new Group("b", 2, true)));
     Optional<Ring> alone = ring(true, "a", Set.of("a"), Set.of("a"));
     SitePlan plan = plan("a", true);
@@ -164,7 +164,7 @@ final class SitePlanTest {
         .isEqualTo(Kind.RESTART);
     Optional<Ring> pair = ring(true, "b", Set.of("b", "c"), Set.of("b", "c"));
     SitePlan stays = plan("b", true);
-    List<Neighbour> smaller = List.of(in("a", new Group("a", 1, true)));
+    List<SitePeer> smaller = List.of(in("a", new Group("a", 1, true)));
     assertThat(kind(stays.next(0, smaller, pair))).isEqualTo(Kind.NOTHING);
     assertThat(kind(stays.next(GONE, smaller, pair))).isEqualTo(Kind.NOTHING);
   }

@@ -66,17 +66,17 @@ final class TestSite implements AutoCloseable {
     }
   }
 
-  private Collection<Neighbour> neighbours(String self) {
-    List<Neighbour> found = new ArrayList<>();
+  private Collection<SitePeer> neighbours(String self) {
+    List<SitePeer> found = new ArrayList<>();
     running.forEach(
         (name, site) -> {
           if (!name.equals(self) && !hidden.contains(name) && !hidden.contains(self)) {
-            Neighbour.Part part = site.part();
+            SitePeer.Part part = site.part();
             InetSocketAddress store =
                 new InetSocketAddress(part.store().getHostString(), part.store().getPort());
             found.add(
-                new Neighbour(
-                    name, Optional.of(new Neighbour.Part(store, part.used(), part.group()))));
+                new SitePeer(
+                    name, Optional.of(new SitePeer.Part(store, part.used(), part.group()))));
           }
         });
     return found;

@@ -38,7 +38,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   private final ScheduledExecutorService scheduler;
   private final LongSupplier nanoTime;
   private final PolicyFeed feed;
-  private final VoterKeeper keeper;
+  private final VoterSupervisor keeper;
   private final Semaphore proposals = new Semaphore(MAX_PROPOSALS);
   private volatile boolean closed;
 
@@ -47,7 +47,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       ScheduledExecutorService scheduler,
       LongSupplier nanoTime,
       PolicyFeed feed,
-      VoterKeeper keeper) {
+      VoterSupervisor keeper) {
     this.config = config;
     this.scheduler = scheduler;
     this.nanoTime = nanoTime;
@@ -74,8 +74,8 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       LongSupplier nanoTime)
       throws IOException {
     PolicyFeed feed = new PolicyFeed(PolicyImage.EMPTY);
-    VoterKeeper keeper =
-        new VoterKeeper(
+    VoterSupervisor keeper =
+        new VoterSupervisor(
             config.directory(),
             () -> new Voter(config, transport, guard, feed, scheduler, nanoTime),
             scheduler);
@@ -104,7 +104,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
   @Override
   public CompletionStage<Void> begin(PolicyImage image) {
-    return new Restoring(keeper.voter(), scheduler, image).start();
+    return new ImageRestore(keeper.voter(), scheduler, image).start();
   }
 
   @Override
@@ -162,12 +162,12 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     private void onOutcome(Outcome outcome) {
       if (outcome instanceof Outcome.Answered answered) {
         try {
-          result.complete(Answer.read(answered.answer().toArray()));
+          result.complete(ProposalResult.read(answered.answer().toArray()));
         } catch (PolicyException e) {
           result.completeExceptionally(e);
         }
       } else if (outcome instanceof Outcome.Refused refused) {
-        result.completeExceptionally(Answer.refusal(refused.why()));
+        result.completeExceptionally(ProposalResult.refusal(refused.why()));
       } else if (outcome instanceof Outcome.Failed failed) {
         sent |= failed.sent();
         retry(failed.why());

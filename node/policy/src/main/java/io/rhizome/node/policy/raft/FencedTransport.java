@@ -87,7 +87,7 @@ public final class FencedTransport implements VoterTransport {
       body = rest(in);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       return CompletableFuture.failedFuture(
-          new RefusedException(subject + " of " + from.shortName() + " cannot be read", e));
+          new SenderRefusedException(subject + " of " + from.shortName() + " cannot be read", e));
     }
     return handler
         .handle(from, subject, body)

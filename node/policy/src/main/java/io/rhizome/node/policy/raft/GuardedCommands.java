@@ -88,7 +88,7 @@ final class GuardedCommands extends ForwardingProtocol {
         });
   }
 
-  /** Who may begin policy anew, {@link Senders} has checked: this node only. */
+  /** Who may begin policy anew, {@link SenderAuthorization} has checked: this node only. */
   private void check(PrimitiveOperation operation) throws PolicyException {
     if (operation.id().equals(PolicyReplica.PROPOSE)) {
       guard.check(policy.get(), PolicyCodec.proposal(operation.value()));

@@ -27,7 +27,7 @@ final class LostVote {
 
   private final NodeId self;
   private final SortedSet<NodeId> seeds;
-  private final Peers peers;
+  private final VoterProbes peers;
   private final RaftServerProtocol protocol;
   private final ScheduledExecutorService scheduler;
   private final VoterFailure failure;
@@ -36,7 +36,7 @@ final class LostVote {
 
   LostVote(
       VoterConfig config,
-      Peers peers,
+      VoterProbes peers,
       RaftServerProtocol protocol,
       ScheduledExecutorService scheduler,
       VoterFailure failure) {

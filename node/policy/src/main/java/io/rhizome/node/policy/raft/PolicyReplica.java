@@ -120,21 +120,21 @@ final class PolicyReplica implements PrimitiveType {
     }
     Decision decision = machine.decide(PolicyCodec.proposal(proposal), stampMillis);
     if (decision instanceof Decision.Refused refused) {
-      return Answer.refused(refused);
+      return ProposalResult.refused(refused);
     }
     if (decision instanceof Decision.Repeated repeated) {
-      return Answer.version(repeated.version());
+      return ProposalResult.version(repeated.version());
     }
     PolicyRecord record = ((Decision.Commit) decision).record();
     machine.replay(record);
     feed.show(machine.image());
-    return Answer.version(record.version());
+    return ProposalResult.version(record.version());
   }
 
   /** A part of the image that this policy's history begins with. */
   private byte[] begin(byte[] part) {
     if (machine.version() != 0) {
-      return Answer.refused(
+      return ProposalResult.refused(
           new Decision.Refused(
               PolicyException.Code.CONFLICT, "policy has begun: version " + machine.version()));
     }
@@ -144,7 +144,7 @@ final class PolicyReplica implements PrimitiveType {
       machine.restore(image);
       feed.show(image);
     }
-    return Answer.version(machine.version());
+    return ProposalResult.version(machine.version());
   }
 
   void backup(BackupOutput output) {

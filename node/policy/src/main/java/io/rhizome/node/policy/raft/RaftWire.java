@@ -56,8 +56,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Atomix' messages over a {@link VoterTransport}: one subject for each, a body in Atomix' own form.
- * What {@link Senders} refuses never reaches Atomix; a stranger's bytes are not even decoded.
- * Atomix' client is not used, so nothing is published to sessions, and none is reset.
+ * What {@link SenderAuthorization} refuses never reaches Atomix; a stranger's bytes are not even
+ * decoded. Atomix' client is not used, so nothing is published to sessions, and none is reset.
  */
 final class RaftWire implements RaftServerProtocol {
   static final int MAX_BODY_BYTES = 1 << 20;
@@ -65,7 +65,7 @@ final class RaftWire implements RaftServerProtocol {
 
   private final NodeId self;
   private final VoterTransport transport;
-  private final Senders senders;
+  private final SenderAuthorization senders;
   private final ScheduledExecutorService scheduler;
   private final LongSupplier timeoutNanos;
   private final Map<String, Function<Object, CompletableFuture<?>>> handlers =
@@ -74,7 +74,7 @@ final class RaftWire implements RaftServerProtocol {
   RaftWire(
       NodeId self,
       VoterTransport transport,
-      Senders senders,
+      SenderAuthorization senders,
       ScheduledExecutorService scheduler,
       LongSupplier timeoutNanos) {
     this.self = self;
@@ -89,20 +89,20 @@ final class RaftWire implements RaftServerProtocol {
     try {
       senders.checkSubject(from, subject);
       if (body.length > MAX_BODY_BYTES) {
-        throw new RefusedException(subject + " of " + body.length + " bytes is too long");
+        throw new SenderRefusedException(subject + " of " + body.length + " bytes is too long");
       }
       Object request = SERIALIZER.decode(body);
       return handled(from, subject, request).thenApply(SERIALIZER::encode);
-    } catch (RefusedException e) {
+    } catch (SenderRefusedException e) {
       return CompletableFuture.failedFuture(e);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
-          new RefusedException(subject + " of " + from.shortName() + " cannot be read", e));
+          new SenderRefusedException(subject + " of " + from.shortName() + " cannot be read", e));
     }
   }
 
   private CompletableFuture<?> handled(NodeId from, String subject, Object request)
-      throws RefusedException {
+      throws SenderRefusedException {
     senders.check(from, subject, request);
     Function<Object, CompletableFuture<?>> handler = handlers.get(subject);
     return handler == null
@@ -121,7 +121,7 @@ final class RaftWire implements RaftServerProtocol {
           .call(node, subject, SERIALIZER.encode(request), timeoutNanos.getAsLong())
           .<T>thenApply(SERIALIZER::decode)
           .toCompletableFuture();
-    } catch (RefusedException e) {
+    } catch (SenderRefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
   }

@@ -67,12 +67,12 @@ final class Voter implements AutoCloseable {
   private final VoterFailure failure = new VoterFailure();
   private final LogForce force;
   private final PolicyReplica replica;
-  private final Contacts protocol;
+  private final ContactTracker protocol;
   private final Proposer proposer;
   private final EarlyVote early;
   private final RaftContext raft;
-  private final Peers peers;
-  private final Pace pace;
+  private final VoterProbes peers;
+  private final AdaptiveTimeouts pace;
   private final ScheduledFuture<?> measuring;
   private final LostVote lostVote;
   private final CommittedFile committed;
@@ -99,8 +99,9 @@ final class Voter implements AutoCloseable {
     replica =
         new PolicyReplica(
             feed, force, failure, this::snapshotIndex, this::appliedIndex, this::saveCommitted);
-    Senders senders = new Senders(config.self(), this::isMember, config.mayVote(), config.dead());
-    pace = new Pace(config.election());
+    SenderAuthorization senders =
+        new SenderAuthorization(config.self(), this::isMember, config.mayVote(), config.dead());
+    pace = new AdaptiveTimeouts(config.election());
     RaftWire wire =
         new RaftWire(
             config.self(),
@@ -111,9 +112,9 @@ final class Voter implements AutoCloseable {
     VoteFile votes = new VoteFile(config.directory().resolve("votes"), failure);
     early = new EarlyVote(guarded(wire, guard, votes));
     NoStaleEntry entries = new NoStaleEntry(early);
-    protocol = new Contacts(entries, nanoTime);
+    protocol = new ContactTracker(entries, nanoTime);
     proposer = new Proposer(self, protocol, replica);
-    peers = new Peers(transport, this::others, nanoTime, pace);
+    peers = new VoterProbes(transport, this::others, nanoTime, pace);
     UnforcedSegments.remove(config.directory());
     raft = open();
     afresh = raft.getCluster().getConfiguration() == null;
@@ -127,7 +128,7 @@ final class Voter implements AutoCloseable {
             MEASURE_MILLIS,
             MEASURE_MILLIS,
             TimeUnit.MILLISECONDS);
-    begin(() -> transport.serve(Peers.answering(this::voters, wire::handle)));
+    begin(() -> transport.serve(VoterProbes.answering(this::voters, wire::handle)));
   }
 
   private RaftServerProtocol guarded(RaftWire wire, ProposalGuard guard, VoteFile votes) {
@@ -160,10 +161,10 @@ final class Voter implements AutoCloseable {
           new RaftContext(
               PolicyReplica.NAME,
               self,
-              new OnlySelf(self),
+              new LocalMembershipService(self),
               protocol,
               storage,
-              new OnlyPolicy(replica),
+              new PolicyPrimitiveRegistry(replica),
               ThreadModel.SHARED_THREAD_POOL.factory("raft-policy-%d", 1, log),
               true);
       opened.setElectionTimeout(config.election());
@@ -211,7 +212,7 @@ final class Voter implements AutoCloseable {
     }
     CompletableFuture<Void> free =
         afresh ? lostVote.givenUp() : CompletableFuture.completedFuture(null);
-    Join join = new Join(raft, ids(config.seeds()), early, executor, closed::get);
+    VoterJoin join = new VoterJoin(raft, ids(config.seeds()), early, executor, closed::get);
     onError(
         free.thenCompose(
             unused -> {

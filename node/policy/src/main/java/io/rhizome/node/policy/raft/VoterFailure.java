@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The reason for which a voter stopped. {@link VoterKeeper} opens the next one. Any thread. */
+/** The reason for which a voter stopped. {@link VoterSupervisor} opens the next one. Any thread. */
 final class VoterFailure {
   private static final Logger log = LoggerFactory.getLogger(VoterFailure.class);
 

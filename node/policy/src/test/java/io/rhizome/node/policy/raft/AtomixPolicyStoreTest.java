@@ -189,7 +189,7 @@ class AtomixPolicyStoreTest {
     AtomixPolicyStore survivor = voters.store(leader);
 
     assertThatThrownBy(() -> survivor.remove(victim).toCompletableFuture().get(9, TimeUnit.SECONDS))
-        .hasRootCauseInstanceOf(RefusedException.class);
+        .hasRootCauseInstanceOf(SenderRefusedException.class);
     voters.dead.add(victim);
     survivor.remove(victim).toCompletableFuture().get(9, TimeUnit.SECONDS);
 

@@ -5,14 +5,14 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 
-/** Starts a {@link Walk} in a world of its own. */
+/** Starts a {@link RandomFaultWalk} in a world of its own. */
 final class RaftWalks {
   private RaftWalks() {}
 
   static String walk(long seed, int steps, Path directory) throws Exception {
     Method walk =
         new VirtualLoader()
-            .loadClass(Walk.class.getName())
+            .loadClass(RandomFaultWalk.class.getName())
             .getMethod("walk", long.class, int.class, Path.class);
     try {
       return invoke(walk, seed, steps, directory);

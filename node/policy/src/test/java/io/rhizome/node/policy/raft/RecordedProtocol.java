@@ -23,8 +23,9 @@ final class RecordedProtocol extends ForwardingProtocol {
     super(
         new RaftWire(
             NodeId.of(new byte[NodeId.BYTES]),
-            new Wires().of(NodeId.of(new byte[NodeId.BYTES])),
-            new Senders(NodeId.of(new byte[NodeId.BYTES]), any -> true, any -> true, any -> false),
+            new InMemoryVoterNetwork().of(NodeId.of(new byte[NodeId.BYTES])),
+            new SenderAuthorization(
+                NodeId.of(new byte[NodeId.BYTES]), any -> true, any -> true, any -> false),
             Executors.newSingleThreadScheduledExecutor(),
             () -> 1));
   }

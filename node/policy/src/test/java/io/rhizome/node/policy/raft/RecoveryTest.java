@@ -237,7 +237,8 @@ class RecoveryTest {
   @Test
   void nobodyButTheNodeItselfBeginsItsPolicy() throws Exception {
     voters.grow(1);
-    Senders senders = new Senders(node(1), any -> true, any -> true, any -> false);
+    SenderAuthorization senders =
+        new SenderAuthorization(node(1), any -> true, any -> true, any -> false);
     var request =
         CommandRequest.builder()
             .withSession(1)
@@ -246,7 +247,7 @@ class RecoveryTest {
             .build();
 
     assertThatThrownBy(() -> senders.check(node(2), "command", request))
-        .isInstanceOf(RefusedException.class);
+        .isInstanceOf(SenderRefusedException.class);
     senders.check(node(1), "command", request);
   }
 

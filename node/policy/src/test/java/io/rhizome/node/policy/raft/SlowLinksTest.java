@@ -22,7 +22,10 @@ class SlowLinksTest {
   private static final int ONE_WAY_MILLIS = 300;
   private static final int LOST_OF = 40;
 
-  /** A voter that knows these links waits as long for a leader, at least; see {@link Pace}. */
+  /**
+   * A voter that knows these links waits as long for a leader, at least; see {@link
+   * AdaptiveTimeouts}.
+   */
   private static final long SETTLED_MILLIS = 8 * 2 * ONE_WAY_MILLIS * 2 / 3;
 
   @TempDir private Path directory;

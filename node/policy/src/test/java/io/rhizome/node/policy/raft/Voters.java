@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 final class Voters implements AutoCloseable {
   static final Duration SOON = Duration.ofSeconds(30);
 
-  final Wires wires = new Wires();
+  final InMemoryVoterNetwork wires = new InMemoryVoterNetwork();
   final SortedMap<NodeId, AtomixPolicyStore> stores = new TreeMap<>();
   final Map<NodeId, String> labels = new ConcurrentSkipListMap<>();
   final ConcurrentSkipListSet<NodeId> dead = new ConcurrentSkipListSet<>();

@@ -68,7 +68,7 @@ final class WalkingVoter {
   }
 
   private Voter keptVoter() {
-    return ((VoterKeeper) field(store, "keeper")).voter();
+    return ((VoterSupervisor) field(store, "keeper")).voter();
   }
 
   /** The walk looks into what is shipped; nothing else does. */

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.upgrade;
+
+import io.rhizome.it.LocalMesh;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+
+/**
+ * Two clients of a mesh that is being upgraded: one asks a model and never retries, one writes
+ * policy until each write is acknowledged. Both take the nodes in turn, except the one that is
+ * about to stop.
+ */
+final class UpgradeTraffic implements AutoCloseable {
+  private static final long PAUSE_NANOS = 20_000_000;
+
+  private final LocalMesh mesh;
+  private final byte[] image;
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final ReadWriteLock entries = new ReentrantReadWriteLock();
+  private final List<String> failures = new CopyOnWriteArrayList<>();
+  private final List<String> written = new CopyOnWriteArrayList<>();
+  private final List<Thread> threads =
+      List.of(new Thread(this::ask, "asks"), new Thread(this::write, "writes"));
+  private int avoided;
+  private volatile boolean stopping;
+
+  private UpgradeTraffic(LocalMesh mesh, byte[] image) {
+    this.mesh = mesh;
+    this.image = image;
+  }
+
+  static UpgradeTraffic start(LocalMesh mesh, byte[] image) {
+    UpgradeTraffic traffic = new UpgradeTraffic(mesh, image);
+    traffic.threads.forEach(Thread::start);
+    return traffic;
+  }
+
+  /** Returns when no client uses node i, which none does from now on; 0 for no such node. */
+  void avoid(int i) {
+    entries.writeLock().lock();
+    try {
+      avoided = i;
+    } finally {
+      entries.writeLock().unlock();
+    }
+  }
+
+  /** The reasons of failed requests. */
+  List<String> failures() {
+    return failures;
+  }
+
+  /** The resources whose writes were acknowledged. */
+  List<String> written() {
+    return written;
+  }
+
+  private interface Call {
+    void at(int node) throws IOException, InterruptedException;
+  }
+
+  private void repeat(Call call) {
+    for (int i = 0; !stopping; i = (i + 1) % mesh.nodes().size()) {
+      entries.readLock().lock();
+      try {
+        if (i + 1 != avoided) {
+          call.at(i + 1);
+        }
+      } catch (IOException | InterruptedException e) {
+        failures.add("node " + (i + 1) + ": " + e);
+      } finally {
+        entries.readLock().unlock();
+      }
+      LockSupport.parkNanos(PAUSE_NANOS);
+    }
+  }
+
+  private void ask() {
+    repeat(
+        node -> {
+          String answer = new RestClient(http, mesh.node(node)).infer("digits", image);
+          if (!answer.endsWith(":7")) {
+            failures.add("node " + node + " took a seven for " + answer);
+          }
+        });
+  }
+
+  private void write() {
+    repeat(
+        node -> {
+          String site = "written-" + written.size();
+          Path file = mesh.directory().resolve("written.yaml");
+          Files.writeString(
+              file, "kind: Site\nname: " + site + "\nspec:\n  tier: edge\n  region: eu\n");
+          if (mesh.tryToOperate(node, "apply", "-f", file.toString()).exit() == 0) {
+            written.add("Site/" + site);
+          }
+        });
+  }
+
+  /** Returns when both clients have had their last answer, or at once if interrupted. */
+  @Override
+  public void close() {
+    stopping = true;
+    try {
+      for (Thread thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

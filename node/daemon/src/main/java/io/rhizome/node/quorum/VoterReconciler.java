@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.quorum;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.VotingPolicyStore;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The upkeep of the voters by the one that leads: tells new members of the epoch, and gives or
+ * takes the votes that {@link VoterPlanner} names. One thread; nothing blocks.
+ */
+final class VoterReconciler {
+  private static final Logger log = LoggerFactory.getLogger(VoterReconciler.class);
+
+  private final VoterPlanner planner;
+  private final EpochExchange exchange;
+  private final QuorumPorts ports;
+
+  VoterReconciler(VoterPlanner planner, EpochExchange exchange, QuorumPorts ports) {
+    this.planner = planner;
+    this.exchange = exchange;
+    this.ports = ports;
+  }
+
+  /** Does what is due, while {@code leading} leads. */
+  void tick(
+      Set<NodeId> usable, PolicyStatus status, PolicySnapshot policy, VotingPolicyStore leading) {
+    exchange.tell(usable, ports.epochs().current().isPresent());
+    planner
+        .nextStep(status.voters(), DesiredVoterCount.of(policy))
+        .ifPresent(
+            step -> {
+              if (step instanceof VoterPlanner.Step.Invite invite) {
+                log.info("policy: making {} a voter", name(invite.node()));
+                ports.invite().accept(invite.node(), new TreeSet<>(status.voters()));
+              } else if (step instanceof VoterPlanner.Step.Remove remove) {
+                remove(remove.node(), leading);
+              }
+            });
+  }
+
+  /** The node's name and the start of its id. */
+  private String name(NodeId node) {
+    return ports.admitted().name(node).orElse("node") + " (" + node.shortName() + ")";
+  }
+
+  private void remove(NodeId gone, VotingPolicyStore leading) {
+    log.warn(
+        "policy: {} is no longer a voter: it was revoked or has been gone for long", name(gone));
+    var unused =
+        leading
+            .remove(gone)
+            .whenComplete(
+                (removed, failure) -> {
+                  if (failure != null) {
+                    log.warn("it keeps its vote for now: {}", failure.getMessage());
+                  }
+                });
+  }
+}

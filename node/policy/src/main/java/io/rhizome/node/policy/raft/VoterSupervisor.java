@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.policy.raft;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one voter running. A disk that is full or broken stops a voter, for it must not go on with
+ * what may not be on disk. Once the disk works again, the voter is opened anew from its directory,
+ * as after a restart. Any thread.
+ */
+final class VoterSupervisor implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(VoterSupervisor.class);
+  private static final long RETRY_MILLIS = 2_000;
+
+  private final Path directory;
+  private final Opening opening;
+  private final ScheduledExecutorService scheduler;
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private volatile Voter voter;
+  private volatile boolean closed;
+
+  /** Opens a voter; blocks on disk. */
+  @FunctionalInterface
+  interface Opening {
+    Voter open() throws IOException;
+  }
+
+  /**
+   * Opens the first one.
+   *
+   * @param directory the voter's
+   * @param scheduler where a voter that has stopped is closed and opened again
+   */
+  VoterSupervisor(Path directory, Opening opening, ScheduledExecutorService scheduler)
+      throws IOException {
+    this.directory = directory;
+    this.opening = opening;
+    this.scheduler = scheduler;
+    this.voter = opening.open();
+    supervise(voter);
+  }
+
+  /** The newest voter, which may have stopped. */
+  Voter voter() {
+    return voter;
+  }
+
+  /** Completes when a voter is ready, or fails when none will ever be. */
+  CompletableFuture<Void> ready() {
+    return ready.copy();
+  }
+
+  private void supervise(Voter opened) {
+    opened.failure().onFailure(() -> scheduler.execute(() -> onStopped(opened)));
+    var unused =
+        opened
+            .ready()
+            .whenComplete(
+                (done, error) -> {
+                  if (error == null) {
+                    ready.complete(null);
+                  } else if (closed || !mayReopen(opened)) {
+                    ready.completeExceptionally(error);
+                  }
+                });
+  }
+
+  /** True if the directory has a vote that only the disk keeps it from using. */
+  private boolean mayReopen(Voter stopped) {
+    boolean hasVote =
+        !stopped.beganAfresh() || (ready.isDone() && !ready.isCompletedExceptionally());
+    return hasVote && stopped.failure().isOfDisk();
+  }
+
+  private void onStopped(Voter stopped) {
+    stopped.close();
+    if (!closed && mayReopen(stopped)) {
+      reopenLater();
+    }
+  }
+
+  private void reopenLater() {
+    var unused = scheduler.schedule(this::reopen, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void reopen() {
+    if (closed) {
+      return;
+    }
+    try {
+      LogForce.checkRoom(directory);
+      LogForce.rewriteNewest(directory);
+      Voter opened = opening.open();
+      if (replace(opened)) {
+        log.warn("the disk of this node's policy works again: its vote counts again");
+        supervise(opened);
+      } else {
+        opened.close();
+      }
+    } catch (IOException | RuntimeException e) {
+      log.debug("policy's disk does not work yet: {}", e.getMessage());
+      reopenLater();
+    }
+  }
+
+  private synchronized boolean replace(Voter opened) {
+    if (closed) {
+      return false;
+    }
+    voter = opened;
+    return true;
+  }
+
+  @Override
+  public void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    voter.close();
+  }
+}

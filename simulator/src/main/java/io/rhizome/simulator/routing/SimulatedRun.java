@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.routing;
+
+import io.rhizome.scheduler.Failure;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.admission.Ticket;
+
+/** One attempt on a node's own workers: through admission, then run. */
+final class SimulatedRun {
+  private final RoutedNode node;
+  private final SimulatedRequest.Local attempt;
+  private final WorkerTask job;
+  private final Ticket<SimulatedRun> ticket;
+
+  SimulatedRun(
+      RoutedNode node, SimulatedRequest asked, SimulatedRequest.Local attempt, WorkerTask job) {
+    Request request = asked.request();
+    this.node = node;
+    this.attempt = attempt;
+    this.job = job;
+    this.ticket =
+        new Ticket<>(
+            request.model(),
+            request.client().tenant(),
+            request.priority(),
+            asked.deadlineNanos(),
+            this);
+  }
+
+  Ticket<SimulatedRun> ticket() {
+    return ticket;
+  }
+
+  WorkerTask job() {
+    return job;
+  }
+
+  /** Gives it to the workers. */
+  void begin() {
+    job.end = this::ran;
+    node.workers.run(job);
+  }
+
+  private void ran(long ranNanos) {
+    node.ended(this, ranNanos);
+    attempt.answered();
+  }
+
+  void failed(Failure.Kind kind, String why) {
+    attempt.failed(new Failure(kind, why));
+  }
+
+  /** Nobody waits for it: what did not begin does not. */
+  void cancel() {
+    boolean unused = node.cancel(this);
+  }
+}
