@@ -2,123 +2,53 @@
 package io.rhizome.node;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.node.access.Access;
-import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.api.ModelControl;
-import io.rhizome.node.api.NamedModels;
-import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TenantJobs;
-import io.rhizome.node.api.grpc.AccessGuard;
-import io.rhizome.node.api.grpc.AdminService;
 import io.rhizome.node.api.grpc.ApiServer;
-import io.rhizome.node.api.grpc.EngineService;
-import io.rhizome.node.api.grpc.InferenceService;
-import io.rhizome.node.api.grpc.JobService;
-import io.rhizome.node.api.grpc.PolicyRecoveryPort;
-import io.rhizome.node.api.grpc.PolicyService;
-import io.rhizome.node.api.grpc.RouteExplainer;
 import io.rhizome.node.api.rest.RestServer;
-import io.rhizome.node.cluster.Membership;
-import io.rhizome.node.cluster.NodeAdvertisement;
+import io.rhizome.node.batch.JobsModule;
+import io.rhizome.node.cluster.PortCertificates;
+import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.config.DirectoryLock;
-import io.rhizome.node.config.HeapShares;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.discovery.LanDiscovery;
-import io.rhizome.node.discovery.OwnAddress;
-import io.rhizome.node.discovery.SystemInterfaces;
-import io.rhizome.node.engines.LocalEngines;
-import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.LocalExecutor;
-import io.rhizome.node.identity.AdminGuard;
-import io.rhizome.node.identity.BootEpoch;
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.identity.Signing;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.InitialAdmissions;
 import io.rhizome.node.identity.admission.JoinHandler;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
-import io.rhizome.node.mesh.BlockingCalls;
 import io.rhizome.node.mesh.EpochExchangeService;
-import io.rhizome.node.mesh.EventLoops;
 import io.rhizome.node.mesh.GossipStreams;
-import io.rhizome.node.mesh.GrpcForwarder;
-import io.rhizome.node.mesh.GrpcModelSource;
-import io.rhizome.node.mesh.GrpcVoterTransport;
 import io.rhizome.node.mesh.JoinService;
-import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PolicyFeedService;
 import io.rhizome.node.mesh.RaftService;
 import io.rhizome.node.mesh.VotingEpoch;
-import io.rhizome.node.models.ManifestResolver;
-import io.rhizome.node.models.ModelSource;
-import io.rhizome.node.models.Models;
-import io.rhizome.node.models.ModelsConfig;
-import io.rhizome.node.policy.Epochs;
-import io.rhizome.node.quorum.QuorumMember;
-import io.rhizome.node.resources.RouterSpec;
-import io.rhizome.node.routing.PolicyRouting;
-import io.rhizome.node.serving.AdmissionDriver;
-import io.rhizome.node.serving.InFlightBytes;
-import io.rhizome.node.serving.LoadSurvey;
-import io.rhizome.node.serving.ModelNames;
-import io.rhizome.node.serving.Serving;
-import io.rhizome.node.serving.Tracing;
+import io.rhizome.node.runtime.BlockingCalls;
+import io.rhizome.node.runtime.BlockingThreads;
+import io.rhizome.node.runtime.PrivateDirectory;
+import io.rhizome.node.runtime.ShutdownSequence;
 import io.rhizome.node.telemetry.LogFormat;
-import io.rhizome.node.telemetry.Metrics;
-import io.rhizome.node.telemetry.OtlpTracing;
-import io.rhizome.node.telemetry.SlowRequestLog;
-import io.rhizome.node.telemetry.TraceIds;
-import io.rhizome.scheduler.admission.AdmissionConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running node: makes the parts, starts them in order, stops them in the reverse.
+ * A running node. Starts its subsystems in order and stops them in reverse order.
  *
- * <p>Thread rule: {@link #start}, {@link #drain} and {@link #close} block and are called once each,
- * by one thread; the rest is for any thread.
+ * <p>{@link #start}, {@link #drain} and {@link #close} block, and one thread calls each of them
+ * once. All other methods are thread-safe.
  */
 public final class Node implements AutoCloseable {
-  /** The version of this build. */
-  public static final String VERSION = "0.1.0";
-
   private static final Logger log = LoggerFactory.getLogger(Node.class);
-  private static final Duration LEAVE_LIMIT = Duration.ofSeconds(1);
-  private static final Duration TICK = Duration.ofMillis(250);
 
   private final NodeConfig config;
-  private final ShutdownSequence teardown;
-  private final NodeId id;
-  private final NodeAdvertisement presence;
-  private final LocalExecutor executor;
-  private final Models models;
-  private final Membership membership;
+  private final ShutdownSequence shutdown;
+  private final ClusterWiring cluster;
+  private final PolicyWiring policy;
   private final GossipStreams streams;
   private final GossipLoop gossip;
-  private final Serving serving;
+  private final ServingWiring requests;
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
@@ -132,305 +62,113 @@ public final class Node implements AutoCloseable {
    * @throws IOException naming the file, directory or port that is in the way
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
-    ShutdownSequence teardown = new ShutdownSequence();
+    ShutdownSequence shutdown = new ShutdownSequence();
     try {
-      return new Node(config, teardown);
+      return new Node(config, shutdown);
     } catch (IOException | InterruptedException | RuntimeException e) {
-      teardown.close();
+      shutdown.close();
       throw e;
     }
   }
 
-  private Node(NodeConfig config, ShutdownSequence teardown)
+  private Node(NodeConfig config, ShutdownSequence shutdown)
       throws IOException, InterruptedException {
     this.config = config;
-    this.teardown = teardown;
+    this.shutdown = shutdown;
     LogFormat.apply(config.telemetry().jsonLogs());
-    teardown.add(DirectoryLock.acquire(config.data()));
+    shutdown.add(DirectoryLock.acquire(config.data()));
     PrivateDirectory.create(config.data().resolve("models"));
     PrivateDirectory.create(config.data().resolve("jobs"));
-    ExecutorConfig capacity = capacity();
-    executor = teardown.add(LocalExecutor.start(capacity));
-    AdmissionDriver gate =
-        new AdmissionDriver(
-            AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
-
-    Identity identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"));
-    AdmissionFile admissionFile = new AdmissionFile(config.data().resolve("policy"));
-    InitialAdmissions belonging =
-        InitialAdmissions.load(
-            admissionFile, config.identity().roster(), config.identity().meshKey());
-    PolicyAdmittedMembers admitted = new PolicyAdmittedMembers(belonging.known());
-    id = identity.nodeId();
-    if (!admitted.isNode(id)) {
-      String why =
-          admitted
-              .now()
-              .revocation(id)
-              .orElse("node " + id + " is not admitted to this mesh, as far as is known here");
-      throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
-    }
-    OwnAddress address =
-        teardown.add(new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6()));
-    presence =
-        new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, admitted));
-    LogFormat.name(name());
-    PortCertificates certificates = new PortCertificates(config, identity, presence);
-    Signing signing = new Signing(identity, admitted);
-    MeshTls tls = new MeshTls(identity, admitted);
-    EventLoops loops = teardown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));
-    ExecutorService blocking = BlockingThreads.start(teardown, "rhizome-blocking");
-    ExecutorService jobThreads = BlockingThreads.start(teardown, "jobs-calls");
-
-    // Gossip needs what the models advertise, the models need whom gossip knows.
-    membership = new Membership(id, admitted);
-    MeshChannels channels =
-        teardown.add(new MeshChannels(loops, tls, membership, config.request().maxBytes()));
-    ModelSource source = new GrpcModelSource(channels, blocking);
-    String meshId = belonging.known().mesh().orElseThrow();
-    ExecutorService policyThreads = BlockingThreads.start(teardown, "rhizome-policy-files");
-    PolicyWiring wiring = new PolicyWiring(config, identity, admitted, belonging, policyThreads);
-    GrpcVoterTransport voters = new GrpcVoterTransport(channels);
-    Epochs epochs = wiring.epochs();
-    QuorumMember policies =
-        teardown.add(wiring.policies(membership, channels, voters, epochs, !Files.exists(epoch())));
-    boolean joinedPolicy = belonging.known().policy().version() > 0;
-    Access access =
-        teardown.add(
-            Access.over(
-                    policies.store(),
-                    presence.labels().getOrDefault("region", ""),
-                    System::nanoTime,
-                    System::currentTimeMillis)
-                .closedWhile(() -> joinedPolicy && policies.store().snapshot().version() == 0));
-    models =
-        teardown.add(
-            Models.open(
-                config.data().resolve("models"),
-                ModelsConfig.DEFAULT
-                    .withMaxBytesPerSecond(config.transfer().maxRate())
-                    .withDevice(config.executor().device()),
-                new Models.Ports(
-                    executor, source, signing, membership, presence::hold, gate::requestsWait)));
-    streams = teardown.add(new GossipStreams(id, loops, tls, admitted));
-    gossip = teardown.add(startGossip(signing, belonging.known(), blocking));
-    teardown.add(() -> leave(gossip));
-    List<Endpoint> seeds = presence.otherSeeds();
-    presence.tell(
-        gossip,
-        config.discover()
-            ? teardown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds))
-            : null);
-    membership.follow(gossip);
-    membership.onChange(gossip, channels::onMembershipChange);
-
-    LocalEngines engines =
-        teardown.add(
-            LocalEngines.open(
-                config.engines(),
-                config.data().resolve("engines.json"),
-                new LocalEngines.Ports(
-                    loops.group(),
-                    blocking,
-                    membership,
-                    () -> presence.mesh().host(),
-                    presence::attach,
-                    executor::gpus,
-                    System::nanoTime)));
-    InFlightBytes inFlight =
-        new InFlightBytes(
-            HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
-    OtlpTracing tracing = startTracing();
-    GrpcForwarder forwarder = new GrpcForwarder(channels, inFlight);
-    serving =
-        new Serving(
-            new Serving.Parts(
-                id,
-                membership,
-                models,
-                executor,
-                forwarder,
-                membership::doubt,
-                engines,
-                config.request().streamIdleTimeout(),
-                withSlowRequests(tracing)),
-            access::requireModel,
-            PolicyRouting.over(
-                policies.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC)),
-            gate,
-            inFlight,
-            System::nanoTime,
-            ThreadLocalRandom::current);
-    loops.every(TICK, serving::tick);
-    loops.every(TICK, engines::tick);
-    ModelNames names = ModelNames.over(policies.store(), serving::holders);
-    JobsModule site =
-        teardown.add(
-            new JobsModule(
-                config,
-                new JobsModule.Ports(
-                    id,
-                    config.mesh().onAny() ? address.host() : config.mesh().bind(),
-                    presence.labels(),
-                    tls,
-                    channels,
-                    membership,
-                    serving,
-                    () -> serving.view().current(System.nanoTime()),
-                    names,
-                    loops,
-                    BlockingThreads.start(teardown, "jobs-copies"))));
-    Metrics metrics =
-        new Metrics(
-            new Metrics.Sources(
-                serving.counters(),
-                serving::load,
-                models,
-                models.transfers(),
-                membership,
-                gossip::stats,
-                policies.store()::status,
-                ProcessMemory::rssBytes,
-                executor::gpus,
-                engines::list,
-                tracing));
-    mesh =
-        teardown.add(
-            MeshServer.start(
-                address(config.mesh()),
-                tls,
-                id,
-                admitted,
-                serving,
-                models,
-                List.of(
-                    new PolicyFeedService(
-                        id,
-                        policies.store(),
-                        new VotingEpoch(epochs, policies::votesIn),
-                        policies.thread()),
-                    new EpochExchangeService(epochs, policies.store()::status),
-                    new RaftService(voters, policies::invited),
-                    site.service(),
-                    site.exchange(),
-                    streams),
-                new JoinService(
-                    new JoinHandler(id, policies.store(), System::nanoTime),
-                    admitted,
-                    policies.store()),
-                loops,
-                new BlockingCalls(
-                    blocking, jobThreads, BlockingThreads.start(teardown, "jobs-peers")),
-                config.request().maxBytes()));
-    OperatorProofs proofs = new OperatorProofs(id, admitted, System::nanoTime);
-    ServedModels served =
-        new ServedModels(
-            models,
-            new ManifestResolver(
-                models,
-                source,
-                signing,
-                membership,
-                ModelsConfig.DEFAULT.manifestTimeout().toNanos()),
-            names,
-            membership,
-            serving.counters(),
-            VERSION);
-    NamedModels named = new NamedModels(models, names);
-    ModelControl control =
-        new ModelControl(
-            config.allowModelControl(),
-            name -> named.load(name, 0, null, progress -> {}).thenAccept(loaded -> {}),
-            name -> named.unload(name, 0).thenAccept(count -> {}));
-    InferenceService inference =
-        new InferenceService(
-            access,
-            serving,
-            served,
-            control,
-            loops,
-            this::isReady,
-            config.request().defaultTimeout().toNanos());
-    TenantJobs jobs = new TenantJobs(site.jobs(), access, names);
-    AdminService admin =
-        new AdminService(
-            proofs,
-            models,
-            named,
-            membership,
-            new NodeStatus(
-                    id,
-                    presence,
-                    membership,
-                    serving,
-                    executor,
-                    List.of(
-                        revocation::warnings,
-                        site::warnings,
-                        certificates::warnings,
-                        this::pauseWarnings))
-                ::now,
-            new RouteExplainer(
-                serving, served.names(), id, presence.labels().getOrDefault("region", "")),
-            new LoadSurvey(forwarder),
-            serving::nodeLoad,
-            paused -> {
-              serving.pause(paused);
-              presence.pause(paused);
-            });
-    api =
-        teardown.add(
-            new ApiServer(
-                inference.definition(),
-                admin,
-                new EngineService(engines),
-                new PolicyService(
-                    meshId,
-                    policies.store(),
-                    new PolicyRecoveryPort(epochs::current, policies::recover)),
-                new JobService(jobs, loops::timers, jobThreads),
-                new AccessGuard(
-                    new PortAuthenticator(access, !config.api().onLoopback()),
-                    new AdminGuard(proofs)),
-                loops,
-                new BlockingCalls(blocking, jobThreads, jobThreads),
-                inFlight,
-                new ApiServer.Requests(
-                    config.request().maxBytes(), config.request().defaultTimeout().toNanos())));
-    certificates.listen(api);
-    rest =
-        teardown.add(
-            RestServer.start(
-                new InetSocketAddress(config.http().bind(), config.http().port()),
-                new RestServer.Settings(
-                    config.request().defaultTimeout(),
-                    config.request().maxBytes(),
-                    config.http().corsOrigins(),
-                    config.http().plaintext()
-                        ? null
-                        : certificates.of(config.http().certificate())),
-                new PortAuthenticator(access, !config.http().onLoopback()),
-                serving,
-                served,
-                control,
-                jobs,
-                this::isReady,
-                metrics::scrape,
-                loops,
-                blocking,
-                jobThreads));
-    certificates.follow(policies.store(), loops, blocking);
-    wiring.followAdmissions(admissionFile, policies, gossip, mesh, loops, tls, revocation);
-    policies.start();
-    wiring.found(policies);
-    reload();
+    LocalExecutor executor =
+        shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
+    cluster = new ClusterWiring(config, shutdown);
+    policy = new PolicyWiring(cluster);
+    // Models open before gossip starts, because gossip advertises them.
+    ServingWiring.LocalModels models = ServingWiring.openModels(cluster, executor);
+    streams =
+        shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.admitted));
+    gossip = cluster.startGossip(streams);
+    requests = new ServingWiring(cluster, policy, models, gossip);
+    JobsModule jobs = openJobs();
+    mesh = startMeshServer(jobs);
+    ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, this::isReady);
+    api = ports.startGrpc(status(jobs));
+    rest = ports.startHttp();
+    cluster.certificates.follow(policy.store(), cluster.loops, cluster.blocking);
+    policy.followAdmissions(gossip, mesh, revocation);
+    policy.start();
+    reloadModels();
     ready = true;
     showReady();
-    site.start();
+    jobs.start();
+  }
+
+  private JobsModule openJobs() throws IOException {
+    return shutdown.add(
+        new JobsModule(
+            config,
+            new JobsModule.Ports(
+                cluster.id,
+                config.mesh().onAny() ? cluster.address.host() : config.mesh().bind(),
+                cluster.advertisement.labels(),
+                cluster.tls,
+                cluster.channels,
+                cluster.membership,
+                requests.serving,
+                () -> requests.serving.view().current(System.nanoTime()),
+                requests.names,
+                cluster.loops,
+                BlockingThreads.start(shutdown, "jobs-copies"))));
+  }
+
+  private MeshServer startMeshServer(JobsModule jobs) throws IOException {
+    return shutdown.add(
+        MeshServer.start(
+            address(config.mesh()),
+            cluster.tls,
+            cluster.id,
+            cluster.admitted,
+            requests.serving,
+            requests.local.models(),
+            List.of(
+                new PolicyFeedService(
+                    cluster.id,
+                    policy.store(),
+                    new VotingEpoch(policy.epochs, policy.quorum::votesIn),
+                    policy.quorum.thread()),
+                new EpochExchangeService(policy.epochs, policy.store()::status),
+                new RaftService(policy.voters, policy.quorum::invited),
+                jobs.service(),
+                jobs.exchange(),
+                streams),
+            new JoinService(
+                new JoinHandler(cluster.id, policy.store(), System::nanoTime),
+                cluster.admitted,
+                policy.store()),
+            cluster.loops,
+            new BlockingCalls(
+                cluster.blocking,
+                cluster.jobThreads,
+                BlockingThreads.start(shutdown, "jobs-peers")),
+            config.request().maxBytes()));
+  }
+
+  private NodeStatus status(JobsModule jobs) {
+    return new NodeStatus(
+        cluster.id,
+        cluster.advertisement,
+        cluster.membership,
+        requests.serving,
+        requests.local.executor(),
+        List.of(
+            revocation::warnings,
+            jobs::warnings,
+            cluster.certificates::warnings,
+            this::pauseWarnings));
   }
 
   private List<String> pauseWarnings() {
-    return serving.isPaused()
+    return requests.serving.isPaused()
         ? List.of("paused: others answer its clients; `rhizome resume` ends that")
         : List.of();
   }
@@ -444,74 +182,9 @@ public final class Node implements AutoCloseable {
     api.setReady(isReady());
   }
 
-  private ExecutorConfig capacity() {
-    int workers = config.executor().workers();
-    int cores = Runtime.getRuntime().availableProcessors();
-    return new ExecutorConfig(
-        workers == 0 ? cores : workers,
-        config.executor().queue(),
-        config.executor().onnxLibraries());
-  }
-
-  private Path epoch() {
-    return config.data().resolve("identity/epoch");
-  }
-
-  private GossipLoop startGossip(Signing signing, Admissions known, ExecutorService blocking)
-      throws IOException {
-    return GossipLoop.start(
-        new GossipLoop.Settings(
-            id,
-            new Endpoint(config.mesh().bind(), config.mesh().port()),
-            GossipConfig.defaults(),
-            known.meshKey().orElseThrow(),
-            signing,
-            BootEpoch.next(epoch()),
-            presence.state(),
-            presence.otherSeeds(),
-            new Random(new SecureRandom().nextLong()),
-            known.mesh().orElseThrow(),
-            streams,
-            event -> {
-              if (event instanceof SwimEvent.EpochRaised raised) {
-                blocking.execute(() -> keepEpoch(raised.epoch()));
-              }
-            }));
-  }
-
-  /** Should that fail, the mesh tells this node again when it next starts. */
-  private void keepEpoch(int raised) {
+  private void reloadModels() throws InterruptedException {
     try {
-      BootEpoch.raise(epoch(), raised);
-    } catch (IOException e) {
-      log.error("cannot keep boot epoch {}: {}", raised, e.getMessage());
-    }
-  }
-
-  private @Nullable OtlpTracing startTracing() {
-    String collector = config.telemetry().otlp();
-    return collector.isEmpty()
-        ? null
-        : teardown.add(
-            OtlpTracing.to(
-                URI.create(collector),
-                System.getenv(OtlpTracing.HEADERS_VARIABLE),
-                id.toString(),
-                name()));
-  }
-
-  /** Adds a log of slow requests, if the configuration asks for one. */
-  private @Nullable Tracing withSlowRequests(@Nullable Tracing tracing) {
-    Duration threshold = config.telemetry().slowRequests();
-    return threshold.isZero()
-        ? tracing
-        : new SlowRequestLog(
-            threshold, tracing == null ? new TraceIds() : tracing, System::nanoTime, log::info);
-  }
-
-  private void reload() throws InterruptedException {
-    try {
-      models.start().get();
+      requests.local.models().start().get();
     } catch (ExecutionException e) {
       log.error("the models of the last run could not be loaded", e.getCause());
     }
@@ -523,27 +196,27 @@ public final class Node implements AutoCloseable {
 
   /** The id of this node. */
   public NodeId nodeId() {
-    return id;
+    return cluster.id;
   }
 
   /** The node's name, or the start of its id if it has none. */
   public String name() {
-    return presence.labels().getOrDefault("name", id.shortName());
+    return cluster.name();
   }
 
   /** The address for other nodes. */
   public Endpoint meshEndpoint() {
-    return presence.mesh();
+    return cluster.advertisement.mesh();
   }
 
   /** The address of the gRPC port for clients. */
   public Endpoint apiEndpoint() {
-    return presence.api();
+    return cluster.advertisement.api();
   }
 
   /** The address of the gRPC port as commands take it. */
   public String apiAddress() {
-    return PortCertificates.address(config, apiEndpoint(), id);
+    return PortCertificates.address(config, apiEndpoint(), cluster.id);
   }
 
   /** The address that the HTTP port listens on. */
@@ -552,13 +225,13 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Leaves in good order: says goodbye so that nobody sends more, finishes what runs, at most for
-   * {@code limit} on each port. {@link #close} comes after.
+   * Leaves the mesh and waits at most {@code limit} for running requests. Call {@link #close}
+   * afterwards.
    */
   public void drain(Duration limit) throws InterruptedException {
     ready = false;
     api.setReady(false);
-    leave(gossip);
+    ClusterWiring.leave(gossip);
     streams.close();
     long end = System.nanoTime() + limit.toNanos();
     mesh.shutdown();
@@ -569,13 +242,9 @@ public final class Node implements AutoCloseable {
     rest.awaitEnd(end);
   }
 
-  private static void leave(GossipLoop gossip) {
-    gossip.leave(LEAVE_LIMIT).toCompletableFuture().join();
-  }
-
   @Override
   public void close() {
     ready = false;
-    teardown.close();
+    shutdown.close();
   }
 }

@@ -7,6 +7,8 @@ import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.node.mesh.GpuMessages;
+import io.rhizome.node.runtime.ProcessMemory;
+import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.scheduler.Load;
 import io.rhizome.v1.StatusResponse;
@@ -18,7 +20,7 @@ import java.util.function.Supplier;
 final class NodeStatus {
   private final long startedNanos = System.nanoTime();
   private final NodeId id;
-  private final NodeAdvertisement presence;
+  private final NodeAdvertisement advertisement;
   private final Membership membership;
   private final Serving serving;
   private final LocalExecutor executor;
@@ -26,13 +28,13 @@ final class NodeStatus {
 
   NodeStatus(
       NodeId id,
-      NodeAdvertisement presence,
+      NodeAdvertisement advertisement,
       Membership membership,
       Serving serving,
       LocalExecutor executor,
       List<Supplier<List<String>>> warnings) {
     this.id = id;
-    this.presence = presence;
+    this.advertisement = advertisement;
     this.membership = membership;
     this.serving = serving;
     this.executor = executor;
@@ -46,11 +48,11 @@ final class NodeStatus {
         view.members().values().stream().filter(member -> member.status().usable()).count();
     return StatusResponse.newBuilder()
         .setNodeId(id.toString())
-        .setName(presence.labels().getOrDefault("name", id.shortName()))
-        .setVersion(Node.VERSION)
+        .setName(advertisement.labels().getOrDefault("name", id.shortName()))
+        .setVersion(Version.NUMBER)
         .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos))
-        .setMeshAddress(presence.mesh().toString())
-        .setApiAddress(presence.api().toString())
+        .setMeshAddress(advertisement.mesh().toString())
+        .setApiAddress(advertisement.api().toString())
         .setMembersUsable((int) usable)
         .setMembersKnown(view.members().size())
         .setInFlight(load.inFlight())

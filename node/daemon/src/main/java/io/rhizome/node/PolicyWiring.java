@@ -2,24 +2,19 @@
 package io.rhizome.node;
 
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.node.cluster.Membership;
+import io.rhizome.node.access.Access;
+import io.rhizome.node.cluster.AdmissionsWriter;
 import io.rhizome.node.cluster.MeshKeys;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.InitialAdmissions;
+import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.identity.admission.MeshRules;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
-import io.rhizome.node.mesh.EventLoops;
 import io.rhizome.node.mesh.GrpcEpochExchange;
 import io.rhizome.node.mesh.GrpcPolicySource;
 import io.rhizome.node.mesh.GrpcVoterTransport;
-import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.MeshKeySeeker;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
@@ -30,123 +25,119 @@ import io.rhizome.node.quorum.QuorumConfig;
 import io.rhizome.node.quorum.QuorumMember;
 import io.rhizome.node.quorum.QuorumPorts;
 import io.rhizome.node.resources.ResourceRules;
+import io.rhizome.node.runtime.BlockingThreads;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import javax.net.ssl.SSLException;
 
-/** Wires policy, and who belongs by it, for {@link Node}. */
+/** Wires the policy store, and the admission of nodes and clients that policy decides. */
 final class PolicyWiring {
-  private static final long UPKEEP_MILLIS = 2_000;
+  private static final long RECONCILE_MILLIS = 2_000;
 
-  private final NodeConfig config;
-  private final Identity self;
-  private final PolicyAdmittedMembers admitted;
-  private final InitialAdmissions belonging;
+  final GrpcVoterTransport voters;
+  final Epochs epochs;
+  final QuorumMember quorum;
+  final Access access;
+  private final ClusterWiring cluster;
   private final ExecutorService blocking;
 
-  PolicyWiring(
-      NodeConfig config,
-      Identity self,
-      PolicyAdmittedMembers admitted,
-      InitialAdmissions belonging,
-      ExecutorService blocking) {
-    this.config = config;
-    this.self = self;
-    this.admitted = admitted;
-    this.belonging = belonging;
-    this.blocking = blocking;
+  PolicyWiring(ClusterWiring cluster) throws IOException {
+    this.cluster = cluster;
+    blocking = BlockingThreads.start(cluster.shutdown, "rhizome-policy-files");
+    voters = new GrpcVoterTransport(cluster.channels);
+    epochs = openEpochs();
+    quorum = cluster.shutdown.add(openQuorum());
+    boolean joinedPolicy = cluster.admissions.known().policy().version() > 0;
+    access =
+        cluster.shutdown.add(
+            Access.over(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
+                .closedWhile(() -> joinedPolicy && store().snapshot().version() == 0));
   }
 
-  Epochs epochs() throws IOException {
+  PolicyStore store() {
+    return quorum.store();
+  }
+
+  private Epochs openEpochs() throws IOException {
     return new Epochs(
-        belonging.known().mesh().orElseThrow(),
+        cluster.meshId,
         epoch ->
-            admitted.isOperator(epoch.operator())
-                && admitted.verify(
+            cluster.admitted.isOperator(epoch.operator())
+                && cluster.admitted.verify(
                     epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray()),
-        new PolicyCopyFile(config.data().resolve("policy/epoch")));
+        new PolicyCopyFile(cluster.config.data().resolve("policy/epoch")));
   }
 
-  /**
-   * Makes this node's member of the policy quorum, not yet started.
-   *
-   * @param firstStart whether this node has never run before
-   */
-  QuorumMember policies(
-      Membership membership,
-      MeshChannels channels,
-      GrpcVoterTransport voters,
-      Epochs epochs,
-      boolean firstStart)
-      throws IOException {
+  private QuorumMember openQuorum() throws IOException {
     ResourceRules resources = new ResourceRules();
     MeshRules rules =
         new MeshRules(
-            belonging.known().mesh().orElseThrow(),
-            belonging.founding(),
+            cluster.meshId,
+            cluster.admissions.founding(),
             resources::check,
             System::currentTimeMillis);
     QuorumPorts.VoterOpening opening =
         (directory, label, beside, welcome, gone, thread) ->
             AtomixPolicyStore.start(
-                VoterConfig.of(directory, self.nodeId(), beside, welcome, gone),
+                VoterConfig.of(directory, cluster.id, beside, welcome, gone),
                 new FencedTransport(voters, epochs, label),
                 rules,
                 thread,
                 new ElapsedTime());
     return new QuorumMember(
         new QuorumConfig(
-            config.data().resolve("policy"),
-            self.nodeId(),
-            belonging.known().founder().orElseThrow(),
-            new BootstrapDecision(self.nodeId(), firstStart, belonging.known().nodes().size() > 1),
-            config.policy().replaceVoterAfter()),
+            cluster.config.data().resolve("policy"),
+            cluster.id,
+            cluster.admissions.known().founder().orElseThrow(),
+            new BootstrapDecision(
+                cluster.id, cluster.isFirstStart(), cluster.admissions.known().nodes().size() > 1),
+            cluster.config.policy().replaceVoterAfter()),
         new QuorumPorts(
-            new GrpcPolicySource(channels, epochs, blocking),
+            new GrpcPolicySource(cluster.channels, epochs, blocking),
             opening,
             voters::invite,
-            new GrpcEpochExchange(channels, epochs, blocking)::ask,
+            new GrpcEpochExchange(cluster.channels, epochs, blocking)::ask,
             epochs,
-            membership,
-            admitted),
+            cluster.membership,
+            cluster.admitted),
         blocking);
   }
 
-  /** From now on who belongs is what policy says. */
-  void followAdmissions(
-      AdmissionFile file,
-      QuorumMember policies,
-      GossipLoop gossip,
-      MeshServer mesh,
-      EventLoops loops,
-      MeshTls tls,
-      RevocationNotice revocation)
+  /** Applies the admissions, revocations and gossip keys of policy from now on. */
+  void followAdmissions(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
       throws SSLException {
-    MeshKeys keys = new MeshKeys(gossip::rekey, gossip::view, admitted.now(), config.seeds());
+    MeshKeys keys =
+        new MeshKeys(gossip::rekey, gossip::view, cluster.admitted.now(), cluster.config.seeds());
     MeshKeySeeker seeker =
         new MeshKeySeeker(
-            loops,
-            tls,
+            cluster.loops,
+            cluster.tls,
             (version, key) -> {
               revocation.onAccepted();
               keys.offer(version, key);
             },
             revocation::onRevoked);
-    admitted.onChange(keys::onAdmissions);
-    admitted.onChange(now -> mesh.closeRevoked());
-    admitted.onChange(now -> now.revocation(self.nodeId()).ifPresent(revocation::onRevoked));
-    AdmissionsWriter writer = new AdmissionsWriter(file, admitted::now, blocking);
-    admitted.onChange(now -> writer.update());
-    admitted.follow(policies.store());
-    policies.repeat(UPKEEP_MILLIS, writer::update);
-    policies.repeat(UPKEEP_MILLIS, () -> keys.seek(policies.store().status(), seeker::ask));
+    cluster.admitted.onChange(keys::onAdmissions);
+    cluster.admitted.onChange(now -> mesh.closeRevoked());
+    cluster.admitted.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
+    AdmissionsWriter writer =
+        new AdmissionsWriter(cluster.admissionFile, cluster.admitted::now, blocking);
+    cluster.admitted.onChange(now -> writer.update());
+    cluster.admitted.follow(quorum.store());
+    quorum.repeat(RECONCILE_MILLIS, writer::update);
+    quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }
 
-  /** Founds the mesh if this is one of its first nodes. */
-  void found(QuorumMember policies) {
-    if (belonging.founding() != null) {
+  /** Starts to follow or vote. The first nodes of a mesh also propose its first policy. */
+  void start() {
+    quorum.start();
+    if (cluster.admissions.founding() != null) {
       new BootstrapProposer(
-              belonging.founding(), self, policies.store(), admitted, policies.thread())
+              cluster.admissions.founding(),
+              cluster.identity,
+              quorum.store(),
+              cluster.admitted,
+              quorum.thread())
           .start();
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
@@ -30,7 +31,7 @@ class ArchitectureTest {
           .resideInAPackage("org.apache.ignite..");
 
   @ArchTest
-  static final ArchRule keepsTheCommandLineApartFromTheRunningNode =
+  static final ArchRule keepsTheSettingsFileOutOfSubsystems =
       noClasses()
           .that()
           .resideInAnyPackage(
@@ -41,7 +42,7 @@ class ArchitectureTest {
               "io.rhizome.node.models..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("io.rhizome.node.cli..", "io.rhizome.node.config..", "picocli..");
+          .resideInAnyPackage("io.rhizome.node.config..");
 
   @ArchTest
   static final ArchRule keepsThreadsClocksAndFilesOutOfTheQuorumsStateMachine =
@@ -54,13 +55,27 @@ class ArchitectureTest {
               "java.io..", "java.nio..", "java.time..", "java.util.concurrent..", "org.slf4j..");
 
   @ArchTest
+  static final ArchRule keepsOnlyWiringInTheRootPackage =
+      classes()
+          .that()
+          .resideInAPackage("io.rhizome.node")
+          .and()
+          .areTopLevelClasses()
+          .should()
+          .haveNameMatching(".*[.](Node|NodeStatus|[A-Za-z]+Wiring|package-info)");
+
+  @ArchTest
   static final ArchRule pointsOneWay =
       layeredArchitecture()
           .consideringOnlyDependenciesInAnyPackage("io.rhizome.node..")
           .layer("wiring")
-          .definedBy("io.rhizome.node", "io.rhizome.node.cli..")
+          .definedBy("io.rhizome.node")
           .layer("api")
           .definedBy("io.rhizome.node.api..")
+          .layer("batch")
+          .definedBy("io.rhizome.node.batch..")
+          .layer("runtime")
+          .definedBy("io.rhizome.node.runtime..")
           .layer("mesh")
           .definedBy("io.rhizome.node.mesh..")
           .layer("quorum")
@@ -83,10 +98,12 @@ class ArchitectureTest {
           .definedBy("io.rhizome.node.identity..", "io.rhizome.node.config..")
           .whereLayer("wiring")
           .mayNotBeAccessedByAnyLayer()
-          .whereLayer("api")
+          .whereLayer("batch")
           .mayOnlyBeAccessedByLayers("wiring")
+          .whereLayer("api")
+          .mayOnlyBeAccessedByLayers("wiring", "batch")
           .whereLayer("mesh")
-          .mayOnlyBeAccessedByLayers("wiring", "api")
+          .mayOnlyBeAccessedByLayers("wiring", "batch", "api")
           .whereLayer("quorum")
           .mayOnlyBeAccessedByLayers("wiring", "mesh")
           .whereLayer("cluster")
@@ -94,7 +111,7 @@ class ArchitectureTest {
           .whereLayer("routing")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("serving")
-          .mayOnlyBeAccessedByLayers("wiring", "api", "mesh", "telemetry", "routing")
+          .mayOnlyBeAccessedByLayers("wiring", "batch", "api", "mesh", "telemetry", "routing")
           .whereLayer("telemetry")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("models")
@@ -102,7 +119,9 @@ class ArchitectureTest {
           .whereLayer("access")
           .mayOnlyBeAccessedByLayers("wiring", "api", "mesh", "serving")
           .whereLayer("engines")
-          .mayOnlyBeAccessedByLayers("wiring", "api", "mesh", "serving", "models", "telemetry")
+          .mayOnlyBeAccessedByLayers(
+              "wiring", "batch", "api", "mesh", "serving", "models", "telemetry")
           .whereLayer("identity")
-          .mayOnlyBeAccessedByLayers("wiring", "api", "mesh", "quorum", "cluster", "engines");
+          .mayOnlyBeAccessedByLayers(
+              "wiring", "batch", "api", "mesh", "quorum", "cluster", "engines");
 }

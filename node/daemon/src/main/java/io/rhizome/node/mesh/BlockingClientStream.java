@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** A call that streams messages to a peer, for one answer. One thread sends, and blocks. */
-final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
+public final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
   /** What is said of a call that broke, whatever the other end made of it. */
   private static final Set<Status.Code> UNCLEAR =
       EnumSet.of(
@@ -28,13 +28,13 @@ final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
   private boolean mayBeDone;
 
   /** What sends the messages of a call. */
-  interface Messages<M> {
+  public interface Messages<M> {
     /** Calls it with each message, in order. */
     void forEach(Taker<M> taker) throws IOException;
   }
 
   /** Takes messages. */
-  interface Taker<M> {
+  public interface Taker<M> {
     /** The next. */
     void take(M message) throws IOException;
   }
@@ -50,7 +50,7 @@ final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
    * @param seconds that the other end may take for a message, and for the answer once all is sent
    * @throws IOException where there is none
    */
-  R run(Messages<M> messages, long seconds) throws IOException {
+  public R run(Messages<M> messages, long seconds) throws IOException {
     ClientCallStreamObserver<M> to = call.join();
     try {
       messages.forEach(
@@ -83,7 +83,7 @@ final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
   }
 
   /** After {@link #run} failed: whether the other end may have done all the same what it was to. */
-  boolean mayBeDone() {
+  public boolean mayBeDone() {
     return mayBeDone;
   }
 

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Lets a thread that may block send no faster than the other end takes. */
-final class BlockingFlowControl {
+public final class BlockingFlowControl {
   private static final long LIMIT_SECONDS = 10;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -20,7 +20,7 @@ final class BlockingFlowControl {
    * @param seconds that the other end may take for what was sent before
    * @throws IOException where the other end takes nothing for too long
    */
-  static void await(CallStreamObserver<?> call, BooleanSupplier over, long seconds)
+  public static void await(CallStreamObserver<?> call, BooleanSupplier over, long seconds)
       throws IOException {
     long limitNanos = TimeUnit.SECONDS.toNanos(seconds);
     long begun = System.nanoTime();
@@ -36,7 +36,7 @@ final class BlockingFlowControl {
   }
 
   /** The same, within 10 seconds. */
-  static void await(CallStreamObserver<?> call, BooleanSupplier over) throws IOException {
+  public static void await(CallStreamObserver<?> call, BooleanSupplier over) throws IOException {
     await(call, over, LIMIT_SECONDS);
   }
 }

@@ -12,8 +12,8 @@ import io.rhizome.gossip.NodeId;
 import javax.net.ssl.SSLSession;
 
 /** Tells generated services who calls them: the TLS identity of the connection. */
-final class CallingPeer implements ServerInterceptor {
-  static final Context.Key<NodeId> KEY = Context.key("rhizome-caller");
+public final class CallingPeer implements ServerInterceptor {
+  public static final Context.Key<NodeId> KEY = Context.key("rhizome-caller");
   static final Context.Key<SSLSession> SESSION = Context.key("rhizome-caller-session");
 
   @Override

@@ -23,6 +23,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.GrpcReply;
 import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.InboundStream;

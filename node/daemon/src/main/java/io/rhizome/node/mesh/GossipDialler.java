@@ -17,6 +17,7 @@ import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;

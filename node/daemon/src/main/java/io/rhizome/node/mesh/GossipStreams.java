@@ -14,6 +14,7 @@ import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;

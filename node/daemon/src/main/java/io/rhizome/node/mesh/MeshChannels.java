@@ -12,6 +12,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -70,7 +71,7 @@ public final class MeshChannels implements AutoCloseable {
   }
 
   /** The channel to that peer on the calling event loop; null where it is no usable member. */
-  @Nullable ManagedChannel to(NodeId peer) {
+  public @Nullable ManagedChannel to(NodeId peer) {
     Key key = new Key(peer, loops.current());
     Connection connection = connections.get(key);
     if (connection != null && !connection.isStuck()) {

@@ -14,6 +14,7 @@ import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.GetMeshKeyResponse;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;

@@ -12,6 +12,8 @@ import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.runtime.BlockingCalls;
+import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.Serving;
 import java.io.IOException;

@@ -2,6 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.runtime.BackgroundTask;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.node.runtime.Timers;
 import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.runtime.Timers;
 import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 

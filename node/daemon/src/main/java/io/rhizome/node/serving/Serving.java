@@ -13,6 +13,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.runtime.Timers;
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;

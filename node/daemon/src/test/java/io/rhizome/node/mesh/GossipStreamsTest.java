@@ -15,6 +15,7 @@ import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.Roster;
+import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -16,6 +16,7 @@ import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -18,6 +18,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
+import io.rhizome.node.runtime.Timers;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,6 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.runtime.Timers;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

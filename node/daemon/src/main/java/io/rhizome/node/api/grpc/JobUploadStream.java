@@ -9,7 +9,7 @@ import io.rhizome.node.api.JobMessages;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.serving.Timers;
+import io.rhizome.node.runtime.Timers;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;

@@ -10,7 +10,7 @@ import io.rhizome.node.access.Access;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.engines.EngineResidency;
-import io.rhizome.node.mesh.EventLoops;
+import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.Serving;
 import java.util.concurrent.Executor;

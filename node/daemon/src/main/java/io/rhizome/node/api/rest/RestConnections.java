@@ -6,7 +6,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
 import io.netty.channel.ChannelOption;
-import io.rhizome.node.mesh.EventLoops;
+import io.rhizome.node.runtime.EventLoops;
 import java.net.InetSocketAddress;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;

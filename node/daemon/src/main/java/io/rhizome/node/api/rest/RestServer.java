@@ -20,7 +20,7 @@ import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.mesh.EventLoops;
+import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.ServingError;

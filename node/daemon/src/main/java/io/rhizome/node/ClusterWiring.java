@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.GossipConfig;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.cluster.Membership;
+import io.rhizome.node.cluster.NodeAdvertisement;
+import io.rhizome.node.cluster.PortCertificates;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.discovery.LanDiscovery;
+import io.rhizome.node.discovery.OwnAddress;
+import io.rhizome.node.discovery.SystemInterfaces;
+import io.rhizome.node.identity.BootEpoch;
+import io.rhizome.node.identity.Identity;
+import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.identity.Signing;
+import io.rhizome.node.identity.admission.AdmissionFile;
+import io.rhizome.node.identity.admission.InitialAdmissions;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.mesh.GossipStreams;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.runtime.BlockingThreads;
+import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.telemetry.LogFormat;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Wires the parts that all subsystems use: identity, threads, membership and peer connections. */
+final class ClusterWiring {
+  private static final Logger log = LoggerFactory.getLogger(ClusterWiring.class);
+  private static final Duration LEAVE_LIMIT = Duration.ofSeconds(1);
+
+  final NodeConfig config;
+  final ShutdownSequence shutdown;
+  final Identity identity;
+  final NodeId id;
+  final String meshId;
+  final AdmissionFile admissionFile;
+  final InitialAdmissions admissions;
+  final PolicyAdmittedMembers admitted;
+  final OwnAddress address;
+  final NodeAdvertisement advertisement;
+  final PortCertificates certificates;
+  final Signing signing;
+  final MeshTls tls;
+  final EventLoops loops;
+  final ExecutorService blocking;
+  final ExecutorService jobThreads;
+  final Membership membership;
+  final MeshChannels channels;
+
+  ClusterWiring(NodeConfig config, ShutdownSequence shutdown) throws IOException {
+    this.config = config;
+    this.shutdown = shutdown;
+    identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"));
+    admissionFile = new AdmissionFile(config.data().resolve("policy"));
+    admissions =
+        InitialAdmissions.load(
+            admissionFile, config.identity().roster(), config.identity().meshKey());
+    admitted = new PolicyAdmittedMembers(admissions.known());
+    id = identity.nodeId();
+    if (!admitted.isNode(id)) {
+      String why =
+          admitted
+              .now()
+              .revocation(id)
+              .orElse("node " + id + " is not admitted to this mesh, as far as is known here");
+      throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
+    }
+    address = shutdown.add(new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6()));
+    advertisement =
+        new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, admitted));
+    LogFormat.name(name());
+    certificates = new PortCertificates(config, identity, advertisement);
+    signing = new Signing(identity, admitted);
+    tls = new MeshTls(identity, admitted);
+    loops = shutdown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));
+    blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
+    jobThreads = BlockingThreads.start(shutdown, "jobs-calls");
+    membership = new Membership(id, admitted);
+    channels = shutdown.add(new MeshChannels(loops, tls, membership, config.request().maxBytes()));
+    meshId = admissions.known().mesh().orElseThrow();
+  }
+
+  /** The node's name, or the start of its id if it has none. */
+  String name() {
+    return advertisement.labels().getOrDefault("name", id.shortName());
+  }
+
+  /** The node's region, or an empty string. */
+  String region() {
+    return advertisement.labels().getOrDefault("region", "");
+  }
+
+  /** True if the node never ran before. Valid only before gossip starts. */
+  boolean isFirstStart() {
+    return !Files.exists(epochFile());
+  }
+
+  /** Starts gossip, which sends the advertisement and updates the membership from then on. */
+  GossipLoop startGossip(GossipStreams streams) throws IOException {
+    GossipLoop gossip = shutdown.add(GossipLoop.start(gossipSettings(streams)));
+    shutdown.add(() -> leave(gossip));
+    List<Endpoint> seeds = advertisement.otherSeeds();
+    advertisement.tell(
+        gossip,
+        config.discover()
+            ? shutdown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds))
+            : null);
+    membership.follow(gossip);
+    membership.onChange(gossip, channels::onMembershipChange);
+    return gossip;
+  }
+
+  private GossipLoop.Settings gossipSettings(GossipStreams streams) throws IOException {
+    return new GossipLoop.Settings(
+        id,
+        new Endpoint(config.mesh().bind(), config.mesh().port()),
+        GossipConfig.defaults(),
+        admissions.known().meshKey().orElseThrow(),
+        signing,
+        BootEpoch.next(epochFile()),
+        advertisement.state(),
+        advertisement.otherSeeds(),
+        new Random(new SecureRandom().nextLong()),
+        meshId,
+        streams,
+        event -> {
+          if (event instanceof SwimEvent.EpochRaised raised) {
+            blocking.execute(() -> storeEpoch(raised.epoch()));
+          }
+        });
+  }
+
+  /** Stores a raised boot epoch. If that fails, peers raise it again after the next start. */
+  private void storeEpoch(int raised) {
+    try {
+      BootEpoch.raise(epochFile(), raised);
+    } catch (IOException e) {
+      log.error("cannot store boot epoch {}: {}", raised, e.getMessage());
+    }
+  }
+
+  private Path epochFile() {
+    return config.data().resolve("identity/epoch");
+  }
+
+  /** Announces that this node leaves, and waits briefly for the message to be sent. */
+  static void leave(GossipLoop gossip) {
+    gossip.leave(LEAVE_LIMIT).toCompletableFuture().join();
+  }
+}

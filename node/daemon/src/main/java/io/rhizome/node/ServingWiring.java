@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node;
+
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.config.HeapShares;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.engines.LocalEngines;
+import io.rhizome.node.executor.ExecutorConfig;
+import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.mesh.GrpcForwarder;
+import io.rhizome.node.mesh.GrpcModelSource;
+import io.rhizome.node.models.ModelSource;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.models.ModelsConfig;
+import io.rhizome.node.resources.RouterSpec;
+import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.runtime.ProcessMemory;
+import io.rhizome.node.serving.AdmissionDriver;
+import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.node.serving.Tracing;
+import io.rhizome.node.telemetry.Metrics;
+import io.rhizome.node.telemetry.OtlpTracing;
+import io.rhizome.node.telemetry.SlowRequestLog;
+import io.rhizome.node.telemetry.TraceIds;
+import io.rhizome.scheduler.admission.AdmissionConfig;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Wires the request path: models, attached engines, routing and tracing. */
+final class ServingWiring {
+  private static final Logger log = LoggerFactory.getLogger(Node.class);
+  private static final Duration TICK = Duration.ofMillis(250);
+
+  /** The models of this node, with the parts that fetch and run them. */
+  record LocalModels(
+      LocalExecutor executor, AdmissionDriver admission, ModelSource source, Models models) {}
+
+  final LocalModels local;
+  final LocalEngines engines;
+  final InFlightBytes inFlight;
+  final GrpcForwarder forwarder;
+  final Serving serving;
+  final ModelNames names;
+  final Metrics metrics;
+
+  ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
+      throws IOException {
+    this.local = local;
+    engines = openEngines(cluster, local.executor());
+    inFlight =
+        new InFlightBytes(
+            HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
+    OtlpTracing tracing = startTracing(cluster);
+    forwarder = new GrpcForwarder(cluster.channels, inFlight);
+    serving =
+        new Serving(
+            new Serving.Parts(
+                cluster.id,
+                cluster.membership,
+                local.models(),
+                local.executor(),
+                forwarder,
+                cluster.membership::doubt,
+                engines,
+                cluster.config.request().streamIdleTimeout(),
+                withSlowRequests(cluster.config, tracing)),
+            policy.access::requireModel,
+            PolicyRouting.over(
+                policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC)),
+            local.admission(),
+            inFlight,
+            System::nanoTime,
+            ThreadLocalRandom::current);
+    cluster.loops.every(TICK, serving::tick);
+    cluster.loops.every(TICK, engines::tick);
+    names = ModelNames.over(policy.store(), serving::holders);
+    metrics =
+        new Metrics(
+            new Metrics.Sources(
+                serving.counters(),
+                serving::load,
+                local.models(),
+                local.models().transfers(),
+                cluster.membership,
+                gossip::stats,
+                policy.store()::status,
+                ProcessMemory::rssBytes,
+                local.executor()::gpus,
+                engines::list,
+                tracing));
+  }
+
+  static ExecutorConfig executorConfig(NodeConfig config) {
+    int workers = config.executor().workers();
+    int cores = Runtime.getRuntime().availableProcessors();
+    return new ExecutorConfig(
+        workers == 0 ? cores : workers,
+        config.executor().queue(),
+        config.executor().onnxLibraries());
+  }
+
+  static LocalModels openModels(ClusterWiring cluster, LocalExecutor executor) throws IOException {
+    NodeConfig config = cluster.config;
+    ExecutorConfig capacity = executorConfig(config);
+    AdmissionDriver admission =
+        new AdmissionDriver(
+            AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
+    ModelSource source = new GrpcModelSource(cluster.channels, cluster.blocking);
+    Models models =
+        cluster.shutdown.add(
+            Models.open(
+                config.data().resolve("models"),
+                ModelsConfig.DEFAULT
+                    .withMaxBytesPerSecond(config.transfer().maxRate())
+                    .withDevice(config.executor().device()),
+                new Models.Ports(
+                    executor,
+                    source,
+                    cluster.signing,
+                    cluster.membership,
+                    cluster.advertisement::hold,
+                    admission::requestsWait)));
+    return new LocalModels(executor, admission, source, models);
+  }
+
+  private static LocalEngines openEngines(ClusterWiring cluster, LocalExecutor executor)
+      throws IOException {
+    return cluster.shutdown.add(
+        LocalEngines.open(
+            cluster.config.engines(),
+            cluster.config.data().resolve("engines.json"),
+            new LocalEngines.Ports(
+                cluster.loops.group(),
+                cluster.blocking,
+                cluster.membership,
+                () -> cluster.advertisement.mesh().host(),
+                cluster.advertisement::attach,
+                executor::gpus,
+                System::nanoTime)));
+  }
+
+  private static @Nullable OtlpTracing startTracing(ClusterWiring cluster) {
+    String collector = cluster.config.telemetry().otlp();
+    return collector.isEmpty()
+        ? null
+        : cluster.shutdown.add(
+            OtlpTracing.to(
+                URI.create(collector),
+                System.getenv(OtlpTracing.HEADERS_VARIABLE),
+                cluster.id.toString(),
+                cluster.name()));
+  }
+
+  /** Adds a log of slow requests, if the configuration asks for one. */
+  private static @Nullable Tracing withSlowRequests(NodeConfig config, @Nullable Tracing tracing) {
+    Duration threshold = config.telemetry().slowRequests();
+    return threshold.isZero()
+        ? tracing
+        : new SlowRequestLog(
+            threshold, tracing == null ? new TraceIds() : tracing, System::nanoTime, log::info);
+  }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.batch;
+
+import io.rhizome.node.api.json.BatchLine;
+import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.jobs.ItemRunner.Answered;
+import io.rhizome.node.jobs.ItemRunner.Failed;
+import io.rhizome.node.jobs.ItemRunner.Outcome;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Collects the answer of an engine to a line of a batch. */
+final class BatchLineRun implements StreamReply {
+  private static final int FIRST_ERROR_STATUS = 400;
+
+  /** The result of the item. */
+  final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+
+  private final BatchLine line;
+  private final String model;
+  private final int maxBytes;
+  private final Function<ServingError, Outcome> onError;
+  private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+  private int status;
+
+  BatchLineRun(
+      BatchLine line, String model, int maxBytes, Function<ServingError, Outcome> onError) {
+    this.line = line;
+    this.model = model;
+    this.maxBytes = maxBytes;
+    this.onError = onError;
+  }
+
+  /** Asks for all of the answer. */
+  void read(EngineCall call) {
+    call.request(Integer.MAX_VALUE);
+    var unused = outcome.whenComplete((done, failure) -> call.cancel());
+  }
+
+  @Override
+  public void onHead(int engineStatus, Map<String, String> headers) {
+    status = engineStatus;
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    if (body.size() + bytes.length > maxBytes) {
+      outcome.complete(new Failed("its answer has more than " + maxBytes + " bytes"));
+    } else {
+      body.writeBytes(bytes);
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    outcome.complete(
+        status < FIRST_ERROR_STATUS
+            ? new Answered(line.answer(model, status, body.toByteArray()).toByteArray())
+            : new Failed(
+                "the engine answered %d: %s"
+                    .formatted(status, body.toString(StandardCharsets.UTF_8))));
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    outcome.complete(onError.apply(error));
+  }
+}

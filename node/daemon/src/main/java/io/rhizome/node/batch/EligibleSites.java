@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.batch;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobPlacement.Objective;
+import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.jobs.OtherSites.Offer;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Lists the sites that may run a job's items: those with nodes that hold its model, loaded or on
+ * disk, that are reached, and that policy does not forbid; and whether this node may keep them. Any
+ * thread; does not block.
+ */
+final class EligibleSites implements Function<Job, List<Offer>> {
+  private static final long ITEM_BYTES = 1_000;
+
+  private final Supplier<ClusterView> view;
+  private final ModelNames names;
+  private final String site;
+  private final String region;
+
+  /**
+   * Offers as this node sees them.
+   *
+   * @param site this node's
+   * @param region where items come from whose job does not know
+   */
+  EligibleSites(Supplier<ClusterView> view, ModelNames names, String site, String region) {
+    this.view = view;
+    this.names = names;
+    this.site = site;
+    this.region = region;
+  }
+
+  @Override
+  public List<Offer> apply(Job job) {
+    JobSpec spec = job.spec();
+    return target(spec).map(found -> offers(view.get(), request(spec, found))).orElse(List.of());
+  }
+
+  /**
+   * The objection of policy to a job's items passing this node, as those of any request for its
+   * model, and so being kept here; empty if it has none. Items that may pass at other hours only
+   * wait here.
+   */
+  Optional<String> objection(JobSpec spec) {
+    ClusterView now = view.get();
+    return target(spec)
+        .map(found -> now.rules(request(spec, found)).closedFor(""))
+        .flatMap(rules -> now.node(now.self()).map(here -> rules.objectionToPass(here.place())));
+  }
+
+  /**
+   * The holders of a request's model that the job's objective keeps its items from: those that cost
+   * more, or weigh more, than the best that serves the newest version and may run it.
+   */
+  SortedSet<NodeId> avoided(JobSpec spec, Request request) {
+    SortedSet<NodeId> avoided = new TreeSet<>();
+    Objective objective = spec.placement().objective();
+    if (objective == Objective.LATENCY) {
+      return avoided;
+    }
+    ClusterView now = view.get();
+    RouteRules rules = now.rules(request);
+    Holders holders = now.holders(request.model());
+    OptionalDouble best =
+        holders.serving().entrySet().stream()
+            .filter(entry -> request.version() == 0 || request.version() == entry.getKey())
+            .map(
+                entry ->
+                    entry.getValue().stream()
+                        .flatMap(id -> now.node(id).stream())
+                        .filter(node -> mayRun(rules, node))
+                        .mapToDouble(node -> weight(objective, node))
+                        .min())
+            .flatMapToDouble(OptionalDouble::stream)
+            .findFirst();
+    if (best.isPresent()) {
+      for (NodeId id : holders.all(request.version())) {
+        now.node(id)
+            .filter(node -> weight(objective, node) > best.getAsDouble())
+            .ifPresent(node -> avoided.add(id));
+      }
+    }
+    return avoided;
+  }
+
+  private static double weight(Objective objective, NodeView node) {
+    return objective.weight(node.place().pricePerGb(), node.place().energyWeight());
+  }
+
+  private static boolean mayRun(RouteRules rules, NodeView node) {
+    return !(node.reachability() instanceof Reachability.None)
+        && rules.objectionToRun(node.place()) == null;
+  }
+
+  private Optional<Target> target(JobSpec spec) {
+    return names.resolve(spec.model(), spec.version(), ThreadLocalRandom.current());
+  }
+
+  private Request request(JobSpec spec, Target target) {
+    String origin = spec.source().region().isEmpty() ? region : spec.source().region();
+    return target.entering(ITEM_BYTES).withClient(new Request.Client(spec.tenant(), origin, ""));
+  }
+
+  private List<Offer> offers(ClusterView now, Request request) {
+    RouteRules rules = now.rules(request);
+    SortedMap<String, Offer> offers = new TreeMap<>();
+    for (NodeId id : now.holders(request.model()).all(request.version())) {
+      NodeView node = now.node(id).orElse(null);
+      if (node != null && mayRun(rules, node)) {
+        Place place = node.place();
+        boolean own = id.equals(now.self()) || place.site().equals(site);
+        if (own || !place.site().isEmpty()) {
+          String name = own ? "" : place.site();
+          offers.merge(
+              name,
+              new Offer(name, 1, place.pricePerGb(), place.energyWeight()),
+              (one, other) ->
+                  new Offer(name, one.nodes() + 1, one.pricePerGb(), one.energyWeight()));
+        }
+      }
+    }
+    return List.copyOf(offers.values());
+  }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.batch;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.api.json.BatchLine;
+import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.jobs.ItemRunner;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.runtime.Timers;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InboundRequest;
+import io.rhizome.node.serving.InboundStream;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.Reply;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.scheduler.Priority;
+import io.rhizome.scheduler.Request;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Runs items as requests of class {@code batch} that enter at this node: routing, policy and
+ * admission are those of any other request. What is refused, unreachable or too late waits.
+ */
+final class InferenceItemRunner implements ItemRunner {
+  /** Errors that another attempt would meet again. */
+  private static final Set<ErrorCode> FINAL =
+      EnumSet.of(
+          ErrorCode.INVALID,
+          ErrorCode.UNSUITABLE,
+          ErrorCode.TOO_LARGE,
+          ErrorCode.MODEL_FAILED,
+          ErrorCode.INTERNAL);
+
+  /** Each try may take four times as long as the one before. */
+  private static final int MORE_TIME = 2;
+
+  /** Room for the frame in which an answer travels. */
+  private static final int FRAME_BYTES = 1_024;
+
+  private final Serving serving;
+  private final ModelNames names;
+  private final Predicate<String> stored;
+  private final Avoided avoided;
+  private final Supplier<Timers> timers;
+  private final String here;
+  private final long timeoutNanos;
+  private final int maxBytes;
+
+  /** Tells where a job's objective does not let its items run. */
+  interface Avoided {
+    /** The holders of the request's model that it must not go to. */
+    SortedSet<NodeId> of(JobSpec spec, Request request);
+  }
+
+  /**
+   * Items run by this serving.
+   *
+   * @param stored tells models that nodes run themselves from those of engines
+   * @param here the region that items come from whose job does not know; may be empty
+   * @param timeoutNanos of an item's first try
+   * @param maxBytes of what nodes send each other, so of an answer
+   */
+  InferenceItemRunner(
+      Serving serving,
+      ModelNames names,
+      Predicate<String> stored,
+      Avoided avoided,
+      Supplier<Timers> timers,
+      String here,
+      long timeoutNanos,
+      int maxBytes) {
+    this.serving = serving;
+    this.names = names;
+    this.stored = stored;
+    this.avoided = avoided;
+    this.timers = timers;
+    this.here = here;
+    this.timeoutNanos = timeoutNanos;
+    this.maxBytes = maxBytes;
+  }
+
+  @Override
+  public CompletableFuture<Outcome> run(Job job, byte[] item, int tries) {
+    JobSpec spec = job.spec();
+    Optional<Target> target =
+        names.resolve(spec.model(), spec.version(), ThreadLocalRandom.current());
+    if (target.isEmpty()) {
+      return CompletableFuture.completedFuture(
+          new Later(
+              "policy does not give the name '%s' to version %d"
+                  .formatted(spec.model(), spec.version())));
+    }
+    ModelInferRequest parsed;
+    try {
+      parsed = RawMessages.inferRequest(item);
+    } catch (IOException e) {
+      return CompletableFuture.completedFuture(new Failed("it is no request: " + e.getMessage()));
+    }
+    byte[] message = named(parsed, target.get());
+    String origin = spec.source().region().isEmpty() ? here : spec.source().region();
+    Request request =
+        target
+            .get()
+            .entering(message.length)
+            .withPriority(Priority.BATCH)
+            .withClient(new Request.Client(spec.tenant(), origin, ""));
+    request = request.withPath(request.path().withTried(avoided.of(spec, request)));
+    long timeout = timeoutNanos << (MORE_TIME * tries);
+    if (BatchLine.is(parsed)) {
+      return run(BatchLine.of(parsed), request);
+    }
+    Waiting waiting = new Waiting();
+    var unused =
+        serving.serve(
+            new InboundRequest(
+                message,
+                request,
+                System.nanoTime() + timeout,
+                timers.get(),
+                null,
+                names.others(spec.model(), spec.version(), target.get())),
+            waiting);
+    return waiting.outcome;
+  }
+
+  /** Runs an item at an engine, which has no time limit but that of silent streams. */
+  private CompletableFuture<Outcome> run(BatchLine line, Request request) {
+    if (stored.test(request.model())) {
+      String why = "model '%s' has no engine; send requests of the Open Inference Protocol";
+      return CompletableFuture.completedFuture(new Failed(why.formatted(request.model())));
+    }
+    BatchLineRun run =
+        new BatchLineRun(
+            line, request.model(), maxBytes - FRAME_BYTES, InferenceItemRunner::outcome);
+    EngineRequest message =
+        new EngineRequest(
+            "POST", line.path(), Map.of("content-type", "application/json"), line.body());
+    run.read(
+        serving.stream(
+            new InboundStream(message, request, Long.MAX_VALUE, timers.get(), null), run));
+    return run.outcome;
+  }
+
+  /** The outcome of an item whose request ended with this error. */
+  static Outcome outcome(ServingError error) {
+    return FINAL.contains(error.code()) ? new Failed(error.message()) : new Later(error.message());
+  }
+
+  private static byte[] named(ModelInferRequest item, Target target) {
+    return item.toBuilder()
+        .setModelName(target.model())
+        .setModelVersion(target.version() == 0 ? "" : Long.toString(target.version()))
+        .build()
+        .toByteArray();
+  }
+
+  private final class Waiting implements Reply {
+    final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+
+    @Override
+    public void answer(InputStream response) {
+      try (response) {
+        byte[] answer = RawMessages.bytes(response);
+        outcome.complete(
+            answer.length > maxBytes - FRAME_BYTES
+                ? new Failed(
+                    "its answer has %d bytes, but nodes send each other %d at most (request.maxBytes less %d)"
+                        .formatted(answer.length, maxBytes - FRAME_BYTES, FRAME_BYTES))
+                : new Answered(answer));
+      } catch (IOException e) {
+        outcome.complete(new Later("its answer could not be read: " + e.getMessage()));
+      }
+    }
+
+    @Override
+    public void fail(ServingError error) {
+      outcome.complete(InferenceItemRunner.outcome(error));
+    }
+  }
+}
