@@ -27,7 +27,7 @@
     <dependency>
       <!-- Its distribution is what the tests run: it is built first. None of its classes are used. -->
       <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-node-daemon</artifactId>
+      <artifactId>rhizome-node-cli</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

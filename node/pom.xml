@@ -20,5 +20,6 @@
     <module>policy</module>
     <module>jobs</module>
     <module>daemon</module>
+    <module>cli</module>
   </modules>
 </project>

@@ -15,7 +15,6 @@
 
   <properties>
     <test.jvm.flags>-Xmx768m ${atomix.opens}</test.jvm.flags>
-    <git.commit.id.abbrev>unknown</git.commit.id.abbrev>
   </properties>
 
   <dependencies>
@@ -46,12 +45,6 @@
     <dependency>
       <groupId>io.rhizome</groupId>
       <artifactId>rhizome-node-jobs</artifactId>
-    </dependency>
-    <!-- `rhizome sim`: found when it is called, and never by the code of a node. -->
-    <dependency>
-      <groupId>io.rhizome</groupId>
-      <artifactId>rhizome-simulator</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -104,10 +97,6 @@
     <dependency>
       <groupId>com.networknt</groupId>
       <artifactId>json-schema-validator</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jmdns</groupId>
@@ -172,174 +161,23 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <excludes>
-          <exclude>rhizome-build.properties</exclude>
-        </excludes>
-      </resource>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-        <includes>
-          <include>rhizome-build.properties</include>
-        </includes>
-      </resource>
-    </resources>
     <plugins>
-      <!-- The commit that is built, for rhizome-build.properties; "unknown" without a repository. -->
-      <plugin>
-        <groupId>io.github.git-commit-id</groupId>
-        <artifactId>git-commit-id-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>commit</id>
-            <phase>initialize</phase>
-            <goals>
-              <goal>revision</goal>
-            </goals>
-            <configuration>
-              <failOnNoGitDirectory>false</failOnNoGitDirectory>
-              <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-              <offline>true</offline>
-              <includeOnlyProperties>
-                <includeOnlyProperty>git.commit.id.abbrev</includeOnlyProperty>
-              </includeOnlyProperties>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Bouncy Castle's jars are signed. Each start would check that, class by class, and no class
-           of theirs could be in the archive that `rhizome prepare` makes: together half a second. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>bouncycastle-classes</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>unpack-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeGroupIds>org.bouncycastle</includeGroupIds>
-              <includeScope>runtime</includeScope>
-              <excludes>META-INF/MANIFEST.MF,META-INF/*.SF,META-INF/*.RSA,META-INF/*.DSA,module-info.class,**/module-info.class</excludes>
-              <outputDirectory>${project.build.directory}/bouncycastle</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>bouncycastle-unsigned</id>
-            <phase>prepare-package</phase>
+            <!-- Fixtures for the tests of node/cli. Maven resolves this jar even if tests are skipped. -->
+            <id>test-fixtures</id>
             <goals>
-              <goal>jar</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <classesDirectory>${project.build.directory}/bouncycastle</classesDirectory>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-              <finalName>bouncycastle-${bouncycastle.version}</finalName>
-              <classifier>unsigned</classifier>
-              <archive>
-                <manifestEntries>
-                  <Multi-Release>true</Multi-Release>
-                </manifestEntries>
-              </archive>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- The distribution: target/rhizome with bin/, lib/ and the licence. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-assembly-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>distribution</id>
-            <phase>package</phase>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <configuration>
-              <descriptors>
-                <descriptor>src/main/dist/assembly.xml</descriptor>
-              </descriptors>
-              <finalName>rhizome</finalName>
-              <appendAssemblyId>false</appendAssemblyId>
-              <attach>false</attach>
+              <skip>false</skip>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The same as one file to hand on, for either architecture whichever machine builds:
-           target/rhizome-VERSION-linux-ARCH.tar.gz. -->
-      <id>dist</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>natives</id>
-                <phase>prepare-package</phase>
-                <goals>
-                  <goal>copy</goal>
-                </goals>
-                <configuration>
-                  <artifactItems>
-                    <artifactItem>
-                      <groupId>ai.djl.pytorch</groupId>
-                      <artifactId>pytorch-native-cpu</artifactId>
-                      <version>${pytorch.version}</version>
-                      <classifier>linux-x86_64</classifier>
-                    </artifactItem>
-                    <artifactItem>
-                      <groupId>ai.djl.pytorch</groupId>
-                      <artifactId>pytorch-native-cpu</artifactId>
-                      <version>${pytorch.version}</version>
-                      <classifier>linux-aarch64</classifier>
-                    </artifactItem>
-                  </artifactItems>
-                  <outputDirectory>${project.build.directory}/natives</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-assembly-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>archives</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>single</goal>
-                </goals>
-                <configuration>
-                  <descriptors>
-                    <descriptor>src/main/dist/linux-x86_64.xml</descriptor>
-                    <descriptor>src/main/dist/linux-aarch64.xml</descriptor>
-                  </descriptors>
-                  <finalName>rhizome-${project.version}</finalName>
-                  <attach>false</attach>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -24,11 +24,9 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.OtherSites;
-import io.rhizome.node.mesh.AdmittedPeerInterceptor;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.MeshChannels;
-import io.rhizome.node.mesh.MeshConnections;
-import io.rhizome.node.mesh.PeerIdentity;
+import io.rhizome.node.mesh.PeerAuthentication;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
@@ -105,14 +103,14 @@ class JobExchangeTest {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(tls.server())
-            .addTransportFilter(new PeerIdentity(new MeshConnections(nodes.admitted())))
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
             .directExecutor()
             .callExecutor(new BlockingCalls(blocking))
             .addService(
                 ServerInterceptors.intercept(
                     new JobExchangeService(known, () -> members),
                     new CallingPeer(),
-                    new AdmittedPeerInterceptor(nodes.admitted())))
+                    PeerAuthentication.interceptor(nodes.admitted())))
             .build()
             .start();
     servers.add(server);

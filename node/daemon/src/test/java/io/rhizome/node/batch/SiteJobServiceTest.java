@@ -16,11 +16,9 @@ import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.Journal;
 import io.rhizome.node.jobs.ignite.SitePeer;
-import io.rhizome.node.mesh.AdmittedPeerInterceptor;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.MeshChannels;
-import io.rhizome.node.mesh.MeshConnections;
-import io.rhizome.node.mesh.PeerIdentity;
+import io.rhizome.node.mesh.PeerAuthentication;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.store.Digest;
@@ -75,14 +73,14 @@ class SiteJobServiceTest {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(new MeshTls(nodes.identity(1), nodes.admitted()).server())
-            .addTransportFilter(new PeerIdentity(new MeshConnections(nodes.admitted())))
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
             .directExecutor()
             .callExecutor(new BlockingCalls(blocking, blocking, siteThreads))
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(journal, () -> part, () -> 7, node -> true),
                     new CallingPeer(),
-                    new AdmittedPeerInterceptor(nodes.admitted())))
+                    PeerAuthentication.interceptor(nodes.admitted())))
             .build()
             .start();
     members = membership(new Endpoint("127.0.0.1", server.getPort()));
