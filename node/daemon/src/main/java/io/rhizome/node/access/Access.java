@@ -20,12 +20,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may ask this node for what, by policy as this node has it. A {@link PortAuthenticator} asks
- * who calls at a call's head, and {@link #admit} is asked before a prediction runs. Counts of
- * requests and of wrong keys are this node's alone: a tenant that enters the mesh by two nodes has
- * its limits twice.
+ * Authenticates and authorizes clients against this node's copy of the policy. A {@link
+ * PortAuthenticator} identifies the caller from the headers, and {@link #admit} applies limits
+ * before inference. Requests and invalid keys are counted per node, so a tenant that uses two entry
+ * nodes gets twice its limits.
  *
- * <p>Any thread; nothing blocks.
+ * <p>Thread-safe and non-blocking.
  */
 public final class Access implements AutoCloseable {
   private static final long AGE_SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -35,7 +35,7 @@ public final class Access implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final KeyCheck keyCheck;
-  private final AuthFailureLimiter wrongKeys = new AuthFailureLimiter();
+  private final AuthFailureLimiter authFailures = new AuthFailureLimiter();
   private final Map<String, TenantUsage> uses = new ConcurrentHashMap<>();
   private volatile AccessIndex index = AccessIndex.EMPTY;
   private volatile BooleanSupplier policyAwaited = () -> false;
@@ -44,10 +44,10 @@ public final class Access implements AutoCloseable {
 
   private record AgeSample(long ageNanos, long atNanos) {}
 
-  /** A request that was let in; tells when it ended, once. */
+  /** The permit of an admitted request. */
   @FunctionalInterface
   public interface Permit {
-    /** It ended. */
+    /** Releases the permit. Call exactly once, when the request ends. */
     void end();
   }
 
@@ -65,12 +65,12 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * By that policy, from now on.
+   * Starts watching a policy store.
    *
-   * @param region where requests come from whose key does not say: this node's admitted region;
-   *     empty for none
-   * @param nanoTime such as {@link System#nanoTime}
-   * @param wallMillis such as {@link System#currentTimeMillis}; only keys that expire look at it
+   * @param region this node's admitted region, the origin of requests whose key has none; may be
+   *     empty
+   * @param nanoTime the monotonic clock
+   * @param wallMillis the wall clock, used only for key expiry
    */
   public static Access over(
       PolicyStore store, String region, LongSupplier nanoTime, LongSupplier wallMillis) {
@@ -85,46 +85,46 @@ public final class Access implements AutoCloseable {
       KeyCheck keyCheck) {
     Access access =
         new Access(() -> store.status().ageNanos(), region, nanoTime, wallMillis, keyCheck);
-    access.stop = store.watch(0, access.new Follower());
+    access.stop = store.watch(0, access.new IndexUpdater());
     return access;
   }
 
   /**
-   * Serves nobody without a key while policy is awaited, as it may demand one.
+   * Rejects anonymous callers until the policy arrives, because the policy may require keys.
    *
-   * @param awaited whether the mesh has policy that has never been here
+   * @param awaited true while the mesh has a policy that this node has never received
    */
   public Access closedWhile(BooleanSupplier awaited) {
     policyAwaited = awaited;
     return this;
   }
 
-  private final class Follower implements PolicyWatcher {
+  private final class IndexUpdater implements PolicyWatcher {
     @Override
     public void onRecord(PolicyRecord record) {
-      take(index.with(record));
+      updateIndex(index.with(record));
     }
 
     @Override
     public void onSnapshot(PolicySnapshot now) {
-      take(AccessIndex.of(now));
+      updateIndex(AccessIndex.of(now));
     }
 
-    private void take(AccessIndex next) {
+    private void updateIndex(AccessIndex next) {
       index = next;
       uses.keySet().retainAll(next.tenants().keySet());
     }
   }
 
   /**
-   * Says who calls.
+   * Authenticates a caller.
    *
-   * @param keysByDefault whether the door is one where clients need keys unless policy opens it:
-   *     one that is not on loopback
+   * @param keysByDefault true if the port requires keys unless policy opens it, as ports off
+   *     loopback do
    * @param from the client's address
-   * @param shown the key as it came, if one came; a wrong one is refused wherever it is shown
-   * @param certificate SHA-256 of the public key of the client's certificate, if it has one; it
-   *     counts where no key is shown
+   * @param shown the presented API key, if any; an invalid key is rejected even on an open port
+   * @param certificate SHA-256 of the client certificate's public key, if any; used only without an
+   *     API key
    */
   Caller identify(
       boolean keysByDefault, InetAddress from, @Nullable String shown, @Nullable Bytes certificate)
@@ -142,7 +142,7 @@ public final class Access implements AutoCloseable {
     if (policy.tenant(key.tenant()).isEmpty()) {
       throw new AccessException(
           Reason.NOT_ALLOWED,
-          "API key %s is of tenant '%s', which policy does not have; an operator declares it with: rhizome apply"
+          "API key %s belongs to tenant '%s', which policy does not have; an operator declares it with: rhizome apply"
               .formatted(key.id(), key.tenant()));
     }
     return new Caller(key.tenant(), key.origin().isEmpty() ? region : key.origin(), key.role());
@@ -169,7 +169,7 @@ public final class Access implements AutoCloseable {
     if (key == null) {
       throw new AccessException(
           Reason.NO_KEY,
-          "no API key is of this client certificate; an operator makes one with: rhizome key create NAME --tenant T --certificate FILE");
+          "no API key is registered for this client certificate; an operator makes one with: rhizome key create NAME --tenant T --certificate FILE");
     }
     return key;
   }
@@ -181,20 +181,20 @@ public final class Access implements AutoCloseable {
     if (known.isPresent()) {
       return known.get();
     }
-    // Only wrong keys are held back: right ones may come from the same proxy.
+    // Throttle only invalid keys: valid keys may come through the same proxy.
     long now = nanoTime.getAsLong();
-    if (wrongKeys.exhausted(from, now)) {
+    if (authFailures.exhausted(from, now)) {
       throw new AccessException(
           Reason.TOO_MANY,
-          "this API key opens nothing here, and too many such came from this address; wait a few"
+          "this API key is not valid, and too many invalid keys came from this address; wait a few"
               + " seconds");
     }
-    wrongKeys.add(from, now);
+    authFailures.add(from, now);
     throw new AccessException(
         Reason.NO_KEY,
         text.isEmpty()
-            ? "an API key has the form rzk1.ID.SECRET; this one has another"
-            : "this API key opens nothing here; was it deleted, or is it another mesh's?");
+            ? "malformed API key: expected the form rzk1.ID.SECRET"
+            : "this API key is not valid; it may have been deleted or belong to another mesh");
   }
 
   private void requireCurrent(AccessIndex policy, ApiKey key) throws AccessException {
@@ -207,11 +207,7 @@ public final class Access implements AutoCloseable {
     }
   }
 
-  /**
-   * Counts a client's request, unless the caller's tenant is at one of its limits.
-   *
-   * @return to be told when it ended
-   */
+  /** Admits a request, or throws if the caller's tenant has reached a limit. */
   public Permit admit(Caller caller) throws AccessException {
     if (caller.tenant().isEmpty()) {
       return () -> {};
@@ -240,7 +236,7 @@ public final class Access implements AutoCloseable {
     return uses.computeIfAbsent(tenant, TenantUsage::new);
   }
 
-  /** How many of the caller's jobs may be on their way at a site. */
+  /** Returns the caller's limit on unfinished jobs per site. */
   public int maxJobs(Caller caller) {
     return index.tenant(caller.tenant()).map(TenantRules::jobs).orElse(Integer.MAX_VALUE);
   }
@@ -251,17 +247,17 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * Lets a tenant's request for a model pass, if policy is young enough for that model and lets the
-   * tenant use it. Every node that a request reaches asks this.
+   * Checks that the policy is fresh enough for a model and allows the tenant to use it. Every node
+   * on a request's path runs this check.
    *
-   * @param tenant empty for nobody's
-   * @param names those by which policy may mean the model: the one that was asked for comes first
+   * @param tenant empty for an anonymous caller
+   * @param names the model's names in policy, the requested name first
    */
   public void requireModel(String tenant, List<String> names) throws AccessException {
     AccessIndex policy = index;
-    long most = policy.maxAgeNanos(names);
-    if (most != Long.MAX_VALUE) {
-      PolicyAge.require(ageNanos(), most, names.get(0));
+    long maxAgeNanos = policy.maxAgeNanos(names);
+    if (maxAgeNanos != Long.MAX_VALUE) {
+      PolicyAge.require(ageNanos(), maxAgeNanos, names.get(0));
     }
     if (tenant.isEmpty()) {
       return;
@@ -285,9 +281,7 @@ public final class Access implements AutoCloseable {
                     "policy at this node does not have tenant '%s'".formatted(tenant)));
   }
 
-  /**
-   * What clients are told of policy's age: seconds, or {@code unknown}; empty while it is young.
-   */
+  /** Returns the policy age for clients: seconds or {@code unknown}; empty if fresh. */
   public Optional<String> policyAge() {
     return PolicyAge.told(ageNanos());
   }
@@ -304,7 +298,7 @@ public final class Access implements AutoCloseable {
         : known.ageNanos() + Math.max(0, now - known.atNanos());
   }
 
-  /** Follows policy no longer. */
+  /** Stops watching the policy. */
   @Override
   public void close() {
     stop.run();

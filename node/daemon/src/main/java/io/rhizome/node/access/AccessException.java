@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.access;
 
-/** Why a call is not let through; the message is for the client. */
+/** A denied call. The message is sent to the client. */
 public final class AccessException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final Reason reason;
   private final long retryNanos;
 
-  /** What the client can do about it. */
+  /** The reason for a denial, which determines the client's remedy. */
   public enum Reason {
-    /** It shows no key, or one that is no good: show one that is. */
+    /** The key is missing or invalid. */
     NO_KEY,
-    /** Its key is good, but not for this: ask an operator. */
+    /** The key is valid but lacks the permission. */
     NOT_ALLOWED,
-    /** It asked for too much, or guessed: wait. */
+    /** The client exceeded a limit or sent too many invalid keys, and should wait. */
     TOO_MANY,
-    /** This node must not answer with policy as old as it has: ask another node, or wait. */
+    /** The node's policy is too old. The client should wait or use another node. */
     STALE_POLICY
   }
 
@@ -25,18 +25,17 @@ public final class AccessException extends Exception {
   }
 
   AccessException(Reason reason, String message, long retryNanos) {
-    // An answer, not a defect, and anybody can ask for many: no stack trace.
+    // No stack trace: denials are expected, and any client can cause many.
     super(message, null, false, false);
     this.reason = reason;
     this.retryNanos = retryNanos;
   }
 
-  /** What the client can do about it. */
   public Reason reason() {
     return reason;
   }
 
-  /** The time after which the same call may be let through; 0 if that is not known. */
+  /** Returns the delay after which a retry may succeed; 0 if unknown. */
   public long retryNanos() {
     return retryNanos;
   }

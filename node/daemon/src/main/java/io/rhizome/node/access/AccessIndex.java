@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rules of policy for clients, read once per change rather than once per request. Immutable.
+ * The client access rules, parsed once per policy change instead of per request. Immutable.
  *
- * @param keys by id
- * @param certificates keys whose holders have certificates, by those' hashes
- * @param tenants by name
- * @param meshes what each Mesh resource says; the strictest holds
- * @param routes those that say how old policy may be, by name
- * @param stampMillis the newest record's stamp, see {@link ExpiryClock}
+ * @param keys API keys by id
+ * @param certificates certificate-based keys by public key hash
+ * @param tenants tenant rules by name
+ * @param meshes the rules of each Mesh resource; the strictest applies
+ * @param routes the routes that limit policy age, by name
+ * @param stampMillis the newest record's timestamp, see {@link ExpiryClock}
  */
 record AccessIndex(
     Map<String, ApiKey> keys,
@@ -54,16 +54,15 @@ record AccessIndex(
   /**
    * The rules of a Mesh resource.
    *
-   * @param clients {@code open}, {@code keys} or empty; what another release knows counts as {@code
-   *     keys}
-   * @param maxAgeNanos how old policy may be; {@link Long#MAX_VALUE} for any age
+   * @param clients {@code open}, {@code keys} or empty; an unknown value counts as {@code keys}
+   * @param maxAgeNanos the maximum policy age; {@link Long#MAX_VALUE} for no limit
    */
   record MeshRules(String clients, long maxAgeNanos) {
     /** The rules that stand in for an unreadable resource. */
     static final MeshRules STRICT = new MeshRules("keys", Long.MAX_VALUE);
   }
 
-  /** The maximum policy age for requests for models of such names. */
+  /** The maximum policy age for models that match a pattern. */
   record AgeRule(Pattern models, long maxAgeNanos) {}
 
   AccessIndex {
@@ -101,7 +100,7 @@ record AccessIndex(
         case MESH -> apply(change, nextMeshes, MeshRules.STRICT, (name, body) -> mesh(json(body)));
         case ROUTE -> apply(change, nextRoutes, null, (name, body) -> ageRule(json(body)));
         default -> {
-          // Nothing of clients.
+          // Other kinds do not affect access.
         }
       }
     }
@@ -113,7 +112,7 @@ record AccessIndex(
     Map<Bytes, ApiKey> found = new HashMap<>();
     for (ApiKey key : keys.values()) {
       if (key.by() == ApiKey.By.CERTIFICATE) {
-        // Two keys of one certificate: the same one on every node.
+        // If two keys share a certificate, every node must pick the same key.
         found.merge(key.hash(), key, (a, b) -> a.id().compareTo(b.id()) < 0 ? a : b);
       }
     }
@@ -124,30 +123,29 @@ record AccessIndex(
     return List.of(ApiKey.KIND, TENANT, MESH, ROUTE).contains(key.kind());
   }
 
-  /** Reads a body; null if it says nothing. Throws if another release wrote it otherwise. */
-  private interface Reading<T> {
+  /** Parses a body. Returns null if it has no rule; throws if its format is unknown. */
+  private interface BodyParser<T> {
     @Nullable T read(String name, String body);
   }
 
   /**
-   * Takes in a change to one resource.
+   * Applies a change to one resource.
    *
-   * @param unread what a body comes to that cannot be read here and has no earlier meaning: it
-   *     allows nothing
+   * @param fallback the restrictive fallback for an unreadable body that has no previous value
    */
   private static <T> void apply(
-      Change change, Map<String, T> all, @Nullable T unread, Reading<T> reading) {
+      Change change, Map<String, T> all, @Nullable T fallback, BodyParser<T> parser) {
     String name = change.key().name();
     String body = change.body();
     T read;
     try {
-      read = body == null ? null : reading.read(name, body);
+      read = body == null ? null : parser.read(name, body);
     } catch (RuntimeException e) {
-      read = all.getOrDefault(name, unread);
+      read = all.getOrDefault(name, fallback);
       log.warn(
           "{} cannot be read by this release; {}: {}",
           change.key(),
-          all.containsKey(name) ? "what it said before holds" : "it allows nothing",
+          all.containsKey(name) ? "its previous version stays in effect" : "it allows nothing",
           e.toString());
     }
     if (read == null) {
@@ -161,7 +159,7 @@ record AccessIndex(
     try {
       return ApiKey.parse(id, body);
     } catch (IllegalArgumentException e) {
-      log.warn("API key {} opens nothing: {}", id, e.getMessage());
+      log.warn("API key {} is unreadable and grants no access: {}", id, e.getMessage());
       return null;
     }
   }
@@ -183,7 +181,7 @@ record AccessIndex(
         ? Long.MAX_VALUE
         : Durations.parse(duration.asText())
             .map(TimeUnit.NANOSECONDS::convert)
-            .orElseThrow(() -> new IllegalArgumentException("no duration: " + duration));
+            .orElseThrow(() -> new IllegalArgumentException("invalid duration: " + duration));
   }
 
   private static JsonNode json(String body) {
@@ -194,8 +192,8 @@ record AccessIndex(
     }
   }
 
-  /** True if clients must show a key; {@code unlessSaid} holds if policy does not say. */
-  boolean keysRequired(boolean unlessSaid) {
+  /** Returns whether clients need a key; {@code byDefault} applies if policy sets nothing. */
+  boolean keysRequired(boolean byDefault) {
     boolean open = false;
     for (MeshRules mesh : meshes.values()) {
       boolean opens = mesh.clients().equals("open");
@@ -204,7 +202,7 @@ record AccessIndex(
       }
       open |= opens;
     }
-    return unlessSaid && !open;
+    return byDefault && !open;
   }
 
   Optional<TenantRules> tenant(String name) {

@@ -12,16 +12,16 @@ import java.util.HexFormat;
 import java.util.TreeMap;
 
 /**
- * An API key as policy has it. Immutable.
+ * An API key as stored in policy. Immutable.
  *
  * @param id 16 base32 characters
- * @param name what people call it
- * @param tenant whose it is
- * @param role what it is good for
- * @param origin the region that its requests come from; empty for that of the node they enter by
- * @param expiresMillis Unix milliseconds from which on it is no good; {@link #NEVER}
- * @param by how its holder proves to have it
- * @param hash SHA-256 of its secret, or of its certificate's public key (SubjectPublicKeyInfo, DER)
+ * @param name the display name
+ * @param tenant the owning tenant
+ * @param role determines the permissions
+ * @param origin the origin region of its requests; empty for the entry node's region
+ * @param expiresMillis the expiry in Unix milliseconds, or {@link #NEVER}
+ * @param by the authentication method
+ * @param hash SHA-256 of the secret, or of the certificate's public key (SubjectPublicKeyInfo, DER)
  */
 public record ApiKey(
     String id,
@@ -32,19 +32,19 @@ public record ApiKey(
     long expiresMillis,
     By by,
     Bytes hash) {
-  /** The kind of resource that keys are. */
+  /** The resource kind of API keys. */
   public static final String KIND = "ApiKey";
 
-  /** The time that no clock reaches. */
+  /** The expiry of a key that never expires. */
   public static final long NEVER = Long.MAX_VALUE;
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** How the holder of a key proves to have it. */
+  /** The authentication method of a key. */
   public enum By {
-    /** It sends a secret. */
+    /** The client sends a secret. */
     SECRET("sha256"),
-    /** It proves possession of its certificate's key, by TLS. */
+    /** The client presents a TLS certificate. */
     CERTIFICATE("spki");
 
     private final String field;
@@ -54,12 +54,12 @@ public record ApiKey(
     }
   }
 
-  /** What it is called in policy. */
+  /** Returns the resource key in policy. */
   public ResourceKey key() {
     return new ResourceKey(KIND, id);
   }
 
-  /** What policy keeps, canonical JSON: keys sorted, no spaces. */
+  /** Returns the resource body as canonical JSON: sorted keys, no spaces. */
   public String body() {
     TreeMap<String, Object> fields = new TreeMap<>();
     fields.put("name", name);
@@ -79,7 +79,7 @@ public record ApiKey(
     }
   }
 
-  /** Reads what {@link #body} wrote; {@link IllegalArgumentException} for anything else. */
+  /** Parses a {@link #body}; throws {@link IllegalArgumentException} if it is malformed. */
   public static ApiKey parse(String id, String body) {
     JsonNode fields;
     try {
@@ -93,14 +93,15 @@ public record ApiKey(
         id,
         fields.path("name").asText(),
         fields.path("tenant").asText(),
-        Role.of(role).orElseThrow(() -> new IllegalArgumentException("no role '" + role + "'")),
+        Role.of(role)
+            .orElseThrow(() -> new IllegalArgumentException("unknown role '" + role + "'")),
         fields.path("origin").asText(""),
         fields.path("expires").asLong(NEVER),
         by,
         Bytes.of(HexFormat.of().parseHex(fields.path(by.field).asText())));
   }
 
-  /** What policy keeps of a secret. */
+  /** Returns the hash that policy stores in place of a secret. */
   public static Bytes sha256(Bytes secret) {
     try {
       return Bytes.of(MessageDigest.getInstance("SHA-256").digest(secret.toArray()));

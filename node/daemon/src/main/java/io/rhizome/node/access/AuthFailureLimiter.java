@@ -10,9 +10,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * How many wrong keys came from where: {@value #BURST} are free, then {@value #PER_SECOND} a
- * second. IPv6 addresses count by their /64, which is one customer's. Any thread; time is passed
- * in.
+ * Limits failed authentications per address to a burst of {@value #BURST}, then {@value
+ * #PER_SECOND} a second. IPv6 addresses are grouped by /64, the prefix of one customer.
+ * Thread-safe.
  */
 final class AuthFailureLimiter {
   static final int BURST = 20;
@@ -23,39 +23,41 @@ final class AuthFailureLimiter {
   private static final int SWEPT_AT_ONCE = 8;
 
   private final Map<ByteBuffer, TokenBucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
-  /* So that those who never see a wrong key pay nothing. */
-  private volatile boolean any;
+  /*
+   * Avoids locking until the first failure.
+   */
+  private volatile boolean anyFailure;
 
-  /** Whether whoever calls from there has to wait before it may try a key again. */
+  /** Returns whether an address has exceeded its limit. */
   boolean exhausted(InetAddress from, long nowNanos) {
-    if (!any) {
+    if (!anyFailure) {
       return false;
     }
     synchronized (this) {
-      TokenBucket bucket = buckets.get(place(from));
+      TokenBucket bucket = buckets.get(prefix(from));
       return bucket != null && !bucket.has(nowNanos);
     }
   }
 
-  /** A wrong key came from there. */
+  /** Records a failure from an address. */
   synchronized void add(InetAddress from, long nowNanos) {
     sweep(nowNanos);
     boolean unused =
         buckets
-            .computeIfAbsent(place(from), place -> new TokenBucket(PER_SECOND, BURST, nowNanos))
+            .computeIfAbsent(prefix(from), prefix -> new TokenBucket(PER_SECOND, BURST, nowNanos))
             .take(nowNanos);
     if (buckets.size() > MAX_ADDRESSES) {
       removeEldest();
     }
-    any = true;
+    anyFailure = true;
   }
 
-  /** How many addresses are remembered. */
+  /** Returns the number of tracked addresses. */
   synchronized int size() {
     return buckets.size();
   }
 
-  /** Forgets the eldest that have paid off. */
+  /** Evicts the oldest buckets if they have refilled. */
   private void sweep(long nowNanos) {
     Iterator<TokenBucket> eldest = buckets.values().iterator();
     for (int i = 0; i < SWEPT_AT_ONCE && eldest.hasNext(); i++) {
@@ -72,7 +74,7 @@ final class AuthFailureLimiter {
     eldest.remove();
   }
 
-  private static ByteBuffer place(InetAddress from) {
+  private static ByteBuffer prefix(InetAddress from) {
     byte[] address = from.getAddress();
     return ByteBuffer.wrap(
         from instanceof Inet6Address ? Arrays.copyOf(address, PREFIX_BYTES) : address);

@@ -5,29 +5,30 @@ import io.rhizome.node.access.AccessException.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who calls. Immutable.
+ * An authenticated or anonymous client. Immutable.
  *
- * @param tenant whose limits hold; empty for nobody's
- * @param origin the region that the request comes from; may be empty
- * @param role that of the key; null without one
+ * @param tenant the tenant whose limits apply; empty if anonymous
+ * @param origin the request's origin region; may be empty
+ * @param role the key's role; null if anonymous
  */
 public record Caller(String tenant, String origin, @Nullable Role role) {
-  /** Somebody without a key, who came in where none is asked for. */
+  /** Creates a caller without a key, for a port that requires none. */
   static Caller anonymous(String origin) {
     return new Caller("", origin, null);
   }
 
-  /** Lets a call through that this caller may make; without a key, only all of policy is closed. */
-  void require(Permission right) throws AccessException {
-    if (role != null && !role.may(right)) {
+  /** Checks a permission. Anonymous callers have all except {@code READ_POLICY}. */
+  void require(Permission permission) throws AccessException {
+    if (role != null && !role.may(permission)) {
       throw new AccessException(
           Reason.NOT_ALLOWED,
           "an API key of role %s is not for %s; ask an operator for one of another role"
-              .formatted(role, right));
+              .formatted(role, permission));
     }
-    if (role == null && right == Permission.READ_POLICY) {
+    if (role == null && permission == Permission.READ_POLICY) {
       throw new AccessException(
-          Reason.NO_KEY, "%s needs an operator's proof or a viewer's API key".formatted(right));
+          Reason.NO_KEY,
+          "%s needs an operator's proof or a viewer's API key".formatted(permission));
     }
   }
 }

@@ -8,15 +8,15 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Finds the key that a secret belongs to. An id that does not exist takes the same steps as a
- * secret that is wrong: one hash, one comparison in constant time.
+ * Verifies an API key. An unknown id costs the same as a wrong secret: one hash and one
+ * constant-time comparison.
  */
 final class KeyCheck {
-  private static final byte[] NOBODYS = new byte[32];
+  private static final byte[] DUMMY_HASH = new byte[32];
 
   private final UnaryOperator<Bytes> hash;
 
-  /** Hashes with that, which is {@link ApiKey#sha256} but in tests. */
+  /** Creates a check. The hash function is {@link ApiKey#sha256} except in tests. */
   KeyCheck(UnaryOperator<Bytes> hash) {
     this.hash = hash;
   }
@@ -26,7 +26,7 @@ final class KeyCheck {
     if (known != null && known.by() != ApiKey.By.SECRET) {
       known = null;
     }
-    byte[] expected = known == null ? NOBODYS : known.hash().toArray();
+    byte[] expected = known == null ? DUMMY_HASH : known.hash().toArray();
     boolean same = MessageDigest.isEqual(expected, hash.apply(shown.secret()).toArray());
     return same ? Optional.ofNullable(known) : Optional.empty();
   }

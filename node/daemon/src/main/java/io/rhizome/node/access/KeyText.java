@@ -11,13 +11,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An API key as its holder has it: {@code rzk1.ID.SECRET}. Immutable.
+ * An API key in the client's form, {@code rzk1.ID.SECRET}. Immutable.
  *
- * @param id names it in policy, 16 base32 characters; no secret
- * @param secret 32 random bytes; policy has only their SHA-256
+ * @param id the public identifier in policy, 16 base32 characters
+ * @param secret 32 random bytes; policy stores only their SHA-256
  */
 public record KeyText(String id, Bytes secret) {
-  /** What every key begins with. */
+  /** The prefix of every key. */
   public static final String PREFIX = "rzk1.";
 
   private static final String MARK = "rzk";
@@ -28,7 +28,7 @@ public record KeyText(String id, Bytes secret) {
   private static final Pattern FORM =
       Pattern.compile("rzk1\\.([a-z2-7]{16})\\.([A-Za-z0-9_-]{43})");
 
-  /** A new key, from a source that nobody can foresee. */
+  /** Generates a key. The random source must be cryptographically secure. */
   public static KeyText draw(RandomGenerator random) {
     StringBuilder id = new StringBuilder(ID_CHARACTERS);
     for (int i = 0; i < ID_CHARACTERS; i++) {
@@ -39,13 +39,13 @@ public record KeyText(String id, Bytes secret) {
     return new KeyText(id.toString(), Bytes.of(secret));
   }
 
-  /** What {@link #text} wrote; empty for anything else. */
+  /** Parses the output of {@link #text}; empty if malformed. */
   static Optional<KeyText> parse(String text) {
     Matcher form = FORM.matcher(text);
     if (!form.matches()) {
       return Optional.empty();
     }
-    // 43 characters hold two bits more than 32 bytes; a decoder that minds them says so.
+    // 43 characters encode two bits more than 32 bytes, which a strict decoder may reject.
     try {
       byte[] secret =
           Base64.getUrlDecoder().decode(form.group(2).getBytes(StandardCharsets.US_ASCII));
@@ -56,11 +56,11 @@ public record KeyText(String id, Bytes secret) {
   }
 
   /**
-   * The key that a request shows, whole or not; null where it shows none. Other schemes'
-   * credentials are no keys.
+   * Extracts a possibly malformed key from request headers; null if there is none. Ignores
+   * credentials of other schemes.
    *
-   * @param authorization the header of that name
-   * @param apiKey the header {@code x-api-key}
+   * @param authorization the {@code authorization} header
+   * @param apiKey the {@code x-api-key} header
    */
   public static @Nullable String shown(@Nullable String authorization, @Nullable String apiKey) {
     if (authorization != null
@@ -71,13 +71,13 @@ public record KeyText(String id, Bytes secret) {
     return apiKey != null && apiKey.startsWith(MARK) ? apiKey : null;
   }
 
-  /** What its holder sends. */
+  /** Returns the full key, including the secret. */
   public String text() {
     String encoded = Base64.getUrlEncoder().withoutPadding().encodeToString(secret.toArray());
     return PREFIX + id + "." + encoded;
   }
 
-  /** Without the secret, for logs. */
+  /** Omits the secret, so the result is safe to log. */
   @Override
   public String toString() {
     return PREFIX + id;

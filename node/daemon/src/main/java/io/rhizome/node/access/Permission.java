@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.access;
 
-/** What a call at a public port asks for. */
+/** A permission that a call on a public port requires. */
 public enum Permission {
-  /** A prediction. */
+  /** Running inference. */
   INFER("inference"),
-  /** What models there are and what they take. */
+  /** Listing models and reading their metadata. */
   MODELS("descriptions of models"),
-  /** Loading and unloading models, where the node allows that to clients at all. */
+  /** Loading and unloading models, if the node allows clients to. */
   CONTROL("loading and unloading models"),
-  /** How this node and the mesh fare: status, lists, metrics. */
+  /** Reading the status, lists and metrics of the node and the mesh. */
   OBSERVE("status, lists and metrics"),
-  /** All of policy but its secrets. */
+  /** Reading the policy, except for its secrets. */
   READ_POLICY("reading policy");
 
   private final String text;
@@ -20,7 +20,7 @@ public enum Permission {
     this.text = text;
   }
 
-  /** For people. */
+  /** Returns a description for error messages. */
   @Override
   public String toString() {
     return text;

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the age of this node's policy means: beyond a rule's limit its requests are refused, beyond
- * {@link #TOLD_NANOS} clients are told. Pure.
+ * Rules for stale policy. Requests are rejected above a configured age, and the age is reported to
+ * clients from {@link #TOLD_NANOS} on.
  */
 final class PolicyAge {
-  /** Younger policy is not worth a word. */
+  /** The minimum age that is reported to clients. */
   static final long TOLD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String UNKNOWN = "unknown";
@@ -18,11 +18,11 @@ final class PolicyAge {
   private PolicyAge() {}
 
   /**
-   * Refuses where policy is older than it may be.
+   * Throws if the policy is older than the limit.
    *
-   * @param ageNanos {@link Long#MAX_VALUE} for never known to be current, which is too old for any
-   *     rule
-   * @param maxNanos {@link Long#MAX_VALUE} for no rule
+   * @param ageNanos {@link Long#MAX_VALUE} if the policy was never confirmed, which exceeds every
+   *     limit
+   * @param maxNanos {@link Long#MAX_VALUE} for no limit
    */
   static void require(long ageNanos, long maxNanos, String model) throws AccessException {
     if (maxNanos == Long.MAX_VALUE || ageNanos <= maxNanos) {
@@ -40,7 +40,7 @@ final class PolicyAge {
     return "is " + TimeUnit.NANOSECONDS.toSeconds(ageNanos) + " s old: no majority is in reach";
   }
 
-  /** What clients are told: seconds, or {@code unknown}; empty while policy is young. */
+  /** Formats the age for clients: seconds or {@code unknown}; empty if fresh. */
   static Optional<String> told(long ageNanos) {
     if (ageNanos == Long.MAX_VALUE) {
       return Optional.of(UNKNOWN);

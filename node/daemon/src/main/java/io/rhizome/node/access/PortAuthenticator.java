@@ -9,32 +9,32 @@ import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One public port. Any thread; nothing blocks.
+ * Authenticates the calls of one public port. Thread-safe and non-blocking.
  *
- * @param access who may do what
- * @param keysByDefault whether clients need keys here unless policy opens it: the port is not on
+ * @param access the access rules
+ * @param keysByDefault true if clients need keys unless policy opens the port, as on ports off
  *     loopback
  */
 public record PortAuthenticator(Access access, boolean keysByDefault) {
   /**
-   * Says who calls, and lets through what that caller may do.
+   * Identifies the caller and checks a permission.
    *
-   * @param from the client's address; one without a way to tell clients apart gets nowhere
+   * @param from the client's address; anything but an IP address is rejected
    * @param shown see {@link KeyText#shown}
-   * @param certificate SHA-256 of the public key of the client's certificate, if it has one
+   * @param certificate SHA-256 of the client certificate's public key, if any
    */
   public Caller require(
-      Permission right,
+      Permission permission,
       @Nullable SocketAddress from,
       @Nullable String shown,
       @Nullable Bytes certificate)
       throws AccessException {
     if (!(from instanceof InetSocketAddress socket) || socket.getAddress() == null) {
-      throw new AccessException(Reason.NOT_ALLOWED, "calls come over TCP here");
+      throw new AccessException(Reason.NOT_ALLOWED, "this port accepts only calls over TCP");
     }
     InetAddress address = socket.getAddress();
     Caller caller = access.identify(keysByDefault, address, shown, certificate);
-    caller.require(right);
+    caller.require(permission);
     return caller;
   }
 }

@@ -4,11 +4,11 @@ package io.rhizome.node.access;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** What a key is good for. Neither role changes anything. */
+/** The role of an API key. No role may change policy. */
 public enum Role {
-  /** Asks for predictions, and what models take. */
+  /** May run inference and read model metadata. */
   CLIENT("client"),
-  /** Looks at everything, and asks for no prediction. */
+  /** May read everything, but not run inference. */
   VIEWER("viewer");
 
   private final String text;
@@ -17,24 +17,26 @@ public enum Role {
     this.text = text;
   }
 
-  /** Whether a key of this role is enough for that. */
-  public boolean may(Permission right) {
+  /** Returns whether this role grants a permission. */
+  public boolean may(Permission permission) {
     return switch (this) {
       case CLIENT ->
-          right == Permission.INFER || right == Permission.MODELS || right == Permission.CONTROL;
+          permission == Permission.INFER
+              || permission == Permission.MODELS
+              || permission == Permission.CONTROL;
       case VIEWER ->
-          right == Permission.MODELS
-              || right == Permission.OBSERVE
-              || right == Permission.READ_POLICY;
+          permission == Permission.MODELS
+              || permission == Permission.OBSERVE
+              || permission == Permission.READ_POLICY;
     };
   }
 
-  /** The role that is written so. */
+  /** Parses a role name. */
   public static Optional<Role> of(String text) {
     return Arrays.stream(values()).filter(role -> role.text.equals(text)).findFirst();
   }
 
-  /** As it is written in policy. */
+  /** Returns the name used in policy. */
   @Override
   public String toString() {
     return text;

@@ -6,15 +6,15 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What a tenant may do, as policy has it. Immutable.
+ * A tenant's limits from policy. Immutable.
  *
- * @param rate requests a second, at each node; infinite where not limited
- * @param concurrency requests at once, at each node
- * @param tokensPerMinute tokens of language models, at each node; infinite if not limited
- * @param jobs jobs that have not ended, at each site
- * @param jobPriority the highest of its jobs
- * @param anyModel whether every model may be used
- * @param models else these
+ * @param rate requests per second and node; infinite if unlimited
+ * @param concurrency concurrent requests per node
+ * @param tokensPerMinute language model tokens per node; infinite if unlimited
+ * @param jobs unfinished jobs per site
+ * @param jobPriority the highest allowed job priority
+ * @param anyModel whether every model is allowed
+ * @param models the allowed models otherwise
  */
 record TenantRules(
     double rate,
@@ -45,7 +45,7 @@ record TenantRules(
     return anyModel || models.contains(model);
   }
 
-  /** How many may come in one moment: a second's worth, and at least one. */
+  /** Returns the burst size: one second's worth of requests, at least one. */
   double burst() {
     return rate == 0 ? 0 : Math.max(1, rate);
   }

@@ -5,7 +5,7 @@ import io.rhizome.node.access.AccessException.Reason;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What one tenant uses of this node. Any thread; time is passed in. */
+/** A tenant's usage of this node. Thread-safe. */
 final class TenantUsage {
   private final String tenant;
   private @Nullable TokenBucket requests;
@@ -16,7 +16,7 @@ final class TenantUsage {
     this.tenant = tenant;
   }
 
-  /** Counts one more request, or says which limit is in its way. */
+  /** Counts a new request, or throws if it would exceed a limit. */
   synchronized void begin(TenantRules rules, long nowNanos) throws AccessException {
     if (running >= rules.concurrency()) {
       throw new AccessException(
@@ -51,7 +51,7 @@ final class TenantUsage {
     }
   }
 
-  /** Counts tokens that an answer took. */
+  /** Charges the tokens that a response used. */
   synchronized void countTokens(TenantRules rules, long count, long nowNanos) {
     TokenBucket left = tokens(rules, nowNanos);
     if (left != null) {
@@ -66,7 +66,7 @@ final class TenantUsage {
     return tokens;
   }
 
-  /** One request ended. */
+  /** Records the end of a request. */
   synchronized void end() {
     running--;
   }

@@ -3,20 +3,20 @@ package io.rhizome.node.access;
 
 import org.jspecify.annotations.Nullable;
 
-/** Tokens that come back at a steady rate. Not thread-safe; time is passed in. */
+/** A token bucket that refills at a constant rate. Not thread-safe. */
 final class TokenBucket {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final double perSecond;
-  private final double most;
+  private final double capacity;
   private double tokens;
   private long atNanos;
 
-  /** A full bucket. */
-  TokenBucket(double perSecond, double most, long nowNanos) {
+  /** Creates a full bucket. */
+  TokenBucket(double perSecond, double capacity, long nowNanos) {
     this.perSecond = perSecond;
-    this.most = most;
-    this.tokens = most;
+    this.capacity = capacity;
+    this.tokens = capacity;
     this.atNanos = nowNanos;
   }
 
@@ -25,13 +25,13 @@ final class TokenBucket {
    * rate is infinite, which is no limit.
    */
   static @Nullable TokenBucket of(
-      @Nullable TokenBucket current, double perSecond, double most, long nowNanos) {
+      @Nullable TokenBucket current, double perSecond, double capacity, long nowNanos) {
     if (Double.isInfinite(perSecond)) {
       return null;
     }
-    return current != null && current.perSecond == perSecond && current.most == most
+    return current != null && current.perSecond == perSecond && current.capacity == capacity
         ? current
-        : new TokenBucket(perSecond, most, nowNanos);
+        : new TokenBucket(perSecond, capacity, nowNanos);
   }
 
   /** Takes a token, if there is one. */
@@ -43,34 +43,34 @@ final class TokenBucket {
     return taken;
   }
 
-  /** Takes that many tokens, more than there are if need be: they are owed then. */
+  /** Takes {@code count} tokens. The balance may become negative. */
   void charge(long count, long nowNanos) {
     refill(nowNanos);
     tokens -= count;
   }
 
-  /** The time until there is a token; 0 if there is one, or if none ever comes. */
+  /** Returns the time until the next token; 0 if one is available or the rate is 0. */
   long waitNanos(long nowNanos) {
     return has(nowNanos) || perSecond == 0
         ? 0
         : (long) Math.ceil((1 - tokens) / perSecond * NANOS_PER_SECOND);
   }
 
-  /** Whether there is a token. */
+  /** Returns whether a token is available. */
   boolean has(long nowNanos) {
     refill(nowNanos);
     return tokens >= 1;
   }
 
-  /** Whether it is as if nothing had ever been taken. */
+  /** Returns whether the bucket has refilled completely. */
   boolean full(long nowNanos) {
     refill(nowNanos);
-    return tokens >= most;
+    return tokens >= capacity;
   }
 
   private void refill(long nowNanos) {
     long passed = Math.max(0, nowNanos - atNanos);
     atNanos += passed;
-    tokens = Math.min(most, tokens + passed / NANOS_PER_SECOND * perSecond);
+    tokens = Math.min(capacity, tokens + passed / NANOS_PER_SECOND * perSecond);
   }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Which client may do what at the public ports: API keys, roles, tenants' limits, and how old
- * policy may be. Start reading at {@link io.rhizome.node.access.Access}. Depends on {@code policy}
- * only; doors in {@code api} ask it and tell clients what it says. What it counts is this node's
- * alone.
+ * Access control for the public ports: API keys, roles, tenant limits and the maximum policy age.
+ * Start reading at {@link io.rhizome.node.access.Access}. Depends only on {@code policy} and is
+ * called by the servers in {@code api}. All counts are per node.
  */
 @NullMarked
 package io.rhizome.node.access;

@@ -16,14 +16,13 @@ import io.rhizome.v1.ListJobsResponse;
 import java.io.IOException;
 import java.util.List;
 
-/** Jobs as clients are told of them. */
+/** Converts jobs and their results to API messages. */
 public final class JobMessages {
-  /** The first bytes of a request: its id is there, after the model's name and version. */
+  /** The request prefix searched for the id, which follows the model's name and version. */
   private static final int ID_WITHIN_BYTES = 4 << 10;
 
   private JobMessages() {}
 
-  /** One job. */
   public static JobInfo info(JobStatus status) {
     Job job = status.job();
     JobPlacement placement = job.spec().placement();
@@ -49,14 +48,13 @@ public final class JobMessages {
         .build();
   }
 
-  /** Several. */
   public static ListJobsResponse list(List<JobStatus> jobs) {
     ListJobsResponse.Builder list = ListJobsResponse.newBuilder();
     jobs.forEach(status -> list.addJobs(info(status)));
     return list.build();
   }
 
-  /** The result of an item; {@code pages} tells the id of one that failed. */
+  /** Converts an item's result. The id of a failed item is read from {@code pages}. */
   public static JobResult result(ResultPages pages, ItemResult result) {
     JobResult.Builder message = JobResult.newBuilder().setItem(result.item());
     if (result.failed()) {

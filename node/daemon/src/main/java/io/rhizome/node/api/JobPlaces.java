@@ -15,23 +15,22 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps each tenant to as many jobs that have not ended as it may have at a site. A job that comes
- * in at this node has its place from its first item on: others that come in at the same time find
- * it taken. Blocks as {@link Jobs#list} does.
+ * Enforces each tenant's limit on unfinished jobs per site. An upload to this node reserves a slot
+ * when it starts, so concurrent uploads cannot exceed the limit. Blocks like {@link Jobs#list}.
  */
 final class JobPlaces {
   private final Jobs jobs;
   private final Access access;
 
-  /** The jobs that come in at this node and may not be listed yet, by tenant. */
-  private final Map<String, List<JobId>> coming = new ConcurrentHashMap<>();
+  /** Jobs being uploaded to this node, which may not be listed yet, by tenant. */
+  private final Map<String, List<JobId>> uploading = new ConcurrentHashMap<>();
 
-  /** A job's place while it comes in. */
+  /** A slot reserved for a job during its upload. */
   interface Place extends AutoCloseable {
-    /** Fails where other nodes have let in so many jobs since that there is none any more. */
+    /** Throws if jobs accepted by other nodes have since used up the limit. */
     void check() throws JobException;
 
-    /** Leaves the place to the job as the site lists it, if it does. */
+    /** Releases the reservation. An accepted job then counts through the site's job list. */
     @Override
     void close();
   }
@@ -41,36 +40,36 @@ final class JobPlaces {
     this.access = access;
   }
 
-  /** A place for a job that is to run; {@code FULL} where its tenant has too many others. */
+  /** Reserves a slot; fails with {@code FULL} if the tenant is at its limit. */
   Place take(Caller caller, JobId id) throws JobException {
-    List<JobId> mine = coming.computeIfAbsent(caller.tenant(), tenant -> new ArrayList<>());
-    synchronized (mine) {
-      check(caller, id, mine);
-      mine.add(id);
+    List<JobId> reserved = uploading.computeIfAbsent(caller.tenant(), tenant -> new ArrayList<>());
+    synchronized (reserved) {
+      check(caller, id, reserved);
+      reserved.add(id);
     }
     return new Place() {
       @Override
       public void check() throws JobException {
-        synchronized (mine) {
-          JobPlaces.this.check(caller, id, mine);
+        synchronized (reserved) {
+          JobPlaces.this.check(caller, id, reserved);
         }
       }
 
       @Override
       public void close() {
-        synchronized (mine) {
-          mine.remove(id);
+        synchronized (reserved) {
+          reserved.remove(id);
         }
       }
     };
   }
 
-  private void check(Caller caller, JobId id, List<JobId> mine) throws JobException {
-    int most = access.maxJobs(caller);
-    if (most == Integer.MAX_VALUE) {
+  private void check(Caller caller, JobId id, List<JobId> reserved) throws JobException {
+    int limit = access.maxJobs(caller);
+    if (limit == Integer.MAX_VALUE) {
       return;
     }
-    Set<JobId> others = new HashSet<>(mine);
+    Set<JobId> others = new HashSet<>(reserved);
     for (JobStatus status : jobs.list()) {
       if (status.state() == JobStatus.State.RUNNING
           && status.job().spec().tenant().equals(caller.tenant())
@@ -79,7 +78,7 @@ final class JobPlaces {
       }
     }
     others.remove(id);
-    if (others.size() >= most) {
+    if (others.size() >= limit) {
       throw new JobException(
           JobException.Code.FULL,
           "tenant '%s' has %d jobs that have not ended, as many as it may"

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The models of the whole mesh that clients of OpenAI's and Ollama's APIs can use: those of
- * engines, and those by which nodes make embeddings. Any thread; does not block.
+ * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the
+ * embedding models that nodes run. Thread-safe and non-blocking.
  */
 public final class LanguageModels {
   private final ServedModels served;
@@ -31,7 +31,7 @@ public final class LanguageModels {
     return served.held().anyMatch(EngineResidency::isEngineModel);
   }
 
-  /** The models that this caller may use, by all names that clients can give them. */
+  /** Lists the models that a caller may use, under their names and aliases. */
   public CompletableFuture<SortedMap<String, Residency>> list(Caller caller) {
     SortedMap<String, Residency> models = new TreeMap<>();
     served

@@ -9,14 +9,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Loading and unloading by anybody who reaches the public ports, as Triton's model repository
- * extension has it. Stock clients cannot prove that they are operators, so this is off unless the
- * operator allows it to all.
+ * Lets clients load and unload models, as in Triton's model repository extension. Stock clients
+ * cannot authenticate as operators, so the feature is off unless the operator enables it for all
+ * clients.
  *
- * <p>Any thread; nothing blocks.
+ * <p>Thread-safe and non-blocking.
  */
 public final class ModelControl {
-  /** Triton's clients always send it. Models here have no dependents. */
+  /** Accepted because Triton's clients always send it. Models here have no dependents. */
   private static final List<String> UNLOAD_PARAMETERS = List.of("unload_dependents");
 
   private final boolean allowed;
@@ -24,11 +24,11 @@ public final class ModelControl {
   private final Function<String, CompletableFuture<Void>> unload;
 
   /**
-   * Control over this node's models.
+   * Creates the control.
    *
    * @param allowed {@code api.allowModelControl}
-   * @param load gets the newest version of a model from its holders if need be, and serves it
-   * @param unload stops serving all versions of a model here
+   * @param load fetches a model's newest version if necessary and serves it
+   * @param unload stops serving all versions of a model on this node
    */
   public ModelControl(
       boolean allowed,
@@ -40,10 +40,10 @@ public final class ModelControl {
   }
 
   /**
-   * Loads a model on this node; fails with a {@link ModelException}, {@code FORBIDDEN} where
-   * clients may not.
+   * Loads a model on this node. Fails with a {@link ModelException}, {@code FORBIDDEN} if model
+   * control is off.
    *
-   * @param parameters names of those that came along; none is taken
+   * @param parameters the request's parameter names; none is supported
    */
   public CompletableFuture<Void> load(String name, Collection<String> parameters)
       throws MalformedException {
@@ -52,9 +52,9 @@ public final class ModelControl {
   }
 
   /**
-   * Unloads a model from this node; fails likewise.
+   * Unloads a model from this node. Fails like {@link #load}.
    *
-   * @param parameters names of those that came along; only {@code unload_dependents} is taken
+   * @param parameters the request's parameter names; only {@code unload_dependents} is supported
    */
   public CompletableFuture<Void> unload(String name, Collection<String> parameters)
       throws MalformedException {
@@ -62,15 +62,15 @@ public final class ModelControl {
     return allowed ? unload.apply(name) : off("unload", name);
   }
 
-  private static void require(String name, Collection<String> given, List<String> taken)
+  private static void require(String name, Collection<String> given, List<String> supported)
       throws MalformedException {
     if (name.isEmpty()) {
       throw new MalformedException("model_name is missing");
     }
     for (String parameter : given) {
-      if (!taken.contains(parameter)) {
+      if (!supported.contains(parameter)) {
         throw new MalformedException(
-            "parameters.%s is not taken here: a model runs as it was pushed; push another version"
+            "parameters.%s is not supported: a model runs as it was pushed; push another version"
                 .formatted(parameter));
       }
     }

@@ -18,15 +18,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Operations on models of this node by their own names and by those that policy gives them. Any
- * thread; nothing blocks.
- */
+/** Operations on this node's models, by name or policy alias. Thread-safe and non-blocking. */
 public final class NamedModels {
   private final Models models;
   private final ModelNames names;
 
-  /** Makes these models known by these names. */
   public NamedModels(Models models, ModelNames names) {
     this.models = models;
     this.names = names;
@@ -78,7 +74,7 @@ public final class NamedModels {
         .orElseThrow();
   }
 
-  /** The versions on this node that the name stands for, oldest first; else what was asked for. */
+  /** Returns the name's local versions, oldest first, or else the requested target. */
   private List<Target> stored(String name, long version) {
     List<Target> here = names.aliased(name, version).stream().filter(this::isHere).toList();
     return here.isEmpty() ? List.of(new Target(name, version)) : here;

@@ -5,24 +5,23 @@ import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ServingError;
 
-/** A request that this node does not take as it is; the message is for the client. */
+/** A rejected request. The message is sent to the client. */
 public final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final ErrorCode code;
 
-  /** A refusal of that kind. */
   public RefusedException(ErrorCode code, String message) {
     super(message);
     this.code = code;
   }
 
-  /** The refusal of what has more bytes than are taken. */
+  /** Creates the rejection of an oversized request. */
   public static RefusedException tooLarge(String message) {
     return new RefusedException(ErrorCode.TOO_LARGE, message);
   }
 
-  /** Takes memory for a request, or refuses it. */
+  /** Reserves memory for a request, or rejects the request as overloaded. */
   public static void unlessRoom(InFlightBytes.Hold hold, long bytes) throws RefusedException {
     if (!hold.grow(bytes)) {
       throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());

@@ -10,25 +10,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client may say of how its request is to be treated, in headers of the same names over gRPC
- * and HTTP.
+ * A client's routing hints, sent in the same headers over gRPC and HTTP.
  *
- * @param priority how urgent it is
- * @param affinity requests of one key go to one holder while that is well; empty for none
+ * @param priority the priority class
+ * @param affinity requests with the same key go to the same holder while it is healthy; empty for
+ *     none
  */
 public record RequestHints(Priority priority, String affinity) {
-  /**
-   * The header that says how urgent a request is: {@code interactive}, {@code standard}, {@code
-   * batch}.
-   */
+  /** The priority header: {@code interactive}, {@code standard} or {@code batch}. */
   public static final String CLASS = "rhizome-class";
 
-  /** The header with the key of what belongs together, such as a session. */
+  /** The header with an affinity key, such as a session id. */
   public static final String AFFINITY = "rhizome-affinity";
 
   private static final int MAX_AFFINITY = 128;
 
-  /** Reads the two headers' values; null for one that is absent. */
+  /** Parses the two header values; null stands for an absent header. */
   public static RequestHints of(@Nullable String urgency, @Nullable String affinity)
       throws MalformedException {
     Priority priority = Priority.STANDARD;
@@ -50,7 +47,7 @@ public record RequestHints(Priority priority, String affinity) {
     return new RequestHints(priority, key);
   }
 
-  /** The request of that size that this caller sends for that model. */
+  /** Creates a scheduler request with these hints. */
   public Request request(Target target, int bytes, Caller caller) {
     return target
         .entering(bytes)

@@ -39,10 +39,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * What clients are told of the server and its models, the same through every door. A model that any
- * usable node holds is described by every node; statistics are of this node's own runs.
+ * Server and model metadata for both gRPC and REST. Every node describes the models of all usable
+ * nodes. Statistics cover only local executions.
  *
- * <p>Versions are the protocol's texts: empty for the current one. Any thread; nothing blocks.
+ * <p>Versions are strings as in the protocol; empty means the current version. Thread-safe and
+ * non-blocking.
  */
 public final class ServedModels {
   private static final List<String> EXTENSIONS =
@@ -58,7 +59,6 @@ public final class ServedModels {
   private final RequestCounters counters;
   private final String serverVersion;
 
-  /** Tells of these. */
   public ServedModels(
       ReadyModels models,
       ManifestResolver manifests,
@@ -74,12 +74,12 @@ public final class ServedModels {
     this.serverVersion = serverVersion;
   }
 
-  /** What clients call models. */
+  /** Returns the resolver of model names and aliases. */
   public ModelNames names() {
     return names;
   }
 
-  /** Name, version and what of Triton's extensions is here. */
+  /** Returns the server's name, version and supported Triton extensions. */
   public ServerMetadataResponse server() {
     return ServerMetadataResponse.newBuilder()
         .setName("rhizome")
@@ -88,20 +88,20 @@ public final class ServedModels {
         .build();
   }
 
-  /** Whether some usable node serves it. */
+  /** Returns whether a usable node serves the model. */
   public boolean isReady(String name, String version) throws MalformedException {
     Target wanted = names.described(name, RequestHead.parseVersion(version));
     return readyVersions(wanted.model()).stream()
         .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
   }
 
-  /** Its metadata; fails with a {@link ModelException}. */
+  /** Returns a model's metadata; fails with a {@link ModelException}. */
   public CompletableFuture<ModelMetadataResponse> metadata(String name, String version)
       throws MalformedException {
     return metadata(names.described(name, RequestHead.parseVersion(version)));
   }
 
-  /** The metadata of what a request is for; fails with a {@link ModelException}. */
+  /** Returns a resolved target's metadata; fails with a {@link ModelException}. */
   public CompletableFuture<ModelMetadataResponse> metadata(Target wanted) {
     if (isOfEngine(wanted.model())) {
       return CompletableFuture.completedFuture(
@@ -116,12 +116,12 @@ public final class ServedModels {
     return manifests.find(wanted.model(), version).thenApply(this::metadata);
   }
 
-  /** Returns whether engines have that model, not nodes themselves. */
+  /** Returns whether an attached engine serves the model. */
   public boolean isOfEngine(String model) {
     return EngineResidency.isOffered(model, membership.get());
   }
 
-  /** Returns whether nodes run a model themselves, by its own name. */
+  /** Returns whether nodes run the model themselves. Does not resolve aliases. */
   public boolean isStored(String model) {
     return EngineResidency.isStored(model, membership.get());
   }
@@ -149,7 +149,7 @@ public final class ServedModels {
     return manifest.engine().equals("pytorch") ? "pytorch_torchscript" : manifest.engine();
   }
 
-  /** Its configuration in Triton's terms; fails with a {@link ModelException}. */
+  /** Returns a model's configuration in Triton's format; fails with a {@link ModelException}. */
   public CompletableFuture<ModelConfig> config(String name, String version)
       throws MalformedException {
     Target wanted = names.described(name, RequestHead.parseVersion(version));
@@ -186,10 +186,11 @@ public final class ServedModels {
   }
 
   /**
-   * How the runs on this node went.
+   * Returns this node's execution statistics.
    *
    * @param name empty for all models that ran here
-   * @throws ModelException {@code NOT_FOUND} where no usable node serves it and it never ran here
+   * @throws ModelException {@code NOT_FOUND} if no usable node serves the model and it never ran
+   *     here
    */
   public ModelStatisticsResponse statistics(String name, String version)
       throws MalformedException, ModelException {
@@ -255,8 +256,8 @@ public final class ServedModels {
   }
 
   /**
-   * The models that usable nodes hold, without those of engines, which speak another protocol;
-   * {@code readyOnly} leaves out those that none serves.
+   * Lists the models of usable nodes, except engine models, which use another protocol. {@code
+   * readyOnly} omits models that no node serves.
    */
   public RepositoryIndexResponse index(boolean readyOnly) {
     SortedMap<ModelKey, Boolean> served = new TreeMap<>();

@@ -25,9 +25,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A site's jobs as clients may see them: a job belongs to the tenant of the key that it came with,
- * and for everybody else there is none of its id. Calls block as those of {@link Jobs} do; any
- * thread but an event loop's.
+ * A tenant's view of the site's jobs. A job belongs to the tenant that submitted it and is
+ * invisible to others. Thread-safe. Blocks like {@link Jobs}, so never call it on an event loop.
  */
 public final class TenantJobs {
   private static final long HEAP_SHARE_OF_RESULTS = 8;
@@ -37,15 +36,15 @@ public final class TenantJobs {
   private final ModelNames names;
   private final JobPlaces places;
 
-  /** Apart from that of requests: who reads results can wait, and must not for ever. */
+  /** Separate from request memory, so that readers of results may wait but never starve. */
   private final InFlightBytes resultMemory =
       new InFlightBytes(Runtime.getRuntime().maxMemory() / HEAP_SHARE_OF_RESULTS, System::nanoTime);
 
   /**
-   * Those jobs.
+   * Creates the view.
    *
-   * @param access says which models a tenant may use, and counts submissions as requests
-   * @param names what clients call models
+   * @param access authorizes models and counts submissions as requests
+   * @param names resolves model aliases
    */
   public TenantJobs(Jobs jobs, Access access, ModelNames names) {
     this.jobs = jobs;
@@ -54,7 +53,7 @@ public final class TenantJobs {
     this.places = new JobPlaces(jobs, access);
   }
 
-  /** A job on its way in, which counts as a request of its tenant until it is closed. */
+  /** A job upload, which counts as one request of its tenant until closed. */
   public static final class Submission implements AutoCloseable {
     private final Jobs.Upload upload;
     private final JobPlaces.Place place;
@@ -89,7 +88,7 @@ public final class TenantJobs {
     }
   }
 
-  /** The id that is written so. */
+  /** Parses a job id. */
   public static JobId id(String text) throws JobException {
     try {
       return new JobId(text);
@@ -99,10 +98,10 @@ public final class TenantJobs {
   }
 
   /**
-   * Where and when items are to run.
+   * Parses a job's placement options.
    *
-   * @param objective as clients write it; empty for the default
-   * @param window as clients write it; empty for all hours
+   * @param objective empty for the default
+   * @param window empty for any time of day
    */
   public static JobPlacement placement(String objective, String window, boolean onMains)
       throws JobException {
@@ -117,9 +116,9 @@ public final class TenantJobs {
   }
 
   /**
-   * What that caller asks for; it comes from where the caller's requests come from.
+   * Creates a job spec with the caller's tenant and origin.
    *
-   * @param expires in whole seconds; zero for the default
+   * @param expires truncated to seconds; zero for the default
    */
   public static JobSpec spec(
       Caller caller,
@@ -149,7 +148,7 @@ public final class TenantJobs {
     return new JobException(JobException.Code.INVALID, String.valueOf(e.getMessage()), e);
   }
 
-  /** See {@link Jobs#upload}; the caller's tenant may use that model now. */
+  /** Checks that the tenant may use the model, then calls {@link Jobs#upload}. */
   public Submission submit(Caller caller, JobSpec spec, int firstItem)
       throws JobException, AccessException {
     if (firstItem < 0) {
@@ -176,7 +175,7 @@ public final class TenantJobs {
     }
   }
 
-  /** The job that the caller calls so. */
+  /** Resolves a job name within the caller's tenant. */
   private JobId named(Caller caller, JobId name) {
     return jobs.named(caller.tenant(), name);
   }
@@ -210,7 +209,7 @@ public final class TenantJobs {
     return jobs.uploaded(named(caller, id), caller.tenant());
   }
 
-  /** The caller's jobs, ordered by what they are called. */
+  /** Lists the caller's jobs, ordered by name. */
   public List<JobStatus> list(Caller caller) throws JobException {
     return jobs.list().stream()
         .filter(status -> owns(caller, status))
@@ -228,9 +227,9 @@ public final class TenantJobs {
   }
 
   /**
-   * Results from that item on.
+   * Returns the results starting at item {@code first}.
    *
-   * @param failedOnly whether only those are wanted that say why their item failed
+   * @param failedOnly whether to return only failed items
    */
   public ResultPages results(Caller caller, JobId id, int first, boolean failedOnly)
       throws JobException {
@@ -241,7 +240,7 @@ public final class TenantJobs {
     return new ResultPages(jobs, job.id(), first, job.items(), failedOnly);
   }
 
-  /** The memory that results take which are being read. */
+  /** Returns the memory budget for results being read. */
   public InFlightBytes resultMemory() {
     return resultMemory;
   }
@@ -251,7 +250,7 @@ public final class TenantJobs {
     return jobs.cancel(status(caller, id).job().id());
   }
 
-  /** See {@link Jobs#retry}; the caller's tenant may use the model still, and run one more job. */
+  /** Checks the tenant's model access and job limit again, then calls {@link Jobs#retry}. */
   public JobStatus retry(Caller caller, JobId id) throws JobException, AccessException {
     JobSpec spec = status(caller, id).job().spec();
     admit(caller, spec).end();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the public doors have in common: what the Open Inference Protocol and Triton's extensions
- * say of models, and what jobs are to a tenant. The doors themselves are the packages below.
+ * Logic shared by the gRPC and REST servers in the subpackages: model metadata for the Open
+ * Inference Protocol and Triton's extensions, and a tenant's view of jobs.
  *
  * <p>Start reading at {@link io.rhizome.node.api.ServedModels}. Depends on {@code access}, {@code
  * jobs}, {@code models}, {@code serving}, {@code telemetry} and {@code protocol}.

@@ -3,30 +3,30 @@ package io.rhizome.node.config;
 
 import java.util.List;
 
-/** A file, variable or flag that cannot be used; the message says where, what and the cure. */
+/** An invalid file, variable or flag. The message names the location, problem and remedy. */
 public final class ConfigException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final String[] problems;
 
-  /** A complaint in one line, meant for the person who can change the file. */
+  /** Reports one problem in one line. */
   public ConfigException(String message) {
     this(List.of(message));
   }
 
-  /** All that is wrong, each in one line. */
+  /** Reports several problems, one per line. */
   public ConfigException(List<String> problems) {
     super(String.join("\n", problems));
     this.problems = problems.toArray(String[]::new);
   }
 
-  /** The same, with what caused it. */
+  /** Reports one problem with its cause. */
   public ConfigException(String message, Throwable cause) {
     super(message, cause);
     this.problems = new String[] {message};
   }
 
-  /** All that is wrong; one or more lines for people. */
+  /** Returns at least one human-readable problem. */
   public List<String> problems() {
     return List.of(problems);
   }

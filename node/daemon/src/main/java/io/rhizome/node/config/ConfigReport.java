@@ -8,12 +8,12 @@ import java.util.Map;
 import java.util.SortedMap;
 
 /**
- * The configuration that a file, the environment and flags make together.
+ * The result of merging the settings file, the environment and flags.
  *
- * @param read what was read; where there are problems, defaults stand in for them
+ * @param read the configuration, with defaults in place of invalid values
  * @param values every known key, in alphabetical order
- * @param problems why this cannot be used, each with its place; none if it can
- * @param warnings what is probably a mistake, but changes nothing
+ * @param problems errors with their locations; empty if the configuration is usable
+ * @param warnings likely mistakes that have no effect
  */
 public record ConfigReport(
     NodeConfig read, List<Value> values, List<String> problems, List<String> warnings) {
@@ -24,9 +24,9 @@ public record ConfigReport(
   }
 
   /**
-   * One key's effective value.
+   * The effective value of a key.
    *
-   * @param text as it was written, paths absolute; empty if it has none
+   * @param text the value as written, with paths made absolute; empty if unset
    * @param origin {@code default}, {@code file}, {@code environment} or {@code flag}
    * @param place {@code file:line}, the variable or the flag; empty for a default
    */
@@ -35,7 +35,7 @@ public record ConfigReport(
   /**
    * Reads the file, then applies the environment, then flags.
    *
-   * @throws ConfigException where the file is absent or is no YAML, and nothing can be said of keys
+   * @throws ConfigException if the file is missing or is not YAML
    */
   public static ConfigReport read(
       Path file, Map<String, String> environment, SortedMap<String, String> flags)
@@ -57,7 +57,7 @@ public record ConfigReport(
     return new ConfigReport(config, values, settings.problems(), settings.warnings());
   }
 
-  /** The configuration to run with; {@link ConfigException} with a line for each problem. */
+  /** Returns the configuration, or throws a {@link ConfigException} listing all problems. */
   public NodeConfig config() {
     if (!problems.isEmpty()) {
       throw new ConfigException(problems);

@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a second node out of a data directory. The kernel lets go of it however this process ends,
- * so a lock left behind by kill -9 is none.
+ * An exclusive lock on a data directory. The kernel releases it when the process ends, so kill -9
+ * leaves no stale lock.
  */
 public final class DirectoryLock implements AutoCloseable {
   private static final String FILE = ".lock";
@@ -26,7 +26,9 @@ public final class DirectoryLock implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Takes the lock, making the directory if need be; {@link ConfigException} if it is in use. */
+  /**
+   * Creates the directory if needed and locks it; throws {@link ConfigException} if it is in use.
+   */
   public static DirectoryLock acquire(Path directory) throws IOException {
     Files.createDirectories(directory);
     FileChannel channel =
@@ -56,7 +58,7 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       return channel.tryLock();
     } catch (OverlappingFileLockException e) {
-      // Held by this very process: as much in use as by another.
+      // A lock held by this process also means that the directory is in use.
       return null;
     }
   }

@@ -7,15 +7,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The shares of a node's Java heap: some for the node itself, two fifths of the rest for requests
- * in flight; images, items and results of jobs, and garbage take what is left.
+ * Divides a node's Java heap: a fixed part for the node and two fifths of the rest for requests in
+ * flight. The remainder is for images, job items and results, and garbage.
  */
 public final class HeapShares {
   private static final long OWN_BYTES = 32 << 20;
 
   /**
-   * For each byte of the largest request. At its peak a request is here three times: as it came, as
-   * tensors, and encoded.
+   * Heap bytes per byte of the largest request. At its peak a request exists three times: as
+   * received, as tensors, and encoded.
    */
   private static final long HEAP_A_BYTE = 5;
 
@@ -30,12 +30,12 @@ public final class HeapShares {
     return Math.max(heapBytes - OWN_BYTES, heapBytes / 4) * 2 / 5;
   }
 
-  /** The largest request that such a heap carries, in whole MiB. */
+  /** Returns the largest request size that a heap supports, rounded down to whole MiB. */
   static long largestRequest(long heapBytes) {
     return Math.max(1, ((heapBytes - OWN_BYTES) / HEAP_A_BYTE) >> 20) << 20;
   }
 
-  /** The heap that a request of that size takes, as {@code RHIZOME_HEAP} has it. */
+  /** Returns the {@code RHIZOME_HEAP} value that a request size requires. */
   static String heapFor(long requestBytes) {
     long bytes = OWN_BYTES + HEAP_A_BYTE * requestBytes;
     return ((bytes + (1 << 20) - 1) >> 20) + "m";
@@ -50,7 +50,7 @@ public final class HeapShares {
     }
     Matcher size = SIZE.matcher(heap.toLowerCase(Locale.ROOT));
     if (!size.matches()) {
-      // Java will refuse it; an absent or empty one stands for the default.
+      // An empty value means the default. The JVM itself rejects a malformed one.
       return ofNode(Map.of("RHIZOME_HEAP", DEFAULT_HEAP));
     }
     return Long.parseLong(size.group(1))

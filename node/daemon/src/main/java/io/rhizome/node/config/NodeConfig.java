@@ -20,36 +20,34 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one node is told. The YAML key of each value is the record path: {@code mesh().port()}
- * is {@code mesh.port}; {@code RHIZOME_MESH_PORT} and {@code --set mesh.port=7710} override it.
+ * A node's configuration. Each value's YAML key is its record path: {@code mesh().port()} is {@code
+ * mesh.port}, which {@code RHIZOME_MESH_PORT} and {@code --set mesh.port=7710} override.
  *
- * @param name {@code node.name}; empty for the one in the roster
+ * @param name {@code node.name}; empty to use the name in the roster
  * @param data {@code data}; the node's directory, absolute
- * @param identity files that say who belongs to the mesh
- * @param mesh the port for peers, TCP and UDP
+ * @param identity the mesh's bootstrap files
+ * @param mesh the TCP and UDP port for peers
  * @param api the gRPC port for clients
- * @param apiPlaintext {@code api.plaintext}; whether the gRPC port speaks plain text, not TLS; true
- *     on loopback unless said otherwise, or unless there is a certificate
- * @param apiTlsPort {@code api.tlsPort}; a second port, same address, for the same services over
- *     TLS; 0 for none
- * @param apiCertificate the certificate of the gRPC port; null for the node's own
- * @param allowModelControl {@code api.allowModelControl}; whether any client may load and unload
- *     models on this node, over gRPC and REST
+ * @param apiPlaintext {@code api.plaintext}; disables TLS on the gRPC port; true by default on
+ *     loopback without a certificate
+ * @param apiTlsPort {@code api.tlsPort}; an additional TLS port on the same address; 0 for none
+ * @param apiCertificate the gRPC port's certificate; null for the node's own
+ * @param allowModelControl {@code api.allowModelControl}; lets clients load and unload models over
+ *     gRPC and REST
  * @param http the HTTP port for clients
- * @param seeds {@code seeds}; mesh addresses of peers to join through, itself allowed among them
- * @param discover {@code mesh.discover} is {@code mdns}, not {@code none}; whether nodes of this
- *     mesh on the local network become seeds
- * @param cell {@code mesh.cell}; the group of nodes, usually of one region, that this one says it
- *     is in; empty while the mesh is one
- * @param labels {@code labels}; free labels; region, site and tier come with admission instead
- * @param executor how models run
- * @param engines {@code engines}; URLs of engines attached to the node, beside those that operators
- *     attach while it runs
- * @param request limits of one request
- * @param transfer limits of what comes from peers
- * @param telemetry what it tells its operators
- * @param policy its part in the mesh's policy
- * @param jobs its part in its site's jobs
+ * @param seeds {@code seeds}; mesh addresses to join through, which may include this node's
+ * @param discover true if {@code mesh.discover} is {@code mdns}, which adds nodes on the local
+ *     network as seeds
+ * @param cell {@code mesh.cell}; this node's group, usually a region; empty if the mesh has no
+ *     cells
+ * @param labels {@code labels}; custom labels; region, site and tier are set at admission instead
+ * @param executor model execution settings
+ * @param engines {@code engines}; URLs of engines, in addition to those attached at run time
+ * @param request per-request limits
+ * @param transfer model download limits
+ * @param telemetry tracing and logging settings
+ * @param policy policy replication settings
+ * @param jobs batch job settings
  */
 public record NodeConfig(
     String name,
@@ -73,7 +71,7 @@ public record NodeConfig(
     Telemetry telemetry,
     Policy policy,
     Jobs jobs) {
-  /** The file's usual name. */
+  /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
   private static final String LOOPBACK = "127.0.0.1";
@@ -89,7 +87,7 @@ public record NodeConfig(
   }
 
   /**
-   * Files of the mesh's founder, absolute.
+   * The absolute paths of the mesh's bootstrap files.
    *
    * @param roster {@code identity.roster}
    * @param meshKey {@code identity.meshKey}
@@ -97,15 +95,15 @@ public record NodeConfig(
   public record IdentityFiles(Path roster, Path meshKey) {}
 
   /**
-   * One listening port.
+   * A listening port.
    *
    * @param bind {@code .bind}; the address to listen on
-   * @param port {@code .port}; 0 for any free one
-   * @param advertise {@code .advertise}; the host that others use to reach it; empty for the
-   *     address that the machine has, whichever that is at the time
+   * @param port {@code .port}; 0 for any free port
+   * @param advertise {@code .advertise}; the host that others connect to; empty for the machine's
+   *     current address
    */
   public record Listen(String bind, int port, String advertise) {
-    /** The address that others are told, given that of the machine. */
+    /** Returns the advertised endpoint, given the machine's current address. */
     public Endpoint advertised(String machine) {
       return new Endpoint(advertise.isEmpty() ? machine : advertise, port);
     }
@@ -127,10 +125,10 @@ public record NodeConfig(
   }
 
   /**
-   * The files of a certificate that the operator provides, as absolute paths.
+   * The absolute paths of an operator-provided certificate.
    *
-   * @param certificate {@code .certificate}; the chain as PEM, the server's own certificate first
-   * @param key {@code .key}; its private key as PEM; the same file unless said otherwise
+   * @param certificate {@code .certificate}; the PEM chain, leaf first
+   * @param key {@code .key}; the PEM private key; defaults to the certificate file
    */
   public record PemFiles(Path certificate, Path key) {}
 
@@ -173,34 +171,35 @@ public record NodeConfig(
       int workers, int queue, DeviceChoice device, @Nullable Path onnxLibraries) {}
 
   /**
-   * Limits of one request.
+   * Per-request limits.
    *
-   * @param defaultTimeout {@code request.defaultTimeout}; where the client sends no deadline
-   * @param maxBytes {@code request.maxBytes}; largest encoded message
-   * @param streamIdleTimeout {@code request.streamIdleTimeout}; after that time a stream on which
-   *     nothing moves ends
+   * @param defaultTimeout {@code request.defaultTimeout}; applies if the client sends no deadline
+   * @param maxBytes {@code request.maxBytes}; the largest encoded message
+   * @param streamIdleTimeout {@code request.streamIdleTimeout}; ends a stream that is idle this
+   *     long
    */
   public record RequestLimits(Duration defaultTimeout, int maxBytes, Duration streamIdleTimeout) {}
 
   /**
-   * The node's part in the mesh's policy.
+   * Policy replication settings.
    *
-   * @param replaceVoterAfter {@code policy.replaceVoterAfter}; how long a voter must have been gone
-   *     until another node gets its vote
+   * @param replaceVoterAfter {@code policy.replaceVoterAfter}; the time after which an unreachable
+   *     voter is replaced
    */
   public record Policy(Duration replaceVoterAfter) {}
 
   /**
-   * The node's part in its site's jobs.
+   * Batch job settings.
    *
-   * @param enabled {@code jobs.enabled}; whether it takes part
-   * @param port {@code jobs.port}; where other nodes of the site find its store, once there are
-   *     jobs; the port after {@code mesh.port} unless said otherwise
-   * @param dataPort {@code jobs.dataPort}; where they send data to; the next one
-   * @param maxBytes {@code jobs.maxBytes}; how much the inputs of all jobs may take here
-   * @param forced {@code jobs.forced}; whether each claim and result is forced to disk, too
-   * @param forgetNodeAfter {@code jobs.forgetNodeAfter}; how long a node must be gone until a site
-   *     of three or more counts it no more
+   * @param enabled {@code jobs.enabled}; whether the node takes part in its site's jobs
+   * @param port {@code jobs.port}; the job store's discovery port, opened once there are jobs;
+   *     defaults to {@code mesh.port} + 1
+   * @param dataPort {@code jobs.dataPort}; the job store's data port; defaults to {@code mesh.port}
+   *     + 2
+   * @param maxBytes {@code jobs.maxBytes}; the limit on all job inputs on this node
+   * @param forced {@code jobs.forced}; also syncs every claim and result to disk
+   * @param forgetNodeAfter {@code jobs.forgetNodeAfter}; the time after which a site of three or
+   *     more nodes drops an absent node
    */
   public record Jobs(
       boolean enabled,
@@ -211,30 +210,29 @@ public record NodeConfig(
       Duration forgetNodeAfter) {}
 
   /**
-   * Limits of what comes from peers.
+   * Model download limits.
    *
-   * @param maxRate {@code transfer.maxRate}; bytes of models a second, 0 for no cap
+   * @param maxRate {@code transfer.maxRate}; bytes per second, 0 for no limit
    */
   public record Transfer(long maxRate) {}
 
   /**
-   * Traces and logs for operators.
+   * Tracing and logging settings.
    *
-   * @param otlp {@code telemetry.otlp}; where spans are sent over OTLP/HTTP, such as {@code
-   *     http://collector:4318}; empty for no tracing
-   * @param jsonLogs {@code log.format} is {@code json}, not {@code text}
-   * @param slowRequests {@code log.slowRequests}; how long a request takes at least to be logged;
-   *     zero to log none
+   * @param otlp {@code telemetry.otlp}; the OTLP/HTTP collector, such as {@code
+   *     http://collector:4318}; empty to disable tracing
+   * @param jsonLogs true if {@code log.format} is {@code json}
+   * @param slowRequests {@code log.slowRequests}; the threshold for logging a request; zero to
+   *     disable
    */
   public record Telemetry(String otlp, boolean jsonLogs, Duration slowRequests) {}
 
   /**
    * Reads the file, then applies the environment, then flags.
    *
-   * @param file the YAML file; relative paths in it start at its directory
-   * @param environment such as {@link System#getenv()}
-   * @param flags dotted keys and values
-   * @throws ConfigException naming line (or variable, or flag), key and cure
+   * @param file the YAML file; relative paths are resolved against its directory
+   * @param flags values by dotted key
+   * @throws ConfigException naming the line, variable or flag, the key and the remedy
    */
   public static NodeConfig load(
       Path file, Map<String, String> environment, SortedMap<String, String> flags)
@@ -327,7 +325,7 @@ public record NodeConfig(
     return certificate == null ? null : new PemFiles(certificate, key == null ? certificate : key);
   }
 
-  /** Plain text is for loopback; elsewhere somebody must ask for it, and is told what it means. */
+  /** Plaintext is the default only on loopback. Enabling it elsewhere causes a warning. */
   private static boolean plaintext(Settings settings, String name) {
     String bind = settings.text(name + ".bind", LOOPBACK);
     boolean onLoopback = isLoopback(bind);
@@ -357,7 +355,7 @@ public record NodeConfig(
     try {
       return InetAddress.getByName(bind).isLoopbackAddress();
     } catch (UnknownHostException e) {
-      // Listening will fail with that; until then, the careful answer.
+      // Binding will report the error. Until then, assume that the port is exposed.
       return false;
     }
   }

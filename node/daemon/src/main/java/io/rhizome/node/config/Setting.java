@@ -4,15 +4,15 @@ package io.rhizome.node.config;
 import java.util.Locale;
 
 /**
- * One value as it was written somewhere.
+ * A raw value with its source.
  *
- * @param text its text; entries of a list joined by commas
- * @param where the start of a complaint about it, such as {@code rhizome.yaml:7: }
- * @param list whether it was written as a YAML list
- * @param origin what kind of place that was
+ * @param text the value; list entries are joined by commas
+ * @param where the prefix for error messages, such as {@code rhizome.yaml:7: }
+ * @param list whether the value was a YAML list
+ * @param origin the kind of source
  */
 record Setting(String text, String where, boolean list, Origin origin) {
-  /** Where values come from; later ones win. */
+  /** The sources of values, in increasing precedence. */
   enum Origin {
     DEFAULT,
     FILE,
@@ -41,7 +41,7 @@ record Setting(String text, String where, boolean list, Origin origin) {
     return new Setting(text, "", false, Origin.DEFAULT);
   }
 
-  /** The place itself, such as {@code rhizome.yaml:7}; empty for a default. */
+  /** Returns the location, such as {@code rhizome.yaml:7}; empty for a default. */
   String place() {
     return where.isEmpty() ? "" : where.substring(0, where.length() - 2);
   }

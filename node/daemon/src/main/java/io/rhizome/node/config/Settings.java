@@ -25,14 +25,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by dotted key from a file, the environment and flags; the later wins. Every key that is
- * asked for is known; {@link #finish} complains of the others. A value that cannot be used is a
- * problem, and its default takes its place, so that one reading finds every problem.
+ * Values by dotted key from a file, the environment and flags, in increasing precedence. Reading a
+ * key marks it as known; {@link #finish} reports the others. An invalid value is recorded as a
+ * problem and replaced by its default, so one pass finds all problems.
  */
 final class Settings {
   private static final String PREFIX = "RHIZOME_";
 
-  /** Variables of the launcher, the log and other commands: no settings, though they look so. */
+  /** Variables that share the prefix but belong to the launcher, logging or CLI commands. */
   private static final List<String> OTHERS =
       List.of(
           "RHIZOME_API_KEY",
@@ -86,7 +86,7 @@ final class Settings {
     return value(key, absent, absent, "one value", text -> text);
   }
 
-  /** A name that commands print; empty where the key is absent. */
+  /** Reads a printable name; empty if the key is absent. */
   String name(String key) {
     return value(
         key,
@@ -151,7 +151,7 @@ final class Settings {
         Settings::parseDuration);
   }
 
-  /** A duration, or zero for {@code off}, which is what an absent key stands for. */
+  /** Reads a duration; zero for {@code off}, the default. */
   Duration durationOrOff(String key) {
     return value(
         key,
@@ -191,7 +191,7 @@ final class Settings {
         });
   }
 
-  /** Bytes a second; 0 for no cap, which is what an absent key stands for. */
+  /** Reads bytes per second; the default, 0, means no limit. */
   long rate(String key) {
     return value(
         key,
@@ -218,7 +218,7 @@ final class Settings {
     return shift >= 0 && amount <= Long.MAX_VALUE >> shift ? amount << shift : null;
   }
 
-  /** One of these; the first where the key is absent. */
+  /** Reads one of the choices. The first is the default. */
   String choice(String key, List<String> choices) {
     return value(
         key,
@@ -244,7 +244,7 @@ final class Settings {
         });
   }
 
-  /** An http or https URL; empty where the key is absent. */
+  /** Reads an http or https URL; empty if the key is absent. */
   String url(String key) {
     return value(key, "", "", "a URL such as http://collector:4318", Settings::parseUrl);
   }
@@ -281,7 +281,7 @@ final class Settings {
     return texts(key, text -> parseUrl(text) != null, expected);
   }
 
-  /** A list of texts, each of which must pass. */
+  /** Reads a list of strings and validates each entry. */
   List<String> texts(String key, Predicate<String> each, String expected) {
     Setting setting = find(key);
     effective.put(key, setting == null ? Setting.absent("") : setting);
@@ -297,7 +297,7 @@ final class Settings {
     return texts;
   }
 
-  /** The usable value of a key, else what stands for an absent one. */
+  /** Parses a key's value. Returns the default if the value is absent or invalid. */
   private <T> T value(
       String key,
       T absent,
@@ -318,7 +318,7 @@ final class Settings {
     return parsed;
   }
 
-  /** All keys below a prefix that ends with a dot, whatever they are called. */
+  /** Reads all keys with a prefix, which must end with a dot. */
   SortedMap<String, Setting> below(String prefix) {
     SortedMap<String, Setting> found = new TreeMap<>();
     values.forEach(
@@ -342,14 +342,14 @@ final class Settings {
     return found;
   }
 
-  /** Adds a problem with one value, whose place stands before the complaint. */
-  void problem(Setting setting, String complaint) {
-    problems.add(setting.where() + complaint);
+  /** Records a problem, prefixed with the value's location. */
+  void problem(Setting setting, String message) {
+    problems.add(setting.where() + message);
   }
 
-  /** Adds a problem with the value of a key, as it was found or left out. */
-  void problem(String key, String complaint) {
-    problem(effective.getOrDefault(key, Setting.absent("")), complaint);
+  /** Records a problem with a key's effective value. */
+  void problem(String key, String message) {
+    problem(effective.getOrDefault(key, Setting.absent("")), message);
   }
 
   /** Adds a warning about the value of a key, once. */
@@ -360,14 +360,14 @@ final class Settings {
     }
   }
 
-  /** Values that are allowed but hardly meant, and variables that look like misspelt settings. */
+  /** Returns warnings about suspicious values and probably misspelt variables. */
   List<String> warnings() {
     List<String> all = new ArrayList<>(warnings);
     all.addAll(strayVariables());
     return all;
   }
 
-  /** Complains of keys that nobody asked for. */
+  /** Reports keys that were never read as unknown. */
   void finish() {
     for (Map.Entry<String, Setting> entry : values.entrySet()) {
       String key = entry.getKey();
@@ -392,7 +392,7 @@ final class Settings {
     }
   }
 
-  /** Every problem so far, each with its place. */
+  /** Returns the problems so far, each with its location. */
   List<String> problems() {
     return problems;
   }
@@ -402,7 +402,7 @@ final class Settings {
     return effective;
   }
 
-  /** Variables that no key has, but that look as if they were meant for one. */
+  /** Returns warnings for unknown variables that resemble a setting. */
   private List<String> strayVariables() {
     SortedSet<String> names = new TreeSet<>();
     known.forEach(key -> names.add(variable(key)));
@@ -412,7 +412,8 @@ final class Settings {
       if (ours && !name.startsWith(variable("labels."))) {
         Suggestions.of(name.substring(PREFIX.length()), suffixes(names))
             .ifPresent(
-                near -> stray.add(name + ": no key has it; did you mean '" + PREFIX + near + "'?"));
+                near ->
+                    stray.add(name + ": unknown setting; did you mean '" + PREFIX + near + "'?"));
       }
     }
     return stray;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a node is told by its YAML file, its environment and its flags.
+ * A node's configuration from its YAML file, environment and flags.
  *
- * <p>Start reading at {@link io.rhizome.node.config.NodeConfig}. Depends on value types of {@code
- * io.rhizome.gossip} only; every other package of the node may read it.
+ * <p>Start reading at {@link io.rhizome.node.config.NodeConfig}. Depends only on value types and
+ * parsing helpers; every other package of the node may use it.
  */
 @NullMarked
 package io.rhizome.node.config;

@@ -5,9 +5,9 @@ import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What addresses this machine has now. Any thread; does not block for long. */
+/** The machine's current network addresses. Thread-safe; blocks only briefly. */
 public interface Interfaces {
-  /** The address from which packets leave by the default route; null where there is none. */
+  /** Returns the source address of the default route; null if there is none. */
   @Nullable InetAddress routed(boolean ipv6);
 
   /** All addresses of interfaces that are up, in a stable order. */

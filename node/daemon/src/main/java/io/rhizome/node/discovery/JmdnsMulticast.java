@@ -27,7 +27,7 @@ final class JmdnsMulticast implements Multicast {
       text.put(MESH, mesh);
       text.put(NODE, node);
       String name = node.substring(0, Math.min(node.length(), NAME_CHARACTERS));
-      dns.addServiceListener(TYPE, new Heard(dns, listener));
+      dns.addServiceListener(TYPE, new Resolver(dns, listener));
       dns.registerService(ServiceInfo.create(TYPE, name, port, 0, 0, text));
       return dns;
     } catch (IOException | RuntimeException e) {
@@ -36,16 +36,16 @@ final class JmdnsMulticast implements Multicast {
     }
   }
 
-  private record Heard(JmDNS dns, Listener listener) implements ServiceListener {
+  private record Resolver(JmDNS dns, Listener listener) implements ServiceListener {
     @Override
     public void serviceAdded(ServiceEvent event) {
-      // Without waiting; what comes is resolved below.
+      // The result arrives in serviceResolved.
       dns.requestServiceInfo(event.getType(), event.getName());
     }
 
     @Override
     public void serviceRemoved(ServiceEvent event) {
-      // A seed that is gone may come back.
+      // Keep the seed, because the node may return.
     }
 
     @Override

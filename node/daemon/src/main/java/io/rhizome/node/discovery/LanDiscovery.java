@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds nodes of the same mesh on the local network by multicast DNS (RFC 6762, 6763), and lets
- * them find this one. Where there is no multicast that is said once, and the configured seeds
- * remain. Works on a thread of its own; any thread may call.
+ * Announces this node and discovers others of the same mesh by multicast DNS (RFC 6762, 6763). If
+ * multicast is unavailable, logs one warning and keeps the configured seeds. Thread-safe; runs on
+ * its own thread.
  */
 public final class LanDiscovery implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LanDiscovery.class);
@@ -27,15 +27,15 @@ public final class LanDiscovery implements AutoCloseable {
   private final LanSeeds seeds;
   private final ExecutorService worker;
   private @Nullable AutoCloseable open;
-  private boolean complained;
+  private boolean warned;
 
   /**
-   * Nothing is said or heard until {@link #at}.
+   * Creates a discovery that stays idle until {@link #at}.
    *
-   * @param mesh tells meshes on one network apart
+   * @param mesh the mesh id, which separates meshes on one network
    * @param self this node's id
-   * @param configured seeds that are there in any case
-   * @param seeds is told of all seeds whenever there are new ones, on any thread; must not block
+   * @param configured seeds that are always included
+   * @param seeds receives the full list after each change, on any thread; must not block
    */
   public LanDiscovery(
       String mesh, String self, List<Endpoint> configured, Consumer<List<Endpoint>> seeds) {
@@ -61,11 +61,11 @@ public final class LanDiscovery implements AutoCloseable {
             });
   }
 
-  /** This node is reached there from now on, an address literal. */
+  /** Starts announcing this node at an IP address, replacing any previous address. */
   public void at(Endpoint address) {
     run(
         () -> {
-          shut();
+          closeSession();
           open(address);
         });
   }
@@ -76,18 +76,18 @@ public final class LanDiscovery implements AutoCloseable {
       open = multicast.open(mesh, self, at, address.port(), seeds);
       log.info("looking for nodes of this mesh by multicast from {}", address.host());
     } catch (IOException e) {
-      if (!complained) {
+      if (!warned) {
         log.warn(
-            "no multicast from {}, so that nodes nearby are not found by themselves; the"
+            "no multicast from {}, so local nodes cannot be discovered; the"
                 + " configured seeds are used: {}",
             address.host(),
             e.getMessage());
       }
-      complained = true;
+      warned = true;
     }
   }
 
-  private void shut() {
+  private void closeSession() {
     AutoCloseable old = open;
     open = null;
     if (old != null) {
@@ -107,10 +107,10 @@ public final class LanDiscovery implements AutoCloseable {
     }
   }
 
-  /** Does not wait: the goodbyes take seconds, and none of the others needs them. */
+  /** Returns at once: mDNS goodbyes take seconds, and peers do not need them. */
   @Override
   public void close() {
-    run(this::shut);
+    run(this::closeSession);
     worker.shutdown();
   }
 }

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Those of one mesh that were heard on the local network, as seeds beside the configured ones. The
- * latest 64 nodes; one that is not heard any more stays, since it may come back. Any thread.
+ * Merges the configured seeds with the 64 most recently discovered nodes of a mesh. Silent nodes
+ * are kept because they may return. Thread-safe.
  */
 final class LanSeeds implements Multicast.Listener {
   static final int MAX_NODES = 64;
@@ -22,7 +22,7 @@ final class LanSeeds implements Multicast.Listener {
   private final Consumer<List<Endpoint>> seeds;
   private final Map<String, Endpoint> found = new LinkedHashMap<>();
 
-  /** Calls {@code seeds} with all of them, each time that there are others. */
+  /** Creates a list that passes all seeds to {@code seeds} after each change. */
   LanSeeds(String mesh, String self, List<Endpoint> configured, Consumer<List<Endpoint>> seeds) {
     this.mesh = mesh;
     this.self = self;

@@ -5,26 +5,26 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 
-/** Says on the local network who is here and hears who else is; lossy, and anybody may lie. */
+/** Sends and receives announcements on the local network. Lossy and unauthenticated. */
 interface Multicast {
-  /** Takes what is heard, on any thread; must not block. */
+  /** Receives announcements on any thread. Must not block. */
   interface Listener {
     /**
-     * A node says that it is there.
+     * Handles a node's announcement.
      *
-     * @param mesh the mesh that it says it is of
-     * @param node who it says it is
-     * @param at its addresses
-     * @param port of gossip
+     * @param mesh the claimed mesh id
+     * @param node the claimed node id
+     * @param at the node's addresses
+     * @param port the gossip port
      */
     void heard(String mesh, String node, List<InetAddress> at, int port);
   }
 
   /**
-   * Starts to say so and to listen; may block for seconds.
+   * Starts announcing and listening. May block for seconds.
    *
-   * @return ends both
-   * @throws IOException where that address has no multicast
+   * @return a handle that stops both
+   * @throws IOException if the address does not support multicast
    */
   AutoCloseable open(String mesh, String node, InetAddress at, int port, Listener listener)
       throws IOException;

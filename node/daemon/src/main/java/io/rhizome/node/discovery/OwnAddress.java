@@ -15,10 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * By which address others reach this machine, where nobody said: that of the default route, else
- * the first private one, else the first that is not of this machine alone. Looked at again every 5
- * s, since a lease may end. Without any address it stays what it was, at first loopback. Any
- * thread.
+ * Selects the address to advertise if none is configured: the default route's source address, else
+ * the first private address, else the first routable one. Checks again every 5 s, because a DHCP
+ * lease may end. Without any address it keeps the previous one, initially loopback. Thread-safe.
  */
 public final class OwnAddress implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OwnAddress.class);
@@ -31,9 +30,9 @@ public final class OwnAddress implements AutoCloseable {
   private @Nullable ScheduledExecutorService watch;
 
   /**
-   * Looks once.
+   * Selects the initial address.
    *
-   * @param ipv6 whether an IPv6 address will do where there is no IPv4 one
+   * @param ipv6 whether to fall back to IPv6
    */
   public OwnAddress(Interfaces interfaces, boolean ipv6) {
     this.interfaces = interfaces;
@@ -41,12 +40,12 @@ public final class OwnAddress implements AutoCloseable {
     this.host = choose().map(InetAddress::getHostAddress).orElse(LOOPBACK);
   }
 
-  /** The latest, as a literal. */
+  /** Returns the current address as a literal. */
   public String host() {
     return host;
   }
 
-  /** From now on calls back, on a thread of its own, each time that it has changed. */
+  /** Starts a thread that invokes the callback after each address change. */
   public synchronized void watch(Runnable onChange) {
     if (watch != null) {
       throw new IllegalStateException("watched already");
@@ -64,7 +63,7 @@ public final class OwnAddress implements AutoCloseable {
             () -> look(onChange), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Looks now; calls back where it has changed. */
+  /** Checks the address and invokes the callback if it changed. */
   void look(Runnable onChange) {
     try {
       String found = choose().map(InetAddress::getHostAddress).orElse(host);
@@ -74,7 +73,7 @@ public final class OwnAddress implements AutoCloseable {
         onChange.run();
       }
     } catch (RuntimeException e) {
-      log.error("the address of this machine could not be looked at", e);
+      log.error("cannot determine this machine's address", e);
     }
   }
 

@@ -12,10 +12,10 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** As the operating system says. */
+/** Reads the addresses from the operating system. */
 public final class SystemInterfaces implements Interfaces {
-  // Addresses for documentation, RFC 5737 and RFC 3849: no network is more specific than the
-  // default route for them. Connecting a datagram socket sends nothing; it picks a route.
+  // Documentation addresses (RFC 5737, RFC 3849), which match only the default route. Connecting a
+  // datagram socket selects a route without sending anything.
   private static final String ANYWHERE_IPV4 = "192.0.2.1";
   private static final String ANYWHERE_IPV6 = "2001:db8::1";
   private static final int ANY_PORT = 9;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * By which address others reach this machine, and which nodes there are on its network without
- * anyone having named them.
+ * Discovery of this machine's address and of other nodes on the local network.
  *
  * <p>Start reading at {@link io.rhizome.node.discovery.OwnAddress}, then {@link
- * io.rhizome.node.discovery.LanDiscovery}. Nothing found here is trusted: it only says where to
- * send sealed packets, which others cannot read or answer. Depends on gossip's value types and
+ * io.rhizome.node.discovery.LanDiscovery}. Results are untrusted: they are only destinations for
+ * encrypted packets, which outsiders cannot read or answer. Depends on gossip's value types and
  * JmDNS.
  */
 @NullMarked

@@ -14,16 +14,15 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * What tells a whole file from a damaged one: a SHA-256, or for small files of a repository the id
- * that Git gives them, a SHA-1 of their size and content.
+ * A file's SHA-256 or, for small repository files, its Git blob id (SHA-1 of size and content).
  *
- * @param git whether it is Git's
+ * @param git whether the value is a Git blob id
  * @param hex lower-case hexadecimal
  */
 public record Checksum(boolean git, String hex) {
   private static final Pattern SHA_256 = Pattern.compile("[0-9a-f]{64}");
 
-  /** Reads a SHA-256; {@link IllegalArgumentException} if it is none. */
+  /** Parses a SHA-256; throws {@link IllegalArgumentException} if it is malformed. */
   public static Checksum sha256(String hex) {
     String lower = hex.toLowerCase(java.util.Locale.ROOT);
     if (!SHA_256.matcher(lower).matches()) {

@@ -12,8 +12,8 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * One file from a web server, which goes on where an earlier attempt broke off, in this run or
- * another. What has arrived lies beside the target, with the suffix {@code .part}.
+ * Downloads a file and resumes interrupted attempts, including those of earlier runs. Partial data
+ * is stored next to the target with the suffix {@code .part}.
  */
 final class FileDownload {
   private static final int BUFFER_BYTES = 64 << 10;
@@ -45,7 +45,7 @@ final class FileDownload {
         attempts = Files.exists(part) && Files.size(part) > before ? 0 : attempts + 1;
         if (attempts == MAX_ATTEMPTS_WITHOUT_PROGRESS) {
           throw new HubException(
-              "%s broke off: %s; run the command again to go on"
+              "%s was interrupted: %s; run the command again to resume"
                   .formatted(address, e.getMessage()));
         }
       }
@@ -62,7 +62,7 @@ final class FileDownload {
     HttpURLConnection connection = web.get(address, offset);
     int status = connection.getResponseCode();
     if (status == 416) {
-      return; // All of it has arrived before, or the checksum will tell.
+      return; // Already complete, or else the checksum will fail.
     }
     if (status != HttpURLConnection.HTTP_OK && status != HttpURLConnection.HTTP_PARTIAL) {
       throw HubErrors.of(address, status);

@@ -19,7 +19,7 @@ public final class HubClient {
   private static final String DEFAULT_ENDPOINT = "https://huggingface.co";
   private static final String LICENCE_TAG = "license:";
 
-  /** The hub counts a copy in another format among the quantized ones. */
+  /** The hub also tags format conversions as quantized. */
   private static final String ORIGINAL_TAG = "base_model:quantized:";
 
   /** A listing of 10,000 files has 2 MB. */
@@ -95,7 +95,7 @@ public final class HubClient {
     }
   }
 
-  /** Fetches a file of a repository into a folder, under its own name; returns where it lies. */
+  /** Downloads a repository file into a folder under its own name and returns the path. */
   public Path fetch(HubSnapshot snapshot, HubFile file, Path folder, Progress progress)
       throws IOException {
     URI address =
@@ -117,7 +117,7 @@ public final class HubClient {
     try {
       return new URI(endpoint + path.replace(" ", "%20"));
     } catch (URISyntaxException e) {
-      throw new HubException("'" + endpoint + path + "' is no address");
+      throw new HubException("'" + endpoint + path + "' is not a valid URL");
     }
   }
 }

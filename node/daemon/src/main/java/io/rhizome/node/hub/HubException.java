@@ -7,7 +7,6 @@ import java.io.IOException;
 public final class HubException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** A reason in one line. */
   public HubException(String message) {
     super(message);
   }

@@ -2,11 +2,11 @@
 package io.rhizome.node.hub;
 
 /**
- * One file of a repository.
+ * A file in a repository.
  *
- * @param path its path in the repository
- * @param bytes its size
- * @param checksum what its content must have
+ * @param path the path within the repository
+ * @param bytes the size
+ * @param checksum the expected checksum
  */
 public record HubFile(String path, long bytes, Checksum checksum) {
   /** The file of that name in the same folder. */

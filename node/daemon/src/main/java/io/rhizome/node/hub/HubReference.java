@@ -15,7 +15,7 @@ public record HubReference(String repository, String revision) {
   private static final Pattern FORM =
       Pattern.compile("hf://(" + NAME + "/" + NAME + ")(?:@([A-Za-z0-9][A-Za-z0-9._/-]{0,95}))?/?");
 
-  /** Reads one; {@link IllegalArgumentException} says what is wrong. */
+  /** Parses a reference; throws {@link IllegalArgumentException} if it is malformed. */
   public static HubReference parse(String text) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {

@@ -26,7 +26,7 @@ public record HubSnapshot(
   /** Paths at which exporters put the full-precision file. */
   private static final List<String> USUAL = List.of("onnx/model.onnx", "model.onnx");
 
-  /** Formats that run code of whoever wrote them when they are opened. */
+  /** Formats that can execute arbitrary code when loaded. */
   private static final List<String> PICKLED =
       List.of(".bin", ".pt", ".pth", ".ckpt", ".pkl", ".pickle", ".joblib");
 
@@ -39,7 +39,7 @@ public record HubSnapshot(
     return files.stream().anyMatch(file -> file.path().equals(path));
   }
 
-  /** The file of that path; {@link HubException} lists what there is instead. */
+  /** Returns the file at a path, or throws a {@link HubException} that lists the ONNX files. */
   public HubFile file(String path) throws HubException {
     for (HubFile file : files) {
       if (file.path().equals(path)) {
@@ -49,7 +49,7 @@ public record HubSnapshot(
     throw new HubException("%s has no file '%s'; it has %s".formatted(repository, path, models()));
   }
 
-  /** A file that lies in the same folder as another. */
+  /** Returns a sibling of a file. */
   public HubFile beside(HubFile file, String name) throws HubException {
     return file(file.sibling(name));
   }
@@ -68,7 +68,7 @@ public record HubSnapshot(
                 .formatted(wanted, remedy()));
       }
       if (!lower.endsWith(ONNX)) {
-        throw new HubException("'%s' is no ONNX file; %s".formatted(wanted, remedy()));
+        throw new HubException("'%s' is not an ONNX file; %s".formatted(wanted, remedy()));
       }
       return file(wanted);
     }
@@ -92,7 +92,10 @@ public record HubSnapshot(
     return files.stream().map(HubFile::path).filter(path -> path.endsWith(ONNX)).toList();
   }
 
-  /** Optimum finds the task by itself, except for rankings, which it knows as classifications. */
+  /**
+   * Returns export instructions. Optimum infers the task, except that ranking must be given as
+   * classification.
+   */
   private String remedy() {
     return "export it: pip install 'optimum[onnxruntime]' sentence-transformers"
         + " && optimum-cli export onnx --model "

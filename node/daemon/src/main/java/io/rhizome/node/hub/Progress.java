@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.hub;
 
-/** Hears how much of a file has arrived. */
+/** A listener for download progress. */
 @FunctionalInterface
 public interface Progress {
   /** The total is 0 until it is known. */

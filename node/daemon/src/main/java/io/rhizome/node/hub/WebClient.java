@@ -8,9 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * GET requests that follow redirects and never hang: a server that sends nothing for half a minute
- * ends the call. The token goes to the hub only, not to servers that it redirects to, nor to
- * others.
+ * Sends GET requests, following redirects, with a 30 s read timeout. Sends the token only to the
+ * hub, never to other servers or redirect targets.
  */
 final class WebClient {
   private static final int CONNECT_TIMEOUT_MILLIS = 20_000;
@@ -28,7 +27,7 @@ final class WebClient {
     this.token = token;
   }
 
-  /** The answer from that byte on, whatever its status; the caller closes its stream. */
+  /** Requests a resource from an offset. The caller checks the status and closes the stream. */
   HttpURLConnection get(URI address, long offset) throws IOException {
     URI next = address;
     for (int i = 0; i <= MAX_REDIRECTS; i++) {
@@ -52,7 +51,7 @@ final class WebClient {
 
   private static HttpURLConnection open(URI address, long offset) throws IOException {
     if (!"http".equals(address.getScheme()) && !"https".equals(address.getScheme())) {
-      throw new HubException("'" + address + "' is no address of a web server");
+      throw new HubException("'" + address + "' is not an http or https URL");
     }
     HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection();
     connection.setInstanceFollowRedirects(false);

@@ -16,10 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets an admin call that changes something, and one that reads all of policy, through only with an
- * operator's proof. The handler does not even start before the first message has been checked.
- * Other services, admin calls that only read, and proposals, which prove themselves, pass; but
- * where such a call comes with a proof, that is checked too.
+ * Requires an operator's proof for admin calls that change state or read the whole policy. The
+ * handler starts only after the first message is verified. Other services, read-only admin calls
+ * and proposals, which carry their own signature, need no proof. A proof sent with an open admin
+ * call is still verified.
  */
 public final class AdminGuard implements ServerInterceptor {
   private static final List<String> GUARDED =
@@ -41,7 +41,7 @@ public final class AdminGuard implements ServerInterceptor {
 
   private final OperatorProofs proofs;
 
-  /** Guards with these proofs, the same that answer {@code Challenge}. */
+  /** Creates a guard. {@code proofs} must be the instance that answers {@code Challenge}. */
   public AdminGuard(OperatorProofs proofs) {
     this.proofs = proofs;
   }
@@ -58,7 +58,7 @@ public final class AdminGuard implements ServerInterceptor {
     }
     byte[] operator = headers.get(ProofHeaders.OPERATOR);
     byte[] nonce = headers.get(ProofHeaders.NONCE);
-    // Whoever cannot have a proof gets no message in.
+    // Reject what the headers already rule out, before reading any message.
     Status status =
         operator == null || nonce == null || !headers.containsKey(ProofHeaders.SIGNATURE)
             ? Status.UNAUTHENTICATED.withDescription(
@@ -69,16 +69,16 @@ public final class AdminGuard implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     call.request(1);
-    return new Checking<>(call, headers, next);
+    return new VerifyingListener<>(call, headers, next);
   }
 
-  /** True if the call comes with a proof, good or bad, that this guard will check. */
+  /** Returns whether the call carries a proof, valid or not, that this guard would verify. */
   public boolean wouldCheck(MethodDescriptor<?, ?> method, Metadata headers) {
     return GUARDED.contains(String.valueOf(method.getServiceName()))
         && headers.containsKey(ProofHeaders.OPERATOR);
   }
 
-  /** True if the call names the key of an operator of this mesh; its proof may be good or bad. */
+  /** Returns whether the call names an operator's key. Does not verify the proof. */
   public boolean isByOperator(MethodDescriptor<?, ?> method, Metadata headers) {
     byte[] operator = headers.get(ProofHeaders.OPERATOR);
     return wouldCheck(method, headers) && operator != null && proofs.isOperator(operator);
@@ -97,15 +97,15 @@ public final class AdminGuard implements ServerInterceptor {
     return proofs.verify(method, nonce, operator, signature, message.toByteArray());
   }
 
-  /** Holds the handler back until the first message proves itself. */
-  private final class Checking<Q, R> extends ServerCall.Listener<Q> {
+  /** Delays the handler until the first message is verified. */
+  private final class VerifyingListener<Q, R> extends ServerCall.Listener<Q> {
     private final ServerCall<Q, R> call;
     private final Metadata headers;
     private final ServerCallHandler<Q, R> next;
     private ServerCall.@Nullable Listener<Q> handler;
     private boolean closed;
 
-    Checking(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    VerifyingListener(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       this.call = call;
       this.headers = headers;
       this.next = next;
@@ -168,9 +168,9 @@ public final class AdminGuard implements ServerInterceptor {
     }
   }
 
-  /** The guard asked for the first message already; the handler's first request pays that back. */
+  /** Subtracts the message that the guard requested from the handler's first request. */
   private static final class OneAlreadyRequested<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private boolean paidBack;
+    private boolean subtracted;
 
     OneAlreadyRequested(ServerCall<Q, R> call) {
       super(call);
@@ -179,8 +179,8 @@ public final class AdminGuard implements ServerInterceptor {
     @Override
     public void request(int messages) {
       int more = messages;
-      if (!paidBack && more > 0) {
-        paidBack = true;
+      if (!subtracted && more > 0) {
+        subtracted = true;
         more--;
       }
       if (more > 0) {

@@ -6,22 +6,22 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Who belongs to this mesh, in which role, with which key and labels. Any thread; does not block.
- * Answers may change between calls: ask each time, keep nothing.
+ * The mesh's members with their roles, keys and labels. Thread-safe and non-blocking. Results may
+ * change at any time, so do not cache them.
  */
 public interface AdmittedMembers {
-  /** Whether this key may act as a node: gossip, forward, fetch. */
+  /** Returns whether a key may act as a node: gossip, forward and fetch. */
   boolean isNode(NodeId id);
 
-  /** Whether this key may change what nodes do, and sign models. */
+  /** Returns whether a key may administer nodes and sign models. */
   boolean isOperator(NodeId id);
 
-  /** What a node is called; empty if it is not admitted. */
+  /** Returns a node's name; empty if it is not admitted. */
   Optional<String> name(NodeId node);
 
   /** The labels that were given with admission ({@code region}, {@code site}, {@code tier}). */
   SortedMap<String, String> labels(NodeId node);
 
-  /** Whether {@code signer}, admitted in any role, made this signature over this message. */
+  /** Verifies a signature by an admitted node or operator. */
   boolean verify(NodeId signer, byte[] message, byte[] signature);
 }

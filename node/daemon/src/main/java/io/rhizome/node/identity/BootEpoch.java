@@ -7,14 +7,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Counts this node's starts, so that what it says of itself now outranks what it said before. */
+/** Counts this node's starts, so that its gossip records supersede those of earlier runs. */
 public final class BootEpoch {
   private BootEpoch() {}
 
   /**
-   * Increments the counter in this file and returns it, at least 1, when it is forced to disk. A
-   * missing file counts as 0. One process at a time: the caller holds the directory's lock. Any
-   * thread.
+   * Increments the counter, syncs it to disk and returns it. A missing file counts as 0. The caller
+   * must hold the directory lock. Thread-safe.
    */
   public static synchronized int next(Path file) throws IOException {
     int last = read(file);
@@ -26,8 +25,8 @@ public final class BootEpoch {
   }
 
   /**
-   * Raises the counter in this file to that, unless it is there already: the mesh has seen a life
-   * of this node that its disk knows nothing of. Returns when it is forced to disk.
+   * Raises the counter to at least {@code epoch} and syncs it to disk. Needed if the mesh has seen
+   * a later run of this node than the disk records.
    */
   public static synchronized void raise(Path file, int epoch) throws IOException {
     if (read(file) < epoch) {

@@ -19,8 +19,8 @@ final class HostNames {
   private HostNames() {}
 
   /**
-   * The hosts, the names of the machine itself, and the node's id, by which a client can check a
-   * node that it reaches under yet another name.
+   * Returns the hosts, the loopback names and the node id. The id lets a client verify a node that
+   * it reaches under any other name.
    */
   static GeneralNames of(NodeId node, Collection<String> hosts) {
     Set<String> names = new LinkedHashSet<>(hosts);

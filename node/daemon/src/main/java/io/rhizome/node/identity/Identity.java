@@ -26,10 +26,10 @@ import org.bouncycastle.crypto.ec.CustomNamedCurves;
 import org.bouncycastle.math.ec.FixedPointCombMultiplier;
 
 /**
- * An ECDSA P-256 key pair: a node's, or an operator's. Immutable; any thread.
+ * The ECDSA P-256 key pair of a node or operator. Immutable.
  *
- * <p>On disk it is a PEM file of mode 0600: the PKCS#8 private key, then a self-signed certificate
- * that carries the public key. A replaced key is another node.
+ * <p>Stored as a PEM file with mode 0600: the PKCS#8 private key, then a self-signed certificate
+ * with the public key. A new key gives a node a new id.
  */
 public final class Identity {
   private static final String KEY = "PRIVATE KEY";
@@ -61,8 +61,10 @@ public final class Identity {
   }
 
   /**
-   * Reads a key file; {@link ConfigException} if it is absent, is no P-256 key, or if others than
-   * its owner can read it. A file without a certificate is fine: it is made anew.
+   * Reads a key file, regenerating a missing certificate.
+   *
+   * @throws ConfigException if the file is missing, is not a P-256 key, or is accessible to other
+   *     users
    */
   public static Identity load(Path file) throws IOException {
     String text = DurableFile.readSecret(file);
@@ -114,7 +116,7 @@ public final class Identity {
     return (ECPublicKey) KeyFactory.getInstance("EC").generatePublic(spec);
   }
 
-  /** SHA-256 of the public key. Operators' ids are made alike. */
+  /** Returns the node or operator id, the SHA-256 of the public key. */
   public NodeId nodeId() {
     return id;
   }
@@ -136,7 +138,7 @@ public final class Identity {
     }
   }
 
-  /** The self-signed certificate that carries the public key; its dates mean nothing. */
+  /** Returns the self-signed certificate, whose validity dates are ignored. */
   public X509Certificate certificate() {
     return certificate;
   }

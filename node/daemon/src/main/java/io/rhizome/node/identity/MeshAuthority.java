@@ -28,25 +28,23 @@ import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 
 /**
- * The certificate authority of one mesh. Clients that trust its certificate can check each node's
- * public ports by host name. Nodes among themselves do without it: they check keys. Immutable.
+ * A mesh's certificate authority. Clients that trust it can verify public ports by host name. Nodes
+ * verify each other by key instead. Immutable.
  *
- * <p>Its key lies beside the operator's, never on a node.
+ * <p>The CA key is stored next to the operator's key, never on a node.
  */
 public final class MeshAuthority {
-  /** The file of its key: secret. */
+  /** The file name of the CA's private key. */
   public static final String KEY_FILE = "ca.key";
 
-  /** The file of its certificate, for clients. */
+  /** The file name of the CA certificate for clients. */
   public static final String CERTIFICATE_FILE = "ca.pem";
 
   private static final Date FIRST_DAY = Date.from(Instant.parse("2026-01-01T00:00:00Z"));
   private static final Date LAST_DAY = Date.from(Instant.parse("2049-12-31T00:00:00Z"));
   private static final int SERIAL_BITS = 127;
 
-  /**
-   * Apple's clients accept 825 days at most. One day lies in the past, for clocks that are slow.
-   */
+  /** Apple's clients accept at most 825 days, of which one is backdated for clock skew. */
   private static final Duration LIFE = Duration.ofDays(824);
 
   private static final Duration SLOW_CLOCKS = Duration.ofDays(1);
@@ -108,7 +106,7 @@ public final class MeshAuthority {
                 new Part(Extension.subjectAlternativeName, false, HostNames.of(id, hosts)))));
   }
 
-  /** One X.509 extension. */
+  /** An X.509 extension. */
   private record Part(ASN1ObjectIdentifier kind, boolean critical, ASN1Encodable value) {}
 
   private X509Certificate sign(

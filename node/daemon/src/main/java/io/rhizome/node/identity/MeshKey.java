@@ -10,7 +10,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
-/** The secret that all nodes of a mesh share: it seals gossip packets. */
+/** The secret shared by all nodes of a mesh, which encrypts and authenticates gossip. */
 public final class MeshKey {
   /** Length in bytes. */
   public static final int BYTES = 32;
@@ -44,7 +44,7 @@ public final class MeshKey {
     }
   }
 
-  /** The mesh's public name: 32 hexadecimal characters that tell nothing of the key. */
+  /** Returns the public mesh id: 32 hexadecimal characters that reveal nothing about the key. */
   public String meshId() {
     try {
       MessageDigest sha256 = MessageDigest.getInstance("SHA-256");

@@ -30,17 +30,17 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS between nodes: 1.3 only, both sides prove possession of their keys. Names, dates and issuers
- * in certificates mean nothing. What a caller may do is decided at each call, for it may be revoked
- * while it is connected. Any thread.
+ * Mutual TLS 1.3 between nodes. Only keys count; names, dates and issuers in certificates are
+ * ignored. Authorization happens per call, because a peer may be revoked while connected.
+ * Thread-safe.
  *
- * <p>BoringSSL where its native library loads, else the JDK's.
+ * <p>Uses BoringSSL if its native library loads, otherwise the JDK.
  */
 public final class MeshTls {
   private static final List<String> CIPHERS = List.of("TLS_AES_128_GCM_SHA256");
   private static final String PROTOCOL = "TLSv1.3";
 
-  /** Netty asks for a key store, if only in memory. The default kind takes 0.1 s to encrypt it. */
+  /** Netty needs an in-memory key store, and the default type takes 0.1 s to encrypt. */
   private static final String KEY_STORE = "JKS";
 
   private static final char[] NO_PASSWORD = {};
@@ -52,14 +52,13 @@ public final class MeshTls {
   private final X509Certificate certificate;
   private final AdmittedMembers admitted;
 
-  /** TLS as this node. */
   public MeshTls(Identity self, AdmittedMembers admitted) {
     this.self = self;
     this.certificate = self.certificate();
     this.admitted = admitted;
   }
 
-  /** For the mesh port: whoever calls has proved its key. */
+  /** Creates the mesh port's context, which requires a client key. */
   public SslContext server() throws SSLException {
     return build(
         SslContextBuilder.forServer(self.privateKey(), certificate)
@@ -68,14 +67,14 @@ public final class MeshTls {
   }
 
   /**
-   * For connections to that one node: any other key at the far end fails the handshake. Keep it for
-   * the life of the peer; it holds the sessions that make reconnecting cheap.
+   * Creates a client context pinned to one node's key. Reuse it for that peer, because it caches
+   * sessions for fast reconnects.
    */
   public SslContext client(NodeId expected) throws SSLException {
     return client(PinnedKeys.only(expected));
   }
 
-  /** For connections to whichever admitted node is there. */
+  /** Creates a client context that accepts any admitted node. */
   public SslContext clientOfAny() throws SSLException {
     return client(PinnedKeys.where(admitted::isNode, "node %s is not admitted to this mesh"));
   }
@@ -90,9 +89,9 @@ public final class MeshTls {
   }
 
   /**
-   * For a public port: clients check its certificate, and may prove a key of their own.
+   * Creates a public port's context, with optional client certificates.
    *
-   * @param certificate supplies the key and chain of each new connection
+   * @param certificate supplies the key and chain for each new connection
    */
   public static SslContext publicServer(Supplier<PrivateKeyEntry> certificate) throws SSLException {
     return new RenewedSslContext(
@@ -106,8 +105,8 @@ public final class MeshTls {
   }
 
   /**
-   * For libraries that make TLS connections of their own, both ways, among nodes: this node proves
-   * its key, and only those keys are accepted.
+   * Creates a mutual TLS context for libraries that manage their own connections between nodes.
+   * Only keys that match {@code accepted} pass the handshake.
    */
   public SSLContext among(Predicate<NodeId> accepted) {
     try {
@@ -127,10 +126,10 @@ public final class MeshTls {
   }
 
   /**
-   * For connections to a node's public port.
+   * Creates a client context for a public port.
    *
-   * @param trust decides on the node's certificate, its names included
-   * @param self the client's own key; null for nobody's
+   * @param trust verifies the node's certificate and host name
+   * @param self the client's key; null for none
    */
   public static SslContext publicClient(X509ExtendedTrustManager trust, @Nullable Identity self)
       throws SSLException {
@@ -139,7 +138,7 @@ public final class MeshTls {
         self == null ? builder : builder.keyManager(self.privateKey(), self.certificate()));
   }
 
-  /** Whose key the other end of this session proved, where it did. */
+  /** Returns the id of the peer's key, if the peer presented a certificate. */
   public static Optional<NodeId> optionalPeer(SSLSession session) {
     if (session.getValue(NO_PEER) != null) {
       return Optional.empty();
@@ -152,7 +151,7 @@ public final class MeshTls {
     }
   }
 
-  /** The key of whoever is at the other end; fails where no certificate was shown. */
+  /** Returns the peer's public key; fails if it presented no certificate. */
   public static PublicKey peerKey(SSLSession session) throws SSLPeerUnverifiedException {
     return session.getPeerCertificates()[0].getPublicKey();
   }

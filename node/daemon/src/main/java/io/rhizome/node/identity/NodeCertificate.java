@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A certificate that the mesh's authority gave to a node, as policy carries it there. It is public,
- * and of use to nobody but the node that has its key. Immutable.
+ * A node's certificate from the mesh CA, distributed through policy. Not secret, because it is
+ * useless without the node's key. Immutable.
  *
- * @param node the id of that node
+ * @param node the node's id
  * @param pem the certificate
  */
 public record NodeCertificate(NodeId node, String pem) {

@@ -14,10 +14,7 @@ import java.util.function.LongSupplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/**
- * Numbers that serve once, within a minute, at the node that gave them out. Any thread; does not
- * block.
- */
+/** Single-use nonces, valid for one minute on the issuing node. Thread-safe and non-blocking. */
 public final class Nonces {
   private static final long VALID_NANOS = 60_000_000_000L;
   private static final int MAX_USED = 4096;
@@ -27,15 +24,13 @@ public final class Nonces {
   private final LongSupplier nanoClock;
   private final SecureRandom random = new SecureRandom();
   private final SecretKeySpec secret;
-  /* Nonces are not stored when they are given out, for anyone may ask for them: each carries its
-   * time and a MAC instead. Only those that were used are remembered, until they expire. */
+  /*
+   * Used nonces, kept until they expire. Issued nonces are not stored, because anyone may request
+   * them; each carries a timestamp and a MAC instead.
+   */
   private final SortedMap<ByteBuffer, Long> used = new TreeMap<>();
 
-  /**
-   * Nonces of this node, of this run.
-   *
-   * @param nanoClock such as {@link System#nanoTime}
-   */
+  /** Creates an issuer with a new secret, so nonces do not survive a restart. */
   public Nonces(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     byte[] key = new byte[32];
@@ -43,7 +38,6 @@ public final class Nonces {
     this.secret = new SecretKeySpec(key, "HmacSHA256");
   }
 
-  /** A new one. */
   public byte[] issue() {
     byte[] body = new byte[BODY_BYTES];
     random.nextBytes(body);
@@ -51,9 +45,7 @@ public final class Nonces {
     return Signing.join(body, mac(body));
   }
 
-  /**
-   * {@code OK} where this node gave it out within the last minute, else {@code UNAUTHENTICATED}.
-   */
+  /** Returns {@code OK} if issued here within the last minute, else {@code UNAUTHENTICATED}. */
   public Status check(byte[] nonce) {
     if (!issuedHere(nonce)) {
       return Status.UNAUTHENTICATED.withDescription(
@@ -65,7 +57,7 @@ public final class Nonces {
         : Status.OK;
   }
 
-  /** {@code OK} the first time; what this is called with has passed {@link #check}. */
+  /** Consumes a nonce that passed {@link #check}. Returns {@code OK} only on first use. */
   public synchronized Status useUp(byte[] nonce) {
     long now = nanoClock.getAsLong();
     Iterator<Long> times = used.values().iterator();
@@ -75,7 +67,8 @@ public final class Nonces {
       }
     }
     if (used.size() >= MAX_USED) {
-      return Status.RESOURCE_EXHAUSTED.withDescription("too many such calls; try in a minute");
+      return Status.RESOURCE_EXHAUSTED.withDescription(
+          "too many admin or join calls; try in a minute");
     }
     long issued = ByteBuffer.wrap(nonce).getLong();
     return used.putIfAbsent(ByteBuffer.wrap(nonce.clone()), issued) == null

@@ -14,15 +14,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves one admin call with an operator's key: the answer to one {@code Challenge}, good for one
- * call. Attach it to the stub with {@code withInterceptors}.
+ * Signs a single admin call with an operator's key, in response to a {@code Challenge}. Attach it
+ * to the stub with {@code withInterceptors}.
  */
 public final class OperatorProof implements ClientInterceptor {
   private final Identity operator;
   private final NodeId node;
   private final byte[] nonce;
 
-  /** Answers this challenge with that key. */
   public OperatorProof(Identity operator, ChallengeResponse challenge) {
     this.operator = operator;
     this.node = NodeId.of(challenge.getNodeId().toByteArray());
@@ -37,7 +36,7 @@ public final class OperatorProof implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    return new Proving<>(next.newCall(method, options), method.getFullMethodName());
+    return new SigningCall<>(next.newCall(method, options), method.getFullMethodName());
   }
 
   private void addTo(Metadata headers, String method, Object firstMessage) {
@@ -49,10 +48,10 @@ public final class OperatorProof implements ClientInterceptor {
   }
 
   /**
-   * Headers go out with the start of a call, and the proof covers the first message: so the start
-   * waits for it. A call is used by one thread until it started.
+   * Delays the start of a call until its first message, which the proof in the headers covers. Only
+   * one thread may use the call before it starts.
    */
-  private final class Proving<Q, R> extends ClientCall<Q, R> {
+  private final class SigningCall<Q, R> extends ClientCall<Q, R> {
     private final ClientCall<Q, R> call;
     private final String method;
     private @Nullable Listener<R> listener;
@@ -60,7 +59,7 @@ public final class OperatorProof implements ClientInterceptor {
     private boolean started;
     private int requested;
 
-    Proving(ClientCall<Q, R> call, String method) {
+    SigningCall(ClientCall<Q, R> call, String method) {
       this.call = call;
       this.method = method;
     }
@@ -117,7 +116,7 @@ public final class OperatorProof implements ClientInterceptor {
 
     @Override
     public boolean isReady() {
-      // The first message may always come: it is what the start waits for.
+      // Always accept the first message, because the start waits for it.
       return !started || call.isReady();
     }
   }

@@ -9,8 +9,8 @@ import java.security.MessageDigest;
 import java.util.function.LongSupplier;
 
 /**
- * Checks that an operator asked for exactly this call on exactly this node, just now, once. Any
- * thread; does not block.
+ * Verifies operator proofs. A proof is bound to one call on one node, expires quickly and is valid
+ * once. Thread-safe and non-blocking.
  */
 public final class OperatorProofs {
   private static final byte[] DOMAIN = Signing.domain("rhizome-admin-v1");
@@ -19,11 +19,6 @@ public final class OperatorProofs {
   private final AdmittedMembers admitted;
   private final Nonces nonces;
 
-  /**
-   * Proofs for calls on this node.
-   *
-   * @param nanoClock such as {@link System#nanoTime}
-   */
   public OperatorProofs(NodeId self, AdmittedMembers admitted, LongSupplier nanoClock) {
     this.self = self;
     this.admitted = admitted;
@@ -35,12 +30,12 @@ public final class OperatorProofs {
     return self;
   }
 
-  /** A nonce that serves for one proof within a minute. */
+  /** Issues a nonce that is valid for one proof within a minute. */
   public byte[] issueNonce() {
     return nonces.issue();
   }
 
-  /** Checks the parts of a proof that do not depend on the message; throws likewise. */
+  /** Checks the nonce and the operator, which do not depend on the message. */
   public Status precheck(byte[] nonce, byte[] operator) {
     Status status = nonces.check(nonce);
     if (!status.isOk()) {

@@ -69,7 +69,7 @@ final class PemPair {
     for (Object block : blocks(file)) {
       if (block instanceof PEMEncryptedKeyPair || block instanceof PKCS8EncryptedPrivateKeyInfo) {
         throw new ConfigException(
-            "%s: the key in it is encrypted, and a node has nobody to ask for the password; write it without one: openssl pkey -in %s -out NEW_FILE"
+            "%s: the key in it is encrypted, and a node cannot prompt for the password; write it without one: openssl pkey -in %s -out NEW_FILE"
                 .formatted(file, file));
       }
       PrivateKeyInfo found =
@@ -101,7 +101,7 @@ final class PemPair {
       if (Files.size(file) > MAX_BYTES) {
         throw new ConfigException(file + ": too large for a PEM file");
       }
-      // One character for each byte: what stands between the blocks does not matter.
+      // Latin-1 decodes any byte, so text between the blocks cannot cause an error.
       String text = Files.readString(file, StandardCharsets.ISO_8859_1);
       List<Object> blocks = new ArrayList<>();
       try (PEMParser parser = new PEMParser(new StringReader(text))) {

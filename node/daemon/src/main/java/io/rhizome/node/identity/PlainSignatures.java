@@ -13,7 +13,7 @@ final class PlainSignatures {
 
   private PlainSignatures() {}
 
-  /** 64 bytes. */
+  /** Converts a DER signature to the 64-byte form. */
   static byte[] ofDer(byte[] der) {
     try {
       BigInteger[] parts = StandardDSAEncoding.INSTANCE.decode(ORDER, der);
@@ -23,7 +23,7 @@ final class PlainSignatures {
     }
   }
 
-  /** In DER; empty where these bytes are no signature. */
+  /** Converts a signature to DER; returns an empty array if it is malformed. */
   static byte[] toDer(byte[] plain) {
     try {
       BigInteger[] parts = PlainDSAEncoding.INSTANCE.decode(ORDER, plain);

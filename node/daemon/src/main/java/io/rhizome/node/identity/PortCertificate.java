@@ -18,15 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate chain that a public port shows, with its key. Follows its files: {@link #refresh}
- * reads them again when they have changed. Any thread.
+ * A public port's certificate chain and key. {@link #refresh} reloads changed files. Thread-safe.
  */
 public final class PortCertificate implements Supplier<PrivateKeyEntry> {
   private static final Logger log = LoggerFactory.getLogger(PortCertificate.class);
   private static final Duration WARNED_BEFORE = Duration.ofDays(60);
 
   private final Source source;
-  private volatile PrivateKeyEntry now;
+  private volatile PrivateKeyEntry current;
   private Object read;
   private Object seen;
 
@@ -37,7 +36,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
     PrivateKeyEntry load() throws IOException;
 
-    /** The operator's part in renewing the certificate, for messages. */
+    /** Returns renewal instructions for messages. */
     String remedy();
   }
 
@@ -45,7 +44,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
     this.source = source;
     this.read = source.state();
     this.seen = read;
-    this.now = source.load();
+    this.current = source.load();
   }
 
   /** The chain and the key of these PEM files; {@link ConfigException} if they do not fit. */
@@ -70,11 +69,11 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
   }
 
   /**
-   * The node's own key, under the certificate that the mesh's authority gave it. Without one, under
-   * a self-signed certificate for its present hosts.
+   * Uses the node's key with its certificate from the mesh CA, or else with a self-signed
+   * certificate for its current hosts.
    *
-   * @param certificate the file that an authority's certificate is in, if there is one
-   * @param hosts names and addresses by which clients reach the node
+   * @param certificate the file of the CA-issued certificate, which may be absent
+   * @param hosts the names and addresses by which clients reach the node
    */
   public static PortCertificate ofNode(
       Identity node, Path certificate, Supplier<? extends Collection<String>> hosts)
@@ -112,10 +111,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
         });
   }
 
-  /**
-   * Attributes of which one at least changes whenever the file is written, replaced, or made
-   * readable.
-   */
+  /** Returns attributes that change if the file is written, replaced or made readable. */
   private static Map<String, Object> stamp(Path file) throws IOException {
     return Files.exists(file)
         ? Files.readAttributes(file, "unix:ino,ctime,lastModifiedTime,size")
@@ -124,7 +120,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
   @Override
   public PrivateKeyEntry get() {
-    return now;
+    return current;
   }
 
   /**
@@ -139,16 +135,16 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
       seen = found;
       if (settled && !found.equals(read)) {
         read = found;
-        now = source.load();
+        current = source.load();
         log.info("clients see a new certificate, valid until {}", until());
       }
     } catch (IOException | ConfigException e) {
-      log.warn("the certificate stays as it was: {}", e.getMessage());
+      log.warn("keeping the current certificate: {}", e.getMessage());
     }
   }
 
   private Instant until() {
-    return ((X509Certificate) now.getCertificate()).getNotAfter().toInstant();
+    return ((X509Certificate) current.getCertificate()).getNotAfter().toInstant();
   }
 
   /** A warning if the certificate expires soon or has expired. */

@@ -11,15 +11,15 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import java.util.List;
 
-/** Proposals that a node's or an operator's key vouches for. */
+/** Signs policy proposals with a node's or operator's key. */
 public final class Proposals {
   private Proposals() {}
 
   /**
-   * Signs these changes; {@link ConfigException} where they are too large to be committed at once.
+   * Signs changes; throws {@link ConfigException} if they are too large for one proposal.
    *
-   * @param by in which role the signer signs
-   * @param basis the policy version that its author saw
+   * @param by the signer's role
+   * @param basis the policy version that the author saw
    */
   public static Proposal sign(
       Identity signer, Proof.By by, ProposalId id, String mesh, long basis, List<Change> changes) {

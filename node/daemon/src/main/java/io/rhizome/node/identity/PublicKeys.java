@@ -23,10 +23,10 @@ public final class PublicKeys {
   private PublicKeys() {}
 
   /**
-   * Reads a key.
+   * Parses a key.
    *
-   * @param base64 its SubjectPublicKeyInfo in DER
-   * @throws IllegalArgumentException where it is none
+   * @param base64 the SubjectPublicKeyInfo in DER
+   * @throws IllegalArgumentException if it is not a P-256 key
    */
   public static PublicKey parse(String base64) {
     byte[] der = Base64.getDecoder().decode(base64);
@@ -41,14 +41,14 @@ public final class PublicKeys {
     throw new IllegalArgumentException("not an EC P-256 key");
   }
 
-  /** What {@link #parse} reads. */
+  /** Encodes a key for {@link #parse}. */
   public static String text(PublicKey key) {
     return Base64.getEncoder().encodeToString(key.getEncoded());
   }
 
   /**
-   * Whether the holder of that key made this signature over this message: false too where it is not
-   * even DER. On JDK 17 Bouncy Castle takes 0.4 ms for it, the JDK's own provider 1.4 ms.
+   * Verifies a DER signature; a malformed one is invalid. On JDK 17, Bouncy Castle takes 0.4 ms and
+   * the JDK's provider 1.4 ms.
    */
   public static boolean verify(PublicKey key, byte[] message, byte[] signature) {
     var point = ((ECPublicKey) key).getW();

@@ -13,9 +13,7 @@ import javax.net.ssl.SSLSessionContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * TLS of a server whose certificate may change: each new connection sees the latest. Any thread.
- */
+/** A server TLS context that uses the latest certificate for each connection. Thread-safe. */
 final class RenewedSslContext extends SslContext {
   private static final Logger log = LoggerFactory.getLogger(RenewedSslContext.class);
 
@@ -23,7 +21,7 @@ final class RenewedSslContext extends SslContext {
   private final Factory factory;
   private volatile Built built;
 
-  /** Makes the TLS of one certificate. */
+  /** Builds the context for a certificate. */
   @FunctionalInterface
   interface Factory {
     SslContext of(PrivateKeyEntry key) throws SSLException;
@@ -38,7 +36,7 @@ final class RenewedSslContext extends SslContext {
     this.built = new Built(first, factory.of(first));
   }
 
-  private SslContext now() {
+  private SslContext current() {
     PrivateKeyEntry latest = key.get();
     Built last = built;
     if (last.key() != latest) {
@@ -60,27 +58,27 @@ final class RenewedSslContext extends SslContext {
 
   @Override
   public List<String> cipherSuites() {
-    return now().cipherSuites();
+    return current().cipherSuites();
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Every SslContext has to have it.
+  @SuppressWarnings("deprecation") // SslContext requires this method.
   public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
-    return now().applicationProtocolNegotiator();
+    return current().applicationProtocolNegotiator();
   }
 
   @Override
   public SSLEngine newEngine(ByteBufAllocator alloc) {
-    return now().newEngine(alloc);
+    return current().newEngine(alloc);
   }
 
   @Override
   public SSLEngine newEngine(ByteBufAllocator alloc, String host, int port) {
-    return now().newEngine(alloc, host, port);
+    return current().newEngine(alloc, host, port);
   }
 
   @Override
   public SSLSessionContext sessionContext() {
-    return now().sessionContext();
+    return current().sessionContext();
   }
 }

@@ -23,11 +23,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a mesh when it is founded, as a YAML file that each of the first nodes has a copy
- * of. Policy holds it from then on. Immutable; any thread.
+ * A mesh's initial members, from a YAML file that every initial node has. After bootstrap, policy
+ * holds the membership. Immutable.
  */
 public final class Roster {
-  /** The file's usual name. */
+  /** The default file name. */
   public static final String FILE = "roster.yaml";
 
   private static final List<String> LABELS = List.of("region", "site", "tier");
@@ -36,12 +36,12 @@ public final class Roster {
   private final SortedMap<NodeId, Entry> operators = new TreeMap<>();
 
   /**
-   * One admitted key.
+   * An admitted key.
    *
-   * @param name what people call it, unique in the roster
+   * @param name the display name, unique in the roster
    * @param id SHA-256 of the key
    * @param key the public key
-   * @param labels region, site, tier; empty for operators
+   * @param labels region, site and tier; empty for operators
    */
   public record Entry(String name, NodeId id, PublicKey key, SortedMap<String, String> labels) {
     public Entry {
@@ -54,7 +54,6 @@ public final class Roster {
     }
   }
 
-  /** A roster of these nodes and operators. */
   public Roster(Collection<Entry> nodes, Collection<Entry> operators) {
     nodes.forEach(entry -> this.nodes.put(entry.id(), entry));
     operators.forEach(entry -> this.operators.put(entry.id(), entry));
@@ -84,7 +83,7 @@ public final class Roster {
     }
   }
 
-  /** One key in the file. */
+  /** An entry in the file. */
   record Item(String name, String id, String publicKey, SortedMap<String, String> labels) {
     Item {
       if (name == null || id == null || publicKey == null) {
@@ -151,11 +150,11 @@ public final class Roster {
   public void write(Path file) throws IOException {
     StringBuilder text = new StringBuilder(1024);
     text.append(
-        "# Who founds this mesh: the first nodes have the same copy of this file. From their\n");
-    text.append("# first start on policy holds it. An id is the SHA-256 of the public key.\n");
+        "# The mesh's initial members. All initial nodes need the same file. After their\n");
+    text.append("# first start, policy holds the list. An id is the SHA-256 of the public key.\n");
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
-    text.append("# Whose keys may push, load and unload models.\n");
+    text.append("# Keys that may push, load and unload models.\n");
     text.append("operators:\n");
     operators.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
     DurableFile.write(file, text.toString());

@@ -20,19 +20,19 @@ import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Makes the certificate that TLS wants around a bare key. */
+/** Wraps a key in the self-signed certificate that TLS requires. */
 final class SelfSigned {
   private static final Date NOT_BEFORE = Date.from(Instant.EPOCH);
   private static final Date NOT_AFTER = Date.from(Instant.parse("9999-12-31T23:59:59Z"));
 
   private SelfSigned() {}
 
-  /** For other nodes, which look at nothing but the key. */
+  /** Creates a certificate for peers, which check only the key. */
   static X509Certificate certificate(PrivateKey privateKey, PublicKey publicKey) {
     return sign(builder(publicKey), privateKey);
   }
 
-  /** For clients that trust this certificate itself, and check the host's name. */
+  /** Creates a certificate with host names, for clients that trust it directly. */
   static X509Certificate certificate(Identity node, Collection<String> hosts) {
     X509v3CertificateBuilder builder = builder(node.publicKey());
     try {

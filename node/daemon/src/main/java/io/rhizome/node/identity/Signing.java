@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What is signed with whose key. Each kind of message starts with a text of its own, so that a
- * signature over one kind never passes for another. Those of gossip's records are plain, 64 bytes,
- * since each crosses to each member; all others are in DER. Any thread; does not block.
+ * Signs and verifies gossip records, and verifies manifests. Each message type has a domain prefix,
+ * so a signature is never valid for another type. Gossip signatures use the compact 64-byte form
+ * because every member receives them; all others use DER. Thread-safe and non-blocking.
  */
 public final class Signing implements RecordAuthority, Signers {
   private static final byte[] RECORD = domain("rhizome-record-v1");
@@ -44,10 +44,7 @@ public final class Signing implements RecordAuthority, Signers {
         && admitted.verify(owner, join(RECORD, record), der);
   }
 
-  /**
-   * Whether a model may run here: {@code signer} (32 bytes, the id of the key) is an operator and
-   * vouched for that manifest.
-   */
+  /** Returns whether {@code signer}, a 32-byte key id, is an operator who signed the manifest. */
   @Override
   public boolean trusted(byte[] signer, Digest manifestId, byte[] signature) {
     if (signer.length != NodeId.BYTES) {

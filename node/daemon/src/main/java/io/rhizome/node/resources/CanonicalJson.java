@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.TreeMap;
 
-/** One text for one value: keys sorted, no spaces. */
+/** Writes canonical JSON: sorted keys, no spaces. */
 final class CanonicalJson {
   private CanonicalJson() {}
 

@@ -7,10 +7,7 @@ import com.networknt.schema.Schema;
 import io.rhizome.node.resources.Schemas.Fault;
 import java.util.Optional;
 
-/**
- * Kinds that the mesh and its tools write, and people do not declare in YAML. Loaded when first
- * used. Any thread.
- */
+/** Validates kinds that tools write and users cannot declare in YAML. Loads lazily; thread-safe. */
 final class InternalKinds {
   private static final Schema API_KEY =
       Schemas.compile(Schemas.text("/schemas/internal/ApiKey.json"));

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The kinds of resources that people may declare. Other kinds of policy are the mesh's own. */
+/** The resource kinds that users may declare. All other kinds are internal. */
 public enum Kind {
   /** An alias of a model. */
   MODEL("Model"),
@@ -18,7 +18,7 @@ public enum Kind {
   TENANT("Tenant"),
   /** Rules for the whole mesh. */
   MESH("Mesh"),
-  /** A place where nodes are. */
+  /** A physical location of nodes. */
   SITE("Site");
 
   private final String text;
@@ -27,17 +27,17 @@ public enum Kind {
     this.text = text;
   }
 
-  /** As it is written in YAML. */
+  /** Returns the kind's name in YAML. */
   public String text() {
     return text;
   }
 
-  /** The kind that is written so. */
+  /** Looks up a kind by name. */
   public static Optional<Kind> of(String text) {
     return Arrays.stream(values()).filter(kind -> kind.text.equals(text)).findFirst();
   }
 
-  /** The kind that is written so; {@link IllegalArgumentException} names the nearest. */
+  /** Parses a kind name; the {@link IllegalArgumentException} suggests the closest match. */
   public static Kind parse(String text) {
     return of(text)
         .orElseThrow(

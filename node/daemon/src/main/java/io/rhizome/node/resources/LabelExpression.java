@@ -8,9 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which nodes are meant, by their labels: {@code tier in (edge, hub) && region = "eu"}. Terms are
- * {@code =}, {@code !=}, {@code in (..)} and {@code not in (..)}, all of which must hold; a label
- * that a node lacks equals nothing. Immutable.
+ * A label selector, such as {@code tier in (edge, hub) && region = "eu"}. Terms use {@code =},
+ * {@code !=}, {@code in (..)} or {@code not in (..)}, and all must hold. A missing label equals no
+ * value. Immutable.
  */
 public final class LabelExpression {
   private static final Pattern TOKEN =
@@ -29,18 +29,18 @@ public final class LabelExpression {
     this.terms = List.copyOf(terms);
   }
 
-  /** Whether a node with these labels is meant. */
+  /** Returns whether a node with these labels is selected. */
   public boolean matches(Map<String, String> labels) {
     return terms.stream().allMatch(term -> term.holds(labels));
   }
 
-  /** Reads one; {@link IllegalArgumentException} says at which character it is wrong. */
+  /** Parses an expression; the {@link IllegalArgumentException} gives the error's position. */
   public static LabelExpression parse(String text) {
     Reader reader = new Reader(text);
     List<Term> terms = new ArrayList<>();
     do {
       terms.add(reader.term());
-    } while (reader.take("&&"));
+    } while (reader.tryConsume("&&"));
     reader.end();
     return new LabelExpression(terms);
   }
@@ -63,31 +63,31 @@ public final class LabelExpression {
         return;
       }
       if (!matcher.region(at, text.length()).lookingAt()) {
-        throw wrong(at, "cannot be read here");
+        throw syntaxError(at, "cannot be read here");
       }
       token = matcher.group().strip();
     }
 
     Term term() {
       String label = word("a label");
-      if (take("=")) {
+      if (tryConsume("=")) {
         return new Term(label, true, List.of(word("a value")));
       }
-      if (take("!=")) {
+      if (tryConsume("!=")) {
         return new Term(label, false, List.of(word("a value")));
       }
-      boolean wanted = !take("not");
+      boolean wanted = !tryConsume("not");
       expect("in", "=, !=, in (..) or not in (..)");
       expect("(", "'('");
       List<String> values = new ArrayList<>();
       do {
         values.add(word("a value"));
-      } while (take(","));
+      } while (tryConsume(","));
       expect(")", "',' or ')'");
       return new Term(label, wanted, List.copyOf(values));
     }
 
-    boolean take(String wanted) {
+    boolean tryConsume(String wanted) {
       if (!token.equals(wanted)) {
         return false;
       }
@@ -97,13 +97,13 @@ public final class LabelExpression {
 
     void end() {
       if (!token.isEmpty()) {
-        throw wrong(position(), "'&&' or the end is due here");
+        throw syntaxError(position(), "'&&' or the end is expected here");
       }
     }
 
     private void expect(String wanted, String what) {
-      if (!take(wanted)) {
-        throw wrong(position(), what + " is due here");
+      if (!tryConsume(wanted)) {
+        throw syntaxError(position(), what + " is expected here");
       }
     }
 
@@ -111,7 +111,7 @@ public final class LabelExpression {
       String found = token;
       boolean quoted = found.startsWith("\"");
       if (found.isEmpty() || (!quoted && !Character.isLetterOrDigit(found.charAt(0)))) {
-        throw wrong(position(), what + " is due here");
+        throw syntaxError(position(), what + " is expected here");
       }
       advance();
       return quoted ? found.substring(1, found.length() - 1) : found;
@@ -121,9 +121,9 @@ public final class LabelExpression {
       return token.isEmpty() ? text.length() : matcher.end() - token.length();
     }
 
-    private IllegalArgumentException wrong(int at, String what) {
+    private IllegalArgumentException syntaxError(int at, String what) {
       return new IllegalArgumentException(
-          "at character %d of '%s': %s; write such as: tier in (edge, hub) && region = \"eu\""
+          "at character %d of '%s': %s; for example: tier in (edge, hub) && region = \"eu\""
               .formatted(at + 1, text, what));
     }
   }

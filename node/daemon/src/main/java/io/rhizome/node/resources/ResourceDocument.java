@@ -5,11 +5,11 @@ import io.rhizome.node.policy.ResourceKey;
 import java.util.OptionalLong;
 
 /**
- * One document that follows its schema. Immutable.
+ * A validated resource document. Immutable.
  *
- * @param where the start of a complaint about it, {@code file:line: }
- * @param key what it declares
- * @param version the policy version that it was written upon, where it says
- * @param body its spec as canonical JSON
+ * @param where the prefix for error messages, {@code file:line: }
+ * @param key the declared resource
+ * @param version the policy version that the document is based on, if given
+ * @param body the spec as canonical JSON
  */
 public record ResourceDocument(String where, ResourceKey key, OptionalLong version, String body) {}

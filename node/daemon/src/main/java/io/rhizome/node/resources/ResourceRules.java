@@ -16,8 +16,8 @@ import io.rhizome.node.policy.PolicyException.Code;
 import java.util.Optional;
 
 /**
- * Refuses changes that do not follow their kind's schema, and kinds that nobody knows, whoever
- * signed them. What is deleted may be of any kind. Any thread; does not block.
+ * Rejects changes that violate their schema or have an unknown kind, regardless of the signer.
+ * Deletions may have any kind. Thread-safe and non-blocking.
  */
 public final class ResourceRules {
   private static final JsonMapper STRICT =
@@ -34,9 +34,9 @@ public final class ResourceRules {
           .build();
 
   /**
-   * Passes what follows its schema.
+   * Validates a change.
    *
-   * @throws PolicyException {@code INVALID}, naming resource and field
+   * @throws PolicyException {@code INVALID}, naming the resource and field
    */
   public void check(Change change) throws PolicyException {
     String kind = change.key().kind();

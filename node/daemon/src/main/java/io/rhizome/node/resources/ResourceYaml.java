@@ -24,8 +24,8 @@ import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
- * Resources as YAML, there and back. Reading is strict: no tags, anchors or aliases, no key twice,
- * nothing deep or large; an {@link InputException} names file, line and field.
+ * Reads and writes resources as YAML. The parser rejects tags, anchors, aliases, duplicate keys and
+ * excessive depth or size. An {@link InputException} names the file, line and field.
  */
 public final class ResourceYaml {
   static final int MAX_DEPTH = 16;
@@ -89,8 +89,8 @@ public final class ResourceYaml {
     version.ifPresent(number -> document.put("version", number));
     try {
       document.set("spec", BODIES.readTree(body));
-      // Without minimal quotes, texts of several lines are not written as blocks: those lose
-      // characters that only some programs take for line ends.
+      // Quote multi-line strings. Block scalars lose characters that only some parsers treat as
+      // line breaks.
       return body.contains("\\n")
           ? WRITER
               .writer()
@@ -102,7 +102,7 @@ public final class ResourceYaml {
     }
   }
 
-  /** Quotes what any version of YAML would read as something else than text. */
+  /** Quotes strings that some YAML version would read as another type. */
   private static final class Quoting extends StringQuotingChecker.Default {
     private static final long serialVersionUID = 1L;
     private static final Resolver TYPES = new Resolver();

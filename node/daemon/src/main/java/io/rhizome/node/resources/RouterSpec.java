@@ -10,13 +10,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a {@code Route} says of who chooses.
+ * The router selection of a {@code Route}.
  *
- * @param name the router's; empty where it does not say
- * @param parameters of that router
+ * @param name the router's name; empty if unspecified
+ * @param parameters the router's parameters
  */
 public record RouterSpec(String name, SortedMap<String, String> parameters) {
-  /** All that this process knows: those built in and those on the class path. */
+  /** The built-in routers and those on the class path. */
   public static final Routers KNOWN =
       new Routers(ServiceLoader.load(Router.class).stream().toList());
 

@@ -22,8 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Checks documents against the schemas. Loaded when first used: a node that is asked for no change
- * pays nothing. Any thread.
+ * Validates documents against their schemas, which load lazily on the first change. Thread-safe.
  */
 final class Schemas {
   /** Descriptions of the schemas' patterns, for messages. */
@@ -77,8 +76,8 @@ final class Schemas {
   }
 
   /**
-   * The first fault in the order of fields, if there is any; what is missing comes last, for it is
-   * often there under a misspelt name.
+   * Returns the first fault in field order. Missing fields come last, because the cause is often a
+   * misspelt key.
    */
   static Optional<Fault> check(Kind kind, ObjectNode document) {
     Schema schema = SCHEMAS.get(kind);
@@ -89,7 +88,7 @@ final class Schemas {
     return fault.isPresent() ? fault : SemanticChecks.check(kind, document);
   }
 
-  /** The same by a schema alone. */
+  /** Validates against a schema, without semantic checks. */
   static Optional<Fault> check(Schema schema, ObjectNode document) {
     return schema.validate(document).stream()
         .min(
@@ -126,7 +125,7 @@ final class Schemas {
     return "required".equals(error.getKeyword());
   }
 
-  /** The keys that the schema knows where it met one that it does not know. */
+  /** Returns the allowed keys of the object that has an unknown key. */
   private static List<String> siblings(JsonNode schema, Error error) {
     String location = error.getSchemaLocation().getFragment().toString();
     String parent = location.substring(0, Math.max(0, location.lastIndexOf('/')));

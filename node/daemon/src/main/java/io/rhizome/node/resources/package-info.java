@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Resources as people write them: YAML documents of {@code kind}, {@code name} and {@code spec},
- * checked against the JSON Schemas under {@code /schemas}. Start reading at {@link
- * io.rhizome.node.resources.ResourceYaml}. Pure: depends on {@code policy} and {@code text} only.
+ * User-declared resources: YAML documents with {@code kind}, {@code name} and {@code spec},
+ * validated against the JSON Schemas under {@code /schemas}. Start reading at {@link
+ * io.rhizome.node.resources.ResourceYaml}. Depends on {@code policy}, {@code text} and the
+ * scheduler's router registry.
  */
 @NullMarked
 package io.rhizome.node.resources;

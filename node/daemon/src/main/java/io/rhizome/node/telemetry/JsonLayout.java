@@ -34,7 +34,7 @@ public final class JsonLayout extends LayoutBase<ILoggingEvent> {
       optional(json, "error", error == null ? null : ThrowableProxyUtil.asString(error));
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("a string takes everything", e);
+      throw new UncheckedIOException("writing to a string cannot fail", e);
     }
     return line.append('\n').toString();
   }

@@ -11,7 +11,7 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** How log lines look: as {@link LogSetup} says, or in JSON. */
+/** Switches between the text format of {@link LogSetup} and JSON. */
 public final class LogFormat {
   /** The property that holds the node's name. */
   static final String NODE = "node";
@@ -48,7 +48,7 @@ public final class LogFormat {
     root.detachAppender(TEXT);
   }
 
-  /** To standard error: standard output belongs to what a command prints. */
+  /** Creates an appender for standard error. Standard output is reserved for command output. */
   static Appender<ILoggingEvent> appender(
       LoggerContext context, String name, Encoder<ILoggingEvent> encoder) {
     ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
@@ -60,7 +60,7 @@ public final class LogFormat {
     return appender;
   }
 
-  /** From now on, lines in JSON have this node's name. */
+  /** Sets the node name for JSON log lines. */
   public static void name(String node) {
     context().putProperty(NODE, node);
   }

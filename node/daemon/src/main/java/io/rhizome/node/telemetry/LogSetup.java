@@ -11,16 +11,16 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import java.util.Map;
 
 /**
- * Logback's configuration. It is code, for to read it from XML took every command half a second. A
- * file that {@code -Dlogback.configurationFile} names wins. The environment's {@code RHIZOME_LOG}
- * is the level; else the property {@code rhizome.log}, which the command line sets to {@code warn}
- * for all commands but {@code up}.
+ * Configures Logback in code, because parsing XML adds half a second to every command. {@code
+ * -Dlogback.configurationFile} takes precedence. The level comes from {@code RHIZOME_LOG}, or else
+ * from the property {@code rhizome.log}, which the CLI sets to {@code warn} for all commands but
+ * {@code up}.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
   private static final String PATTERN = "%d{HH:mm:ss.SSS} %-5level %logger{0}: %msg%n";
 
-  /** Libraries speak up only when something is wrong. */
+  /** Libraries log only warnings and errors. */
   private static final Map<String, Level> LIBRARIES =
       Map.ofEntries(
           Map.entry("io.netty", Level.WARN),

@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** Tells Micrometer where to read everything but Triton's metrics. */
+/** Registers all metrics except Triton's with Micrometer. */
 final class Meters {
   private static final double NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -79,7 +79,7 @@ final class Meters {
 
   private void bindRejections() {
     String rejections = "rhizome.rejections";
-    String help = "Attempts that were not answered, by where and why";
+    String help = "Attempts that were not answered, by location and reason";
     for (Failure.Kind kind : Failure.Kind.values()) {
       String why = lower(kind);
       count(rejections, help, all -> all.rejectedHere(kind), "at", "here", "reason", why);
@@ -131,7 +131,7 @@ final class Meters {
           .register(registry);
     }
     Gauge.builder("rhizome.engine.requests", this::engineRequests)
-        .description("Requests that the engines have from this node")
+        .description("Requests in flight from this node to its engines")
         .register(registry);
   }
 
@@ -173,7 +173,7 @@ final class Meters {
     dropped(GossipStats::droppedUnsent, "unsent");
     gossip(
         "rhizome.gossip.refutations",
-        "Accusations of this node that it answered",
+        "Suspicions of this node that it refuted",
         stats -> stats.swim().refutations());
     gossip(
         "rhizome.gossip.records.rejected",
@@ -181,7 +181,7 @@ final class Meters {
         stats -> stats.swim().recordsRejected());
     gossip(
         "rhizome.gossip.accusations.doubted",
-        "Accusations that made this node avoid nobody, their author having too many",
+        "Suspicions ignored for routing because their source has too many unconfirmed ones",
         stats -> stats.swim().accusationsDoubted());
     gossip(
         "rhizome.gossip.members.died",
@@ -192,7 +192,7 @@ final class Meters {
   private void bindSpans() {
     OtlpTracing tracing = sources.tracing();
     if (tracing != null) {
-      String help = "Spans that ended at this node, by what became of them";
+      String help = "Spans that ended at this node, by outcome";
       count("rhizome.spans", help, tracing, OtlpTracing::exported, "outcome", "exported");
       count("rhizome.spans", help, tracing, OtlpTracing::failed, "outcome", "failed");
       count("rhizome.spans", help, tracing, OtlpTracing::dropped, "outcome", "dropped");
@@ -204,7 +204,7 @@ final class Meters {
     gauge("rhizome.policy.version", "Policy version here", () -> policy.get().version());
     gauge(
         "rhizome.policy.age.seconds",
-        "Since this node last knew that it had the newest policy; +Inf for never",
+        "Time since this node's policy was last confirmed as current; +Inf for never",
         () -> age(policy.get()));
     for (PolicyStatus.Role role : PolicyStatus.Role.values()) {
       Gauge.builder("rhizome.policy.role", () -> policy.get().role() == role ? 1 : 0)
@@ -241,7 +241,7 @@ final class Meters {
               GarbageCollectorMXBean::getCollectionCount,
               GarbageCollectorMXBean::getCollectionTime,
               TimeUnit.MILLISECONDS)
-          .description("Collections of garbage")
+          .description("Garbage collections")
           .tags("gc", collector.getName())
           .register(registry);
     }
@@ -269,7 +269,8 @@ final class Meters {
   }
 
   private void dropped(ToLongFunction<GossipStats> value, String reason) {
-    gossip("rhizome.gossip.dropped", "Gossip datagrams dropped, by why", value, "reason", reason);
+    gossip(
+        "rhizome.gossip.dropped", "Gossip datagrams dropped, by reason", value, "reason", reason);
   }
 
   private void gauge(String name, String help, Supplier<Number> value) {

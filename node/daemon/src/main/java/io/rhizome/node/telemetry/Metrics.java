@@ -17,30 +17,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's metrics: Triton's {@code nv_inference_*} for what its own executor did, {@code
- * rhizome_*} for the mesh, {@code jvm_*} and others for the process. All is read when somebody
- * scrapes, and nothing is made before the first scrape; requests pay for the counters only. Any
- * thread.
+ * A node's metrics: Triton's {@code nv_inference_*} for the local executor, {@code rhizome_*} for
+ * the mesh, and {@code jvm_*} and others for the process. The registry is built on the first scrape
+ * and values are read at scrape time, so requests only update counters. Thread-safe.
  */
 public final class Metrics {
   private final Sources sources;
   private @Nullable PrometheusMeterRegistry registry;
 
   /**
-   * What the figures are read from; each is asked at every scrape, by any thread, and must not
-   * block.
+   * The metric sources. Each is read on every scrape, from any thread, and must not block.
    *
-   * @param counters how requests ended
-   * @param load how busy this node is
-   * @param models what is held and loaded
-   * @param transfers what peers gave and took
-   * @param membership who is in the mesh
-   * @param gossip what the gossip port did
-   * @param policy how this node stands with policy
+   * @param counters request outcomes
+   * @param load this node's load
+   * @param models stored and loaded models
+   * @param transfers model bytes exchanged with peers
+   * @param membership the membership view
+   * @param gossip gossip transport statistics
+   * @param policy the policy replication status
    * @param rssBytes resident memory of the process
-   * @param gpus the GPUs of this machine
-   * @param engines the engines attached to this node
-   * @param tracing null where off
+   * @param gpus this machine's GPUs
+   * @param engines the attached engines
+   * @param tracing null if tracing is off
    */
   public record Sources(
       RequestCounters counters,
@@ -55,7 +53,6 @@ public final class Metrics {
       Supplier<List<EngineStatus>> engines,
       @Nullable OtlpTracing tracing) {}
 
-  /** Metrics over these sources. */
   public Metrics(Sources sources) {
     this.sources = sources;
   }

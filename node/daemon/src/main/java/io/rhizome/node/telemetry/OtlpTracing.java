@@ -35,11 +35,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces by OpenTelemetry, sent in batches over OTLP/HTTP. At most {@value #MAX_WAITING} spans
- * wait; more are dropped and counted, so a collector that is away costs nothing but its spans. The
- * caller decides what is sampled; what begins here is.
+ * Exports OpenTelemetry traces in batches over OTLP/HTTP. Queues at most {@value #MAX_WAITING}
+ * spans and counts those it drops, so an unreachable collector only loses spans. Sampling follows
+ * the caller; traces that start here are always sampled.
  *
- * <p>{@link #close} blocks for at most a few seconds, to send what waits.
+ * <p>{@link #close} blocks for up to a few seconds to flush the queue.
  */
 public final class OtlpTracing implements Tracing, AutoCloseable {
   /** The standard environment variable for the collector's headers. */
@@ -49,7 +49,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
   private static final Duration SEND_LIMIT = Duration.ofSeconds(5);
   private static final Duration BATCH_DELAY = Duration.ofSeconds(1);
   private static final int MAX_WAITING = 2_048;
-  private static final int MAX_WORDS = 256;
+  private static final int MAX_TEXT_LENGTH = 256;
   private static final W3CTraceContextPropagator W3C = W3CTraceContextPropagator.getInstance();
 
   private static final AttributeKey<String> NODE = AttributeKey.stringKey("rhizome.node");
@@ -94,7 +94,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
     provider =
         SdkTracerProvider.builder()
             .setResource(Resource.create(self))
-            .setSpanLimits(SpanLimits.builder().setMaxAttributeValueLength(MAX_WORDS).build())
+            .setSpanLimits(SpanLimits.builder().setMaxAttributeValueLength(MAX_TEXT_LENGTH).build())
             .addSpanProcessor(processor)
             .build();
     tracer = provider.get("io.rhizome");
@@ -102,13 +102,13 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
   }
 
   /**
-   * Sends to that collector from now on.
+   * Starts exporting to a collector.
    *
-   * @param endpoint such as {@code http://collector:4318}; {@code /v1/traces} is added unless its
-   *     path ends in {@code /traces}
-   * @param headers for the collector, as OpenTelemetry's variables have them: {@code
-   *     name=value,...} with percent-encoded values; null for none
-   * @throws IllegalArgumentException naming the header that is not of that form, not its value
+   * @param endpoint such as {@code http://collector:4318}; {@code /v1/traces} is appended unless
+   *     the path ends in {@code /traces}
+   * @param headers OpenTelemetry's {@code name=value,...} format with percent-encoded values; null
+   *     for none
+   * @throws IllegalArgumentException for a malformed header, without revealing its value
    */
   public static OtlpTracing to(URI endpoint, @Nullable String headers, String nodeId, String node) {
     SpanCounts counts = new SpanCounts();
@@ -159,17 +159,17 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
     return headers;
   }
 
-  /** Spans that the collector took. */
+  /** Returns the number of spans that the collector accepted. */
   public long exported() {
     return counts.exported();
   }
 
-  /** Spans that the collector did not take. */
+  /** Returns the number of spans whose export failed. */
   public long failed() {
     return counts.failed();
   }
 
-  /** Spans that found no room in the queue. */
+  /** Returns the number of spans dropped because the queue was full. */
   public long dropped() {
     return counts.dropped();
   }
@@ -225,15 +225,15 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
     @Override
     public Span forward(String peer) {
-      return below("forward", SpanKind.CLIENT, Attributes.of(PEER, peer));
+      return child("forward", SpanKind.CLIENT, Attributes.of(PEER, peer));
     }
 
     @Override
     public Span run() {
-      return below("run", SpanKind.INTERNAL, Attributes.empty());
+      return child("run", SpanKind.INTERNAL, Attributes.empty());
     }
 
-    private Span below(String name, SpanKind kind, Attributes attributes) {
+    private Span child(String name, SpanKind kind, Attributes attributes) {
       return new OpenSpan(
           tracer
               .spanBuilder(name)
@@ -268,8 +268,8 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
     @Override
     public void fail(String why) {
-      boolean fits = why.length() <= MAX_WORDS;
-      span.setStatus(StatusCode.ERROR, fits ? why : why.substring(0, MAX_WORDS));
+      boolean fits = why.length() <= MAX_TEXT_LENGTH;
+      span.setStatus(StatusCode.ERROR, fits ? why : why.substring(0, MAX_TEXT_LENGTH));
       span.end();
     }
   }

@@ -25,7 +25,7 @@ final class RequestDurationMetric implements Collector {
   public MetricSnapshot collect() {
     return HistogramSnapshot.builder()
         .name(NAME)
-        .help("From a request's arrival at this node to its end, hops included, by who sent it")
+        .help("Request duration at this node, including forwarding, by sender type")
         .dataPoint(point(Labels.of("from", "client"), counters.fromClients()))
         .dataPoint(point(Labels.of("from", "peer"), counters.fromPeers()))
         .build();

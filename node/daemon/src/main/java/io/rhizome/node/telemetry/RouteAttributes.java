@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 
-/** A routing decision as attributes of a span's event: who chose, among whom, and why. */
+/** Converts a routing decision to span event attributes: router, candidates and reasons. */
 final class RouteAttributes {
   private static final AttributeKey<String> ROUTER = AttributeKey.stringKey("rhizome.router");
   private static final AttributeKey<List<String>> HOLDERS =
@@ -26,7 +26,7 @@ final class RouteAttributes {
     List<String> holders =
         why.holders().stream()
             .limit(MAX_HOLDERS)
-            .map(holder -> words(names.apply(holder.node().id()), holder))
+            .map(holder -> describe(names.apply(holder.node().id()), holder))
             .toList();
     List<String> changes =
         why.changes().stream()
@@ -35,7 +35,7 @@ final class RouteAttributes {
     return Attributes.of(ROUTER, why.router(), HOLDERS, holders, CHANGES, changes);
   }
 
-  private static String words(String name, Explanation.Holder holder) {
+  private static String describe(String name, Explanation.Holder holder) {
     Estimate estimate = holder.estimate();
     return "%s: %s, %s = network %s + transfer %s + queue %s + service %s"
         .formatted(

@@ -22,12 +22,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
 /**
- * Logs one line for each request that took long: how long it waited, ran, and was at other nodes.
- * The line holds no inputs, outputs, tenants or keys. All nodes on a request's way log it with the
- * same trace id.
+ * Logs one line per slow request with its queue, execution and remote times. The line contains no
+ * inputs, outputs, tenants or keys. All nodes on the request's path log the same trace id.
  *
- * <p>At most {@value #MAX_LINES_A_SECOND} lines a second are written; the next line tells how many
- * were left out.
+ * <p>Writes at most {@value #MAX_LINES_A_SECOND} lines a second; the next line reports how many
+ * were suppressed.
  */
 public final class SlowRequestLog implements Tracing {
   static final int MAX_LINES_A_SECOND = 10;
@@ -41,15 +40,15 @@ public final class SlowRequestLog implements Tracing {
   private final Consumer<String> lines;
   private long secondNanos;
   private int written;
-  private long leftOut;
+  private long suppressed;
 
   /**
-   * A log of slow requests.
+   * Creates the log.
    *
-   * @param threshold how long a request takes at least to be logged
-   * @param traces follows all requests as well, and gives them their ids
-   * @param clock nanoseconds
-   * @param lines takes each line
+   * @param threshold the minimum duration of a logged request
+   * @param traces the delegate, which sees all requests and assigns trace ids
+   * @param clock a nanosecond clock
+   * @param lines receives each line
    */
   public SlowRequestLog(
       Duration threshold, Tracing traces, LongSupplier clock, Consumer<String> lines) {
@@ -76,12 +75,13 @@ public final class SlowRequestLog implements Tracing {
         written = 0;
       }
       if (written == MAX_LINES_A_SECOND) {
-        leftOut++;
+        suppressed++;
         return;
       }
       written++;
-      suffix = leftOut == 0 ? "" : "; " + leftOut + " slow requests before it were not logged";
-      leftOut = 0;
+      suffix =
+          suppressed == 0 ? "" : "; " + suppressed + " slow requests before it were not logged";
+      suppressed = 0;
     }
     MDC.put("trace_id", traceId);
     try {
@@ -99,16 +99,16 @@ public final class SlowRequestLog implements Tracing {
   private final class TimedSpan implements Span {
     private final String subject;
     private final Span traced;
-    private final @Nullable TimedSpan above;
+    private final @Nullable TimedSpan parent;
     private final long begunNanos = clock.getAsLong();
     private final List<TimedSpan> attempts = new CopyOnWriteArrayList<>();
     private volatile String details = "";
     private volatile @Nullable String outcome;
 
-    TimedSpan(String subject, Span traced, @Nullable TimedSpan above) {
+    TimedSpan(String subject, Span traced, @Nullable TimedSpan parent) {
       this.subject = subject;
       this.traced = traced;
-      this.above = above;
+      this.parent = parent;
     }
 
     private Span attempt(String place, Span tracedBelow) {
@@ -125,7 +125,7 @@ public final class SlowRequestLog implements Tracing {
         return;
       }
       outcome = how + millis(nanos);
-      if (above == null && nanos >= thresholdNanos) {
+      if (parent == null && nanos >= thresholdNanos) {
         String parts =
             attempts.stream().map(part -> "; " + part.text()).collect(Collectors.joining());
         write("slow " + text() + parts, traceId());

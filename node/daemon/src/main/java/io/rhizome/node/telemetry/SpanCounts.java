@@ -12,8 +12,7 @@ import io.opentelemetry.sdk.metrics.export.MetricReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what the OpenTelemetry SDK counts of its own spans, by the names of its semantic
- * conventions ("SDK metrics"). Any thread.
+ * Reads the OpenTelemetry SDK's span counters (semantic conventions, "SDK metrics"). Thread-safe.
  */
 final class SpanCounts implements MetricReader {
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
@@ -22,17 +21,17 @@ final class SpanCounts implements MetricReader {
 
   private volatile CollectionRegistration source = CollectionRegistration.noop();
 
-  /** Spans that the collector took. */
+  /** Returns the number of spans that the collector accepted. */
   long exported() {
     return sum(EXPORTED, false);
   }
 
-  /** Spans that the collector did not take, after all tries. */
+  /** Returns the number of spans whose export failed after all retries. */
   long failed() {
     return sum(EXPORTED, true);
   }
 
-  /** Spans that found no room in the queue. */
+  /** Returns the number of spans dropped because the queue was full. */
   long dropped() {
     return sum(PROCESSED, true);
   }

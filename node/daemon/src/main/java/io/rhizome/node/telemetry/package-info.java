@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a node tells its operators: metrics, traces, log lines.
+ * Metrics, traces and logging.
  *
- * <p>Start reading at {@link io.rhizome.node.telemetry.Metrics}, which reads the counters that
- * others keep whenever somebody scrapes; nothing here is on a request's way but {@link
- * io.rhizome.node.telemetry.OtlpTracing}, and that only where it is configured. Micrometer,
- * OpenTelemetry and Logback appear in this package alone.
+ * <p>Start reading at {@link io.rhizome.node.telemetry.Metrics}, which reads other packages'
+ * counters on each scrape. Only {@link io.rhizome.node.telemetry.OtlpTracing} and the slow request
+ * log run on the request path, and only if configured. No other package uses Micrometer,
+ * OpenTelemetry or Logback.
  */
 @NullMarked
 package io.rhizome.node.telemetry;

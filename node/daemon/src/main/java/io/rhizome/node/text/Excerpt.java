@@ -3,13 +3,13 @@ package io.rhizome.node.text;
 
 import org.jspecify.annotations.Nullable;
 
-/** Quotes a client's own text in error messages: enough of it to be found again. */
+/** Quotes a short prefix of client input for error messages. */
 public final class Excerpt {
   private static final int MAX_CHARACTERS = 60;
 
   private Excerpt() {}
 
-  /** The text in quotes, cut where it is long. */
+  /** Returns the text in quotes, truncated if it is long. */
   public static String of(@Nullable String text) {
     if (text == null) {
       return "nothing";

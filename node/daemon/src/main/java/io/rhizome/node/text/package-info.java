@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Words for people and scripts: what they probably meant to write, messages as JSON. Depends on
- * nothing of the node.
+ * Text utilities: quoting, escaping, globs, sorting and protobuf messages as JSON. Depends on no
+ * other package of the node.
  */
 @NullMarked
 package io.rhizome.node.text;

@@ -63,7 +63,7 @@ class AccessTest {
   }
 
   @Test
-  void aKeySaysWhoseTheRequestIsAndWhereItComesFrom() throws Exception {
+  void aKeyDeterminesTenantAndOrigin() throws Exception {
     String key = policy.key("acme", Role.CLIENT);
     String abroad = policy.key("acme", Role.CLIENT, "abroad", ApiKey.NEVER);
 
@@ -92,7 +92,7 @@ class AccessTest {
   }
 
   @Test
-  void whatThisReleaseCannotReadKeepsItsMeaningOrAllowsNothing() throws Exception {
+  void anUnreadableResourceKeepsItsPreviousRulesOrAllowsNothing() throws Exception {
     policy.put("Mesh", "mesh", "{\"clients\":\"open\"}");
     policy.put("Mesh", "mesh", "{\"clients\":\"open\",\"policy\":{\"maxAge\":\"a while\"}}");
     assertThat(infer(null).role()).as("as before").isNull();
@@ -111,7 +111,7 @@ class AccessTest {
   void aWrongKeyIsRefusedEvenWhereNoneIsNeeded() {
     refused(
         Reason.NO_KEY,
-        "opens nothing",
+        "is not valid",
         () -> onLoopback.require(Permission.INFER, HERE, KeyText.draw(new Random(9)).text(), null));
     refused(
         Reason.NO_KEY,
@@ -158,7 +158,7 @@ class AccessTest {
     String key = policy.key("acme", Role.CLIENT);
     String other = policy.key("other", Role.CLIENT);
     policy.delete(ApiKey.KIND, key.substring(5, 21));
-    refused(Reason.NO_KEY, "opens nothing", () -> infer(key));
+    refused(Reason.NO_KEY, "is not valid", () -> infer(key));
     policy.delete("Tenant", "other");
     refused(Reason.NOT_ALLOWED, "tenant 'other', which policy does not have", () -> infer(other));
   }
@@ -178,16 +178,16 @@ class AccessTest {
   }
 
   @Test
-  void aLeaderWhoseClockWasYearsAheadEndsNoKey() throws Exception {
+  void aLeaderClockYearsAheadDoesNotExpireKeys() throws Exception {
     long ahead = STAMP_MILLIS + TimeUnit.DAYS.toMillis(3650);
     TestPolicy stamped = new TestPolicy(ahead);
     stamped.put("Tenant", "acme", "{}");
     String key = stamped.key("acme", Role.CLIENT, "", STAMP_MILLIS + TimeUnit.DAYS.toMillis(30));
-    PortAuthenticator door =
+    PortAuthenticator authenticator =
         new PortAuthenticator(
             Access.over(stamped.store(), "here", () -> nanos, () -> wallMillis), true);
 
-    assertThat(door.require(Permission.INFER, HERE, key, null).tenant()).isEqualTo("acme");
+    assertThat(authenticator.require(Permission.INFER, HERE, key, null).tenant()).isEqualTo("acme");
   }
 
   @Test
@@ -224,9 +224,9 @@ class AccessTest {
 
     assertThat(waits).isEqualTo(10_000 - AuthFailureLimiter.BURST);
     assertThat(infer(good).tenant()).isEqualTo("acme");
-    refused(Reason.TOO_MANY, "opens nothing here", () -> infer("rzk1.short"));
+    refused(Reason.TOO_MANY, "is not valid, and too many", () -> infer("rzk1.short"));
     nanos += SECOND;
-    refused(Reason.NO_KEY, "has the form", () -> infer("rzk1.short"));
+    refused(Reason.NO_KEY, "expected the form", () -> infer("rzk1.short"));
   }
 
   @Test
@@ -259,7 +259,7 @@ class AccessTest {
         .isEqualTo(new Caller("acme", "here", Role.VIEWER));
     refused(
         Reason.NO_KEY,
-        "no API key is of this client certificate",
+        "no API key is registered for this client certificate",
         () -> onLoopback.require(Permission.OBSERVE, HERE, null, stranger));
     String key = policy.key("acme", Role.CLIENT);
     assertThat(offLoopback.require(Permission.INFER, HERE, key, stranger).role())
@@ -357,7 +357,7 @@ class AccessTest {
   }
 
   @Test
-  void requestsAreRefusedWherePolicyIsOlderThanItMayBe() throws Exception {
+  void rejectsRequestsIfPolicyIsTooOld() throws Exception {
     policy.put("Route", "strict", "{\"maxPolicyAge\":\"30s\",\"models\":\"med-*\"}");
     policy.age(29 * SECOND);
     access.requireModel("", List.of("med-1"));
@@ -403,7 +403,7 @@ class AccessTest {
   }
 
   @Test
-  void aKeysTextIsReadBackAndShowsItsSecretToNobodyElse() {
+  void keyTextRoundTripsAndToStringHidesTheSecret() {
     KeyText key = KeyText.draw(new Random(4));
     assertThat(KeyText.parse(key.text())).contains(key);
     assertThat(key.toString()).isEqualTo("rzk1." + key.id());
@@ -414,13 +414,14 @@ class AccessTest {
   @Test
   void servesNobodyWithoutAKeyWhilePolicyIsAwaited() throws AccessException {
     AtomicBoolean awaited = new AtomicBoolean(true);
-    PortAuthenticator door = new PortAuthenticator(access.closedWhile(awaited::get), false);
+    PortAuthenticator authenticator =
+        new PortAuthenticator(access.closedWhile(awaited::get), false);
 
     refused(
         Reason.STALE_POLICY,
         "does not have the mesh's policy yet",
-        () -> door.require(Permission.INFER, HERE, null, null));
+        () -> authenticator.require(Permission.INFER, HERE, null, null));
     awaited.set(false);
-    assertThat(door.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
+    assertThat(authenticator.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
   }
 }

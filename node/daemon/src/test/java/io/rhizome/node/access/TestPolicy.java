@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
-/** Policy that anybody may write, and keys in it. */
+/** An in-memory policy without authorization, with helpers to create API keys. */
 public final class TestPolicy {
   private static final Proof NO_PROOF =
       new Proof(Proof.By.OPERATOR, "test", Bytes.EMPTY, Bytes.EMPTY);
@@ -27,13 +27,13 @@ public final class TestPolicy {
   private final PolicyStore store;
   private volatile long ageNanos;
 
-  /** Empty; stamps of records are that wall clock's. */
+  /** Creates an empty policy whose records have this timestamp. */
   public TestPolicy(long stampMillis) {
     NodeId self = NodeId.ofPublicKey(new byte[] {7});
     store = new Aged(new InMemoryPolicyStore(self, (policy, proposal) -> {}, () -> stampMillis));
   }
 
-  /** From now on policy is so old. */
+  /** Sets the reported policy age. */
   public void age(long nanos) {
     ageNanos = nanos;
   }
@@ -73,7 +73,6 @@ public final class TestPolicy {
     }
   }
 
-  /** The store itself. */
   public PolicyStore store() {
     return store;
   }
@@ -98,7 +97,7 @@ public final class TestPolicy {
             .join();
   }
 
-  /** A new key of that tenant, which is declared without limits; returns what its holder has. */
+  /** Declares a tenant without limits and returns the text of a new key. */
   public String key(String tenant, Role role) {
     put("Tenant", tenant, "{}");
     return key(tenant, role, "", ApiKey.NEVER);
@@ -120,7 +119,7 @@ public final class TestPolicy {
     return text.text();
   }
 
-  /** A new key of a tenant that is declared, for whoever has that certificate. */
+  /** Adds a certificate-based key for an existing tenant. */
   void certificate(String tenant, Role role, Bytes hash) {
     String id = KeyText.draw(random).id();
     ApiKey key =

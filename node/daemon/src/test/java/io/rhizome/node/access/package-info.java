@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of who may do what at the public ports, and policy for other tests. */
+/** Access control tests and a policy fixture for other tests. */
 @NullMarked
 package io.rhizome.node.access;
 

@@ -17,9 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Jobs in memory, which run as far as a test says. */
+/** In-memory jobs whose progress the test controls. */
 public final class FakeJobs implements Jobs {
-  /** When all of them were submitted. */
+  /** The submission time of every job. */
   public static final long SUBMITTED_MILLIS = 1_700_000_000_000L;
 
   private final SortedMap<JobId, Kept> uploads = new TreeMap<>();
@@ -59,22 +59,22 @@ public final class FakeJobs implements Jobs {
     }
   }
 
-  /** From now on all calls fail so; null for no longer. */
+  /** Makes all calls fail with a code; null clears the failure. */
   public synchronized void fail(JobException.@Nullable Code code) {
     failure = code == null ? null : new JobException(code, "as the test wants: " + code);
   }
 
-  /** Once, the node loses its majority when it is given that item. */
+  /** Simulates a single loss of majority when this item is uploaded. */
   public synchronized void breakAt(int item) {
     breaksAt = item;
   }
 
-  /** Jobs have no more items than that. */
+  /** Limits the number of items per job. */
   public synchronized void maxItems(int most) {
     maxItems = most;
   }
 
-  /** What happens whenever somebody looks at a job. */
+  /** Sets an action that runs on every status call. */
   public synchronized void onStatus(Runnable action) {
     onStatus = action;
   }
@@ -84,13 +84,13 @@ public final class FakeJobs implements Jobs {
     return List.copyOf(kept(new JobId(id)).items);
   }
 
-  /** How many items of that id arrived that are no job yet. */
+  /** Returns the number of items in an unfinished upload. */
   public synchronized int arrived(String id) {
     Kept upload = uploads.get(new JobId(id));
     return upload == null ? 0 : upload.items.size();
   }
 
-  /** What an accepted job asks for. */
+  /** Returns an accepted job's spec. */
   public synchronized JobSpec spec(String id) {
     return kept(new JobId(id)).spec;
   }
@@ -104,7 +104,7 @@ public final class FakeJobs implements Jobs {
     accepted.put(spec.id(), job);
   }
 
-  /** An item ends well. */
+  /** Completes an item successfully. */
   public synchronized void answer(String id, int item, ModelInferResponse answer) {
     put(id, new ItemResult(item, ItemResult.Kind.ANSWER, answer.toByteArray()));
   }

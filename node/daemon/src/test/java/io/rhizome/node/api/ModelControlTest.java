@@ -15,7 +15,7 @@ class ModelControlTest {
   private final List<String> done = new ArrayList<>();
 
   @Test
-  void doesAsItIsAskedWhereClientsMay() throws Exception {
+  void loadsAndUnloadsIfModelControlIsOn() throws Exception {
     ModelControl control = control(true);
 
     control.load("digits", List.of()).join();
@@ -25,7 +25,7 @@ class ModelControlTest {
   }
 
   @Test
-  void namesTheSettingAndTheCureWhereClientsMayNot() throws Exception {
+  void namesTheSettingAndRemedyIfModelControlIsOff() throws Exception {
     for (CompletableFuture<Void> refused :
         List.of(
             control(false).load("digits", List.of()), control(false).unload("digits", List.of()))) {
@@ -40,7 +40,7 @@ class ModelControlTest {
   }
 
   @Test
-  void refusesWhatItCannotDoAndNamesTheField() {
+  void rejectsInvalidRequestsAndNamesTheField() {
     assertThatThrownBy(() -> control(true).load("", List.of()))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("model_name");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 final class RequestHintsTest {
   @Test
-  void whoSaysNothingIsOfTheMiddleClassAndAnybodys() throws Exception {
+  void defaultsToStandardPriorityWithoutAffinity() throws Exception {
     assertThat(RequestHints.of(null, null)).isEqualTo(new RequestHints(Priority.STANDARD, ""));
   }
 
@@ -21,7 +21,7 @@ final class RequestHintsTest {
   }
 
   @Test
-  void namesTheHeaderAndItsValuesWhereItIsNotUnderstood() {
+  void anInvalidHeaderErrorListsTheAllowedValues() {
     assertThatThrownBy(() -> RequestHints.of("urgent", null))
         .isInstanceOf(MalformedException.class)
         .hasMessage("rhizome-class must be one of [interactive, standard, batch]");

@@ -85,7 +85,7 @@ class ConfigReportTest {
 
     assertThat(report.problems()).isEmpty();
     assertThat(report.warnings())
-        .containsExactly("RHIZOME_MESH_PROT: no key has it; did you mean 'RHIZOME_MESH_PORT'?");
+        .containsExactly("RHIZOME_MESH_PROT: unknown setting; did you mean 'RHIZOME_MESH_PORT'?");
   }
 
   @Test

@@ -293,7 +293,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void aMissingFileIsSaidPlainly() {
+  void reportsAMissingFile() {
     assertThatThrownBy(() -> NodeConfig.load(dir.resolve("none.yaml"), new TreeMap<>(), NO_FLAGS))
         .hasMessage(dir.resolve("none.yaml") + ": no such file");
   }

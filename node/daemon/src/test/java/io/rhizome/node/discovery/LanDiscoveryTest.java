@@ -37,7 +37,7 @@ class LanDiscoveryTest {
   }
 
   @Test
-  void onlyWhatIsNewIsTold() {
+  void reportsSeedsOnlyWhenTheyChange() {
     heard("m1", "a", "10.0.0.1");
     heard("m1", "a", "10.0.0.1");
     heard("m1", "a", "10.0.0.2");
@@ -54,7 +54,7 @@ class LanDiscoveryTest {
   }
 
   @Test
-  void whatIsHeardReachesTheSeedsAndANewAddressOpensAnew() {
+  void discoveredNodesBecomeSeedsAndANewAddressRestartsDiscovery() {
     Multicast echo =
         (mesh, node, at, port, listener) -> {
           opened.add(at.getHostAddress());

@@ -55,7 +55,7 @@ class LanMulticastTest {
   }
 
   @Test
-  void whereMulticastIsBlockedTheyMeetThroughTheSeed() throws Exception {
+  void nodesUseTheSeedIfMulticastIsBlocked() throws Exception {
     Multicast blocked =
         (mesh, node, at, port, listener) -> {
           throw new IOException("Operation not permitted");
@@ -85,7 +85,7 @@ class LanMulticastTest {
         .until(() -> nodes.sees(one, 1, second, "here") && nodes.sees(two, 0, first, "here"));
   }
 
-  /** An address of this machine from which what is sent to a group comes back. */
+  /** Returns a local address on which multicast loops back. */
   private static String addressWithMulticast() {
     InetAddress here = new SystemInterfaces().routed(false);
     if (here == null) {

@@ -50,7 +50,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void ipv6OnlyWhereItMayBeAndThereIsNoOther() {
+  void fallsBackToIpv6OnlyIfAllowed() {
     machine.routed6 = address("fd00::7");
     assertThat(new OwnAddress(machine, true).host()).isEqualTo("fd00:0:0:0:0:0:0:7");
     assertThat(new OwnAddress(machine, false).host()).isEqualTo("127.0.0.1");
@@ -59,7 +59,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void aNewLeaseIsToldOnce() {
+  void reportsAnAddressChangeOnce() {
     machine.routed = address("192.168.1.9");
     OwnAddress own = new OwnAddress(machine, false);
     own.look(() -> changes.add(own.host()));

@@ -136,7 +136,7 @@ class HubClientTest {
   }
 
   @Test
-  void goesOnWhereADownloadBrokeOff() throws Exception {
+  void resumesAnInterruptedDownload() throws Exception {
     HubSnapshot snapshot = snapshot();
     bytesUntilBreak = 100_000;
     Path file = client.fetch(snapshot, snapshot.model(""), folder, SILENT);

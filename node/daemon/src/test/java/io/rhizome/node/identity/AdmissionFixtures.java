@@ -10,11 +10,11 @@ import io.rhizome.node.policy.ResourceKey;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Who belongs, for tests that found no mesh. */
+/** Memberships for tests that do not bootstrap a mesh. */
 public final class AdmissionFixtures {
   private AdmissionFixtures() {}
 
-  /** Those of that roster. */
+  /** Returns a roster's members. */
   public static Admissions of(Roster roster) {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     roster.nodes().forEach(entry -> put(resources, AdmissionKind.NODE, entry));

@@ -31,7 +31,7 @@ class IdentityTest {
   }
 
   @Test
-  void itsKeyFileIsForItsOwnerOnlyAndNothingElseIsLeftBehind() throws Exception {
+  void createsOnlyAnOwnerReadableKeyFile() throws Exception {
     Path file = dir.resolve("node.key");
 
     Identity.loadOrCreate(file);

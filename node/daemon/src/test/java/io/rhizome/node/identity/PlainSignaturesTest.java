@@ -31,7 +31,7 @@ class PlainSignaturesTest {
   }
 
   @Test
-  void theJdkTakesItForWhatItIs() throws Exception {
+  void theJdkAcceptsThePlainForm() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     KeyPair keys = generator.generateKeyPair();
@@ -46,7 +46,7 @@ class PlainSignaturesTest {
   }
 
   @Test
-  void whatIsNoSignatureIsNone() {
+  void aMalformedSignatureConvertsToAnEmptyArray() {
     assertThat(PlainSignatures.toDer(new byte[0])).isEmpty();
     assertThat(PlainSignatures.toDer(new byte[63])).isEmpty();
     assertThat(PlainSignatures.toDer(new byte[65])).isEmpty();

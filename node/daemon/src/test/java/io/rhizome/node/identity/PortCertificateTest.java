@@ -97,7 +97,7 @@ final class PortCertificateTest {
   }
 
   @Test
-  void keepsWhatItHasWhileTheFilesAreNoPair() throws Exception {
+  void keepsTheCertificateWhileTheFilesDoNotMatch() throws Exception {
     Identity second = node("second.key");
     PortCertificate shown = openWithoutTheNewKey(second);
 
@@ -141,7 +141,7 @@ final class PortCertificateTest {
   }
 
   @Test
-  void saysWhatIsWrongWithAFileAndWhatHelps() throws Exception {
+  void namesTheProblemAndRemedyForAnInvalidFile() throws Exception {
     Identity node = node("node.key");
     install(node, node.privateKey(), 0);
 

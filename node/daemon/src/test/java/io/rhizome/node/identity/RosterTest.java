@@ -43,7 +43,7 @@ class RosterTest {
   }
 
   @Test
-  void knowsWhoIsWhatAfterARoundTripThroughTheFile() {
+  void preservesRolesThroughTheFile() {
     assertThat(roster.isNode(node.nodeId())).isTrue();
     assertThat(roster.isOperator(node.nodeId())).isFalse();
     assertThat(roster.isOperator(operator.nodeId())).isTrue();

@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Whatever {@code get -o yaml} writes, {@code apply} reads as the same resource. */
+/** Tests that {@code apply} reads the output of {@code get -o yaml} as the same resource. */
 class ResourceYamlRoundTripTest {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 

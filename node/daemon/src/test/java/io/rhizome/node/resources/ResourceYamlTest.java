@@ -99,7 +99,7 @@ class ResourceYamlTest {
   }
 
   @Test
-  void theServerTakesWhatTheReaderMakes() throws Exception {
+  void theServerAcceptsParsedDocuments() throws Exception {
     for (ResourceDocument document : ResourceYaml.parse("all.yaml", ALL)) {
       new ResourceRules().check(Change.put(document.key(), document.body(), Change.ABSENT));
     }
@@ -149,7 +149,7 @@ class ResourceYamlTest {
     complains(
         "kind: Placement\nname: p\nspec:\n  model: m\n  nodes: tier in edge\n",
         "f.yaml:5: 'spec.nodes': at character 9",
-        "'(' is due");
+        "'(' is expected");
     complains(
         "kind: Model\nname: m\nspec:\n  versions: [1]\n  traffic: [{version: 1, percent: 9}]\n",
         "f.yaml:5: 'spec.traffic': percents add up to 9");

@@ -116,7 +116,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void aFailureSaysWhyInBoundedWords() {
+  void truncatesFailureDescriptions() {
     entry.arrived(REQUEST, null).fail("x".repeat(10_000));
 
     SpanData span = spans.getFinishedSpanItems().get(0);
@@ -125,7 +125,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void whatTheClientDidWrongIsNoErrorOfTheServer() {
+  void aClientErrorIsNotASpanError() {
     entry.arrived(REQUEST, null).fail(new ServingError(ErrorCode.INVALID, "wrong shape"));
     entry.arrived(REQUEST, null).fail(new ServingError(ErrorCode.MODEL_FAILED, "it broke"));
 
@@ -138,7 +138,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void sendsToTheStandardsPathAndCountsWhatWasTaken() throws IOException {
+  void exportsToTheStandardPathAndCountsAcceptedSpans() throws IOException {
     ConcurrentLinkedQueue<String> requests = new ConcurrentLinkedQueue<>();
     collectorMayAnswer.countDown();
     try (Collector collector = new Collector(requests, collectorMayAnswer)) {
@@ -195,7 +195,7 @@ class OtlpTracingTest {
     }
   }
 
-  /** Takes whatever is posted, once it may. */
+  /** A collector that accepts every export once the test releases it. */
   private static final class Collector implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HttpServer server;

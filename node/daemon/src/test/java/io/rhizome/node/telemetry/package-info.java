@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of what a node tells its operators. */
+/** Tests of metrics, traces and logging. */
 @NullMarked
 package io.rhizome.node.telemetry;
 

@@ -23,24 +23,22 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands before every service of the public gRPC port: a call goes on only with the right that it
- * takes, before its first message is read. What changes something, and whoever comes with an
- * operator's proof, goes to the {@link AdminGuard}. A proof of somebody who is no operator here
- * does no harm where the call needs none: commands show the key that they find.
+ * Authorizes calls on the public gRPC port before their first message is read. Mutating calls and
+ * calls with an operator's proof go to the {@link AdminGuard}. A proof from a non-operator is
+ * ignored if the call needs none, because the CLI sends any key that it finds.
  */
 public final class AccessGuard implements ServerInterceptor {
-  /** Who calls, within a call that this guard let through for a right. */
+  /** The caller of an authorized call. */
   static final Context.Key<Caller> CALLER = Context.key("rhizome-caller");
 
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> API_KEY = key("x-api-key");
 
-  private final PortAuthenticator door;
+  private final PortAuthenticator authenticator;
   private final AdminGuard operators;
 
-  /** Guards that door. */
-  public AccessGuard(PortAuthenticator door, AdminGuard operators) {
-    this.door = door;
+  public AccessGuard(PortAuthenticator authenticator, AdminGuard operators) {
+    this.authenticator = authenticator;
     this.operators = operators;
   }
 
@@ -51,15 +49,15 @@ public final class AccessGuard implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Optional<Permission> right = MethodPermissions.of(call.getMethodDescriptor());
-    if (right.isEmpty() || operators.isByOperator(call.getMethodDescriptor(), headers)) {
+    Optional<Permission> permission = MethodPermissions.of(call.getMethodDescriptor());
+    if (permission.isEmpty() || operators.isByOperator(call.getMethodDescriptor(), headers)) {
       return operators.interceptCall(call, headers, next);
     }
     Caller caller;
     try {
       caller =
-          door.require(
-              right.get(),
+          authenticator.require(
+              permission.get(),
               call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
               KeyText.shown(headers.get(AUTHORIZATION), headers.get(API_KEY)),
               certificate(call));
@@ -73,7 +71,7 @@ public final class AccessGuard implements ServerInterceptor {
     return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
   }
 
-  /** What the client's certificate is known by; null where it showed none. */
+  /** Returns the hash of the client certificate's public key; null without a certificate. */
   private static @Nullable Bytes certificate(ServerCall<?, ?> call) {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     return session == null
@@ -81,7 +79,7 @@ public final class AccessGuard implements ServerInterceptor {
         : MeshTls.optionalPeer(session).map(id -> Bytes.of(id.bytes())).orElse(null);
   }
 
-  /** Ends a call with the row of the table of errors that the refusal is. */
+  /** Closes a call with the status that corresponds to a denial. */
   static void refuse(ServerCall<?, ?> call, AccessException refusal) {
     ServingError error = ServingError.of(refusal);
     call.close(

@@ -62,29 +62,25 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * {@code rhizome.v1.AdminService}. Who may call what is {@link AccessGuard}'s to check, before
- * this.
- */
+/** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final OperatorProofs proofs;
   private final Models models;
   private final NamedModels named;
   private final Supplier<MembershipView> membership;
   private final Supplier<StatusResponse> status;
-  private final RouteExplainer explaining;
+  private final RouteExplainer explainer;
   private final LoadSurvey loads;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
 
-  /** An admin service over these. */
   public AdminService(
       OperatorProofs proofs,
       Models models,
       NamedModels named,
       Supplier<MembershipView> membership,
       Supplier<StatusResponse> status,
-      RouteExplainer explaining,
+      RouteExplainer explainer,
       LoadSurvey loads,
       Supplier<NodeLoad> ownLoad,
       Consumer<Boolean> pause) {
@@ -93,7 +89,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.named = named;
     this.membership = membership;
     this.status = status;
-    this.explaining = explaining;
+    this.explainer = explainer;
     this.loads = loads;
     this.ownLoad = ownLoad;
     this.pause = pause;
@@ -174,7 +170,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
     ExplainResponse response;
     try {
-      response = explaining.explain(request);
+      response = explainer.explain(request);
     } catch (MalformedException e) {
       observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
       return;
@@ -298,7 +294,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         models.collectGarbage(request.getDryRun()), StoreReports::collected, observer);
   }
 
-  /** Tells one operator how a load goes; an operator who went away does not stop it. */
+  /** Streams load progress to an operator. The load continues if the operator disconnects. */
   private static final class LoadReport {
     private static final long MIN_STEP_BYTES = 1 << 20;
 

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** The public gRPC port, in plain text or over TLS, or one port of each. Set up by one thread. */
+/** The public gRPC server, with a plaintext port, a TLS port or both. Set up by one thread. */
 public final class ApiServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
   private static final int MAX_CONNECTIONS = 2_048;
@@ -47,19 +47,19 @@ public final class ApiServer implements AutoCloseable {
   private final List<Server> servers = new CopyOnWriteArrayList<>();
 
   /**
-   * Limits for requests.
+   * Request limits.
    *
-   * @param maxBytes the largest message
-   * @param arrivalNanos the time in which one must be here whole, unless nobody answers for it
+   * @param maxBytes the maximum message size
+   * @param arrivalNanos the time limit for receiving a message; {@link OpenMethods} have their own
    */
   public record Requests(int maxBytes, long arrivalNanos) {}
 
   /**
-   * A server of these services, not yet listening.
+   * Creates a server that does not listen yet.
    *
-   * @param blockingCalls where calls that may block run; inference runs on the event loops
-   * @param inFlight the memory that calls take
-   * @param requests how large they may be, and how long they may take to arrive
+   * @param blockingCalls runs calls that may block; inference runs on the event loops
+   * @param inFlight the memory budget for calls
+   * @param requests the size and time limits
    */
   public ApiServer(
       ServerServiceDefinition inference,
@@ -100,7 +100,7 @@ public final class ApiServer implements AutoCloseable {
     return ProtoReflectionService.newInstance();
   }
 
-  /** Uploads take as long as they take, and a client's own deadline is kept anyway. */
+  /** Returns the receive time limit; 0 (none) for uploads and calls with their own deadline. */
   private static long arrivalNanos(MethodDescriptor<?, ?> method, long usual) {
     if (OpenMethods.maxBytes(method.getFullMethodName()).isPresent()) {
       return OPEN_ARRIVAL_NANOS;
@@ -109,12 +109,12 @@ public final class ApiServer implements AutoCloseable {
     return bounded || !method.getType().clientSendsOneMessage() ? 0 : usual;
   }
 
-  /** Listens in plain text; {@link IOException} names the address where that fails. */
+  /** Listens in plaintext. An {@link IOException} names the address that could not be bound. */
   public void listen(InetSocketAddress address) throws IOException {
     servers.add(builder(address).build().start());
   }
 
-  /** Listens over TLS; likewise. */
+  /** Listens with TLS. Fails like {@link #listen}. */
   public void listenSecure(InetSocketAddress address, SslContext tls) throws IOException {
     servers.add(builder(address).sslContext(tls).build().start());
   }
@@ -141,21 +141,21 @@ public final class ApiServer implements AutoCloseable {
     return builder;
   }
 
-  /** Sets the state that the standard health service tells of the server and of each service. */
+  /** Sets the health status of the server and all its services. */
   public void setReady(boolean ready) {
     ServingStatus status = ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
     services.forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), status));
   }
 
-  /** Stops accepting calls; those that run go on, save those that would only look on. */
+  /** Stops accepting calls and ends job watches. Other running calls continue. */
   public void shutdown() {
     health.enterTerminalState();
     jobs.leave();
     servers.forEach(Server::shutdown);
   }
 
-  /** Waits for the calls that run, until that moment on the {@link System#nanoTime()} scale. */
+  /** Waits for running calls until a {@link System#nanoTime()} deadline. */
   public void awaitEnd(long endNanos) throws InterruptedException {
     for (Server server : servers) {
       server.awaitTermination(Math.max(0, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS);

@@ -8,7 +8,7 @@ import java.util.zip.InflaterInputStream;
 
 /** gRPC's {@code deflate}, the zlib format, which clients in C++ and Python offer beside gzip. */
 final class DeflateDecompressor implements Decompressor {
-  /** All that gRPC decompresses by itself, and this. */
+  /** The default decompressors plus deflate. */
   static final DecompressorRegistry REGISTRY =
       DecompressorRegistry.getDefaultInstance().with(new DeflateDecompressor(), true);
 

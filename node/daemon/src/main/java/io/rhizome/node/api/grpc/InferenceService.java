@@ -88,10 +88,10 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private final long defaultTimeoutNanos;
 
   /**
-   * The service over this serving; it must stand behind an {@link AccessGuard}.
+   * Creates the service, which must run behind an {@link AccessGuard}.
    *
-   * @param ready whether this node serves
-   * @param defaultTimeoutNanos for requests that bring no deadline
+   * @param ready whether this node is serving
+   * @param defaultTimeoutNanos the timeout for requests without a deadline
    */
   public InferenceService(
       Access access,
@@ -227,14 +227,14 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   @Override
   public void modelMetadata(
       ModelMetadataRequest request, StreamObserver<ModelMetadataResponse> observer) {
-    follow(
+    answerAsync(
         observer, () -> served.metadata(request.getName(), request.getVersion()), found -> found);
   }
 
   @Override
   public void modelConfig(
       ModelConfigRequest request, StreamObserver<ModelConfigResponse> observer) {
-    follow(
+    answerAsync(
         observer,
         () -> served.config(request.getName(), request.getVersion()),
         config -> ModelConfigResponse.newBuilder().setConfig(config).build());
@@ -256,7 +256,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   public void repositoryModelLoad(
       RepositoryModelLoadRequest request, StreamObserver<RepositoryModelLoadResponse> observer) {
     String name = named(request.getRepositoryName(), request.getModelName());
-    follow(
+    answerAsync(
         observer,
         () -> control.load(name, request.getParametersMap().keySet()),
         done ->
@@ -268,7 +268,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
       RepositoryModelUnloadRequest request,
       StreamObserver<RepositoryModelUnloadResponse> observer) {
     String name = named(request.getRepositoryName(), request.getModelName());
-    follow(
+    answerAsync(
         observer,
         () -> control.unload(name, request.getParametersMap().keySet()),
         done ->
@@ -283,16 +283,16 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     return model.isEmpty() ? repository : model;
   }
 
-  /** What an answer is made by. */
+  /** Produces a response. */
   private interface Source<T> {
     T get() throws MalformedException, ModelException;
   }
 
   private static <T> void answer(StreamObserver<T> observer, Source<T> source) {
-    follow(observer, () -> CompletableFuture.completedFuture(source.get()), answer -> answer);
+    answerAsync(observer, () -> CompletableFuture.completedFuture(source.get()), answer -> answer);
   }
 
-  private static <T, M> void follow(
+  private static <T, M> void answerAsync(
       StreamObserver<M> observer, Source<CompletableFuture<T>> source, Function<T, M> message) {
     CompletableFuture<T> operation;
     try {

@@ -10,13 +10,13 @@ import io.rhizome.node.serving.ServingError;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells gRPC clients why jobs were not done as they asked. */
+/** Maps job failures to gRPC statuses. */
 final class JobErrors {
   private static final Logger log = LoggerFactory.getLogger(JobErrors.class);
 
   private JobErrors() {}
 
-  /** The status that a failure amounts to; a defect is logged. */
+  /** Converts a failure, and logs it if it is unexpected. */
   static StatusException toStatus(Exception failure) {
     if (failure instanceof JobException refusal) {
       return toStatus(ServingError.of(refusal));
@@ -24,7 +24,7 @@ final class JobErrors {
     if (failure instanceof AccessException refusal) {
       return toStatus(ServingError.of(refusal));
     }
-    log.error("a call about jobs met a defect", failure);
+    log.error("unexpected error in a job call", failure);
     return toStatus(new ServingError(ErrorCode.INTERNAL, "internal error"));
   }
 

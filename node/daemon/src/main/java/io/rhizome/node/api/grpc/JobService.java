@@ -34,10 +34,10 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   private final Executor blocking;
 
   /**
-   * The service over these jobs.
+   * Creates the service.
    *
-   * @param timers say when to look again at a job that is watched, or is coming in
-   * @param blocking where that is done
+   * @param timers schedule the polling of watches and the idle checks of uploads
+   * @param blocking runs those tasks
    */
   public JobService(TenantJobs jobs, Supplier<Timers> timers, Executor blocking) {
     this.jobs = jobs;
@@ -46,7 +46,7 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
     this.blocking = blocking;
   }
 
-  /** Ends watches within a moment, so that their clients go on elsewhere. */
+  /** Ends all watches at their next poll, so that clients move to another node. */
   void leave() {
     watches.leave();
   }
@@ -125,7 +125,7 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
         observer, caller -> JobMessages.info(jobs.retry(caller, TenantJobs.id(request.getId()))));
   }
 
-  /** What a call is answered with. */
+  /** Produces the response to a call. */
   private interface Answer<T> {
     T to(Caller caller) throws JobException, AccessException;
   }

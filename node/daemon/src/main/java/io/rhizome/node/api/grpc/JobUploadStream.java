@@ -20,15 +20,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One job on its way in: the spec, then its items, a few of which are asked for at once, the next
- * when those are kept: each time is a wait for two threads. What arrived stays for another try,
- * however this ends. A client that sends nothing for a minute or two is cut off. Any thread that
- * may block.
+ * Receives a job: the spec, then the items. Items are requested in batches, because each request
+ * costs two thread hand-offs; the next batch is requested once the last is stored. Received items
+ * are always kept for a resumed upload. An idle client is disconnected after one to two minutes.
+ * Thread-safe; may block.
  */
 final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
   private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /** Of what is asked for at once, if it is like the last; and so many items at most. */
+  /** The target size of a batch, estimated from the size of the last item. */
   private static final int AHEAD_BYTES = 256 * 1024;
 
   private static final int MAX_AHEAD = 32;
@@ -38,9 +38,9 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
   private final ServerCallStreamObserver<JobInfo> observer;
   private TenantJobs.@Nullable Submission submission;
   private boolean ended;
-  private boolean heard;
+  private boolean receivedSinceCheck;
   private int ahead;
-  private volatile Cancellable look = () -> {};
+  private volatile Cancellable idleTimer = () -> {};
 
   JobUploadStream(TenantJobs jobs, Caller caller, ServerCallStreamObserver<JobInfo> observer) {
     this.jobs = jobs;
@@ -48,11 +48,11 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
     this.observer = observer;
     observer.setOnCancelHandler(this::end);
     observer.disableAutoRequest();
-    ask(AHEAD_BYTES);
+    requestBatch(AHEAD_BYTES);
   }
 
-  /** Asks for what is next, when all that was asked for has come. */
-  private void ask(int lastBytes) {
+  /** Requests the next batch once the previous one has arrived. */
+  private void requestBatch(int lastBytes) {
     if (ahead == 0) {
       ahead = Math.max(1, Math.min(MAX_AHEAD, AHEAD_BYTES / Math.max(1, lastBytes)));
       observer.request(ahead);
@@ -64,7 +64,7 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
     if (ended) {
       return;
     }
-    heard = true;
+    receivedSinceCheck = true;
     ahead--;
     int bytes = AHEAD_BYTES;
     try {
@@ -75,25 +75,22 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
           bytes = item.length;
           begun().add(item);
         }
-        case PART_NOT_SET -> throw invalid("a message has a spec or an item");
+        case PART_NOT_SET -> throw invalid("a message must have a spec or an item");
       }
     } catch (JobException | AccessException | RuntimeException e) {
       refuse(e);
       return;
     }
-    ask(bytes);
+    requestBatch(bytes);
   }
 
-  /**
-   * Cuts it off where nothing comes for a minute or two; looks on threads that may block, or later
-   * where all of those are taken.
-   */
+  /** Schedules the idle check on the blocking executor; reschedules it if the executor is full. */
   void watch(Timers timers, Executor blocking) {
-    look =
+    idleTimer =
         timers.schedule(
             () -> {
               try {
-                blocking.execute(() -> lookIfSilent(timers, blocking));
+                blocking.execute(() -> checkIdle(timers, blocking));
               } catch (RejectedExecutionException e) {
                 watch(timers, blocking);
               }
@@ -101,18 +98,18 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
             SILENCE_NANOS);
   }
 
-  private synchronized void lookIfSilent(Timers timers, Executor blocking) {
+  private synchronized void checkIdle(Timers timers, Executor blocking) {
     if (ended) {
       return;
     }
-    if (heard) {
-      heard = false;
+    if (receivedSinceCheck) {
+      receivedSinceCheck = false;
       watch(timers, blocking);
     } else {
       refuse(
           new JobException(
               JobException.Code.UNAVAILABLE,
-              "nothing came for a minute; go on with first_item where GetUpload says"));
+              "the upload was idle for a minute; resume with first_item set to the count from GetUpload"));
     }
   }
 
@@ -176,7 +173,7 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
 
   private synchronized void end() {
     ended = true;
-    look.cancel();
+    idleTimer.cancel();
     TenantJobs.Submission begun = submission;
     if (begun != null) {
       begun.close();

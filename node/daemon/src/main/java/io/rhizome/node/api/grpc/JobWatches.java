@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that watch jobs, {@value #MAX} at most. Each watch looks at its job twice a second and
- * tells what changed; a client that does not read misses what lies between.
+ * Up to {@value #MAX} job watches. Each polls its job twice a second and sends changes. A slow
+ * client misses intermediate states.
  */
 final class JobWatches {
-  /** Most at once. */
+  /** The maximum number of concurrent watches. */
   static final int MAX = 256;
 
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -55,22 +55,22 @@ final class JobWatches {
     }
     Watch watch = new Watch(caller, id, observer);
     observer.setOnCancelHandler(watch::end);
-    watch.look();
+    watch.poll();
   }
 
-  /** Ends all when they look next. */
+  /** Ends each watch at its next poll. */
   void leave() {
     leaving = true;
   }
 
-  /** One of them: one look follows another, so there is one thread at a time. */
+  /** A single watch. Polls are sequential, so only one thread polls at a time. */
   private final class Watch {
     private final Caller caller;
     private final JobId id;
     private final ServerCallStreamObserver<JobInfo> observer;
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile Cancellable timer = () -> {};
-    private @Nullable JobInfo told;
+    private @Nullable JobInfo lastSent;
 
     Watch(Caller caller, JobId id, ServerCallStreamObserver<JobInfo> observer) {
       this.caller = caller;
@@ -78,7 +78,7 @@ final class JobWatches {
       this.observer = observer;
     }
 
-    void look() {
+    void poll() {
       if (ended.get()) {
         return;
       }
@@ -88,8 +88,8 @@ final class JobWatches {
               JobException.Code.UNAVAILABLE, "the node is draining; ask another");
         }
         JobStatus status = jobs.status(caller, id);
-        boolean over = tell(JobMessages.info(status));
-        if (over && status.state() != JobStatus.State.RUNNING) {
+        boolean upToDate = sendIfChanged(JobMessages.info(status));
+        if (upToDate && status.state() != JobStatus.State.RUNNING) {
           end();
           observer.onCompleted();
           return;
@@ -99,30 +99,30 @@ final class JobWatches {
         observer.onError(JobErrors.toStatus(e));
         return;
       }
-      again();
+      schedulePoll();
     }
 
-    /** Whether the client knows. */
-    private boolean tell(JobInfo now) {
-      if (!now.equals(told) && observer.isReady()) {
+    /** Sends a changed state if possible. Returns whether the client is up to date. */
+    private boolean sendIfChanged(JobInfo now) {
+      if (!now.equals(lastSent) && observer.isReady()) {
         observer.onNext(now);
-        told = now;
+        lastSent = now;
       }
-      return now.equals(told);
+      return now.equals(lastSent);
     }
 
-    private void again() {
-      timer = timers.get().schedule(this::lookOnThread, PERIOD_NANOS);
+    private void schedulePoll() {
+      timer = timers.get().schedule(this::submitPoll, PERIOD_NANOS);
       if (ended.get()) {
         timer.cancel();
       }
     }
 
-    private void lookOnThread() {
+    private void submitPoll() {
       try {
-        blocking.execute(this::look);
+        blocking.execute(this::poll);
       } catch (RejectedExecutionException e) {
-        again();
+        schedulePoll();
       }
     }
 

@@ -10,11 +10,11 @@ import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import java.util.Optional;
 
-/** What each method of the public gRPC port asks for. */
+/** Maps the methods of the public gRPC port to permissions. */
 final class MethodPermissions {
   private MethodPermissions() {}
 
-  /** Empty for what anybody may call, and for what only operators may. */
+  /** Returns the required permission; empty for open and operator-only methods. */
   static Optional<Permission> of(MethodDescriptor<?, ?> method) {
     String name = String.valueOf(method.getBareMethodName());
     return switch (String.valueOf(method.getServiceName())) {

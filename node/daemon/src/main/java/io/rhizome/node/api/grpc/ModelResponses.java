@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells callers how an operation on models ended. */
+/** Converts the results of model operations to gRPC responses. */
 final class ModelResponses {
   private static final Logger log = LoggerFactory.getLogger(ModelResponses.class);
 
   private ModelResponses() {}
 
-  /** Ends a unary call as the operation ends. */
+  /** Completes a unary call with an operation's result. */
   static <T, M> void answer(
       CompletableFuture<T> operation, Function<T, M> message, StreamObserver<M> observer) {
     follow(
@@ -31,7 +31,7 @@ final class ModelResponses {
         observer::onError);
   }
 
-  /** Calls exactly one of the two when the operation ends. */
+  /** Invokes one of the two callbacks when the operation completes. */
   static <T> void follow(
       CompletableFuture<T> operation, Consumer<T> onDone, Consumer<StatusException> onFailed) {
     var unused =
@@ -57,7 +57,7 @@ final class ModelResponses {
     if (cause instanceof ModelException failure) {
       return status(failure.code()).withDescription(failure.getMessage()).asException();
     }
-    log.error("an operation met a defect", cause);
+    log.error("unexpected error in a model operation", cause);
     return Status.INTERNAL.withDescription("internal error").asException();
   }
 

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One push on its way in: the manifest, then its files' bytes in its order, straight to disk.
- * Nothing of it is visible before all of it is here, checked and tried. gRPC calls it from one
- * thread at a time.
+ * Receives a pushed model: the manifest, then its files in order, written directly to disk. The
+ * model becomes visible only when it is complete, verified and test-loaded. gRPC serializes the
+ * callbacks.
  */
 final class ModelUploadStream implements StreamObserver<PushModelRequest> {
   private static final Logger log = LoggerFactory.getLogger(ModelUploadStream.class);
@@ -60,7 +60,7 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
     } catch (ModelException e) {
       refuse(ModelResponses.toStatus(e));
     } catch (IOException e) {
-      log.warn("cannot take in a pushed model", e);
+      log.warn("cannot store a pushed model", e);
       refuse(Status.INTERNAL.withDescription(e.getMessage()).asException());
     }
   }
@@ -80,9 +80,9 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
       throw new MalformedException("the first message of a push is its manifest");
     }
     for (BlobWriter file : staged) {
-      long room = file.file().bytes() - file.written();
-      if (room > 0 && piece.hasRemaining()) {
-        int taken = (int) Math.min(room, piece.remaining());
+      long remaining = file.file().bytes() - file.written();
+      if (remaining > 0 && piece.hasRemaining()) {
+        int taken = (int) Math.min(remaining, piece.remaining());
         file.write(piece.slice().limit(taken));
         piece.position(piece.position() + taken);
       }

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The methods of the public gRPC port that anybody may call, and the largest message that each
- * takes: little, as nobody answers for who sends it.
+ * The unauthenticated methods of the public gRPC port. Their message size limits are small because
+ * anyone can call them.
  */
 final class OpenMethods {
   private static final int QUERY_BYTES = 4 << 10;
@@ -42,7 +42,7 @@ final class OpenMethods {
 
   private OpenMethods() {}
 
-  /** The largest message of that method; empty if it takes a key or an operator's proof. */
+  /** Returns a method's message size limit; empty if the method needs a key or a proof. */
   static Optional<Integer> maxBytes(String fullMethodName) {
     return Optional.ofNullable(MAX_BYTES.get(fullMethodName));
   }

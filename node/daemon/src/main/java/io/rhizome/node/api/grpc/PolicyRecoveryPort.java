@@ -8,10 +8,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * How often policy was recovered, and how it is.
+ * The policy recovery operations that the API needs.
  *
  * @param current the newest epoch that this node knows
- * @param recover makes this node go on alone; the version that it begins with
+ * @param recover makes this node the only voter and returns the initial policy version
  */
 public record PolicyRecoveryPort(
     Supplier<Optional<EpochStatement>> current,

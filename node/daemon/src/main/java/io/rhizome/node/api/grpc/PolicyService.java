@@ -49,18 +49,18 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private final String mesh;
   private final PolicyStore store;
-  private final PolicyRecoveryPort recoveries;
+  private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
 
   /**
-   * A service over this node's policy.
+   * Creates the service.
    *
-   * @param mesh the mesh's id, which proposals must name
+   * @param mesh the mesh id, which proposals must name
    */
-  public PolicyService(String mesh, PolicyStore store, PolicyRecoveryPort recoveries) {
+  public PolicyService(String mesh, PolicyStore store, PolicyRecoveryPort recovery) {
     this.mesh = mesh;
     this.store = store;
-    this.recoveries = recoveries;
+    this.recovery = recovery;
   }
 
   @Override
@@ -80,16 +80,16 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   public void getPolicy(GetPolicyRequest request, StreamObserver<GetPolicyResponse> observer) {
     byte[] image = PolicyCodec.encode(withoutSecrets(store.image()));
     var parts = (ServerCallStreamObserver<GetPolicyResponse>) observer;
-    parts.setOnReadyHandler(new Parts(image, parts));
+    parts.setOnReadyHandler(new ImageSender(image, parts));
   }
 
-  /** Sends as much as the connection takes, each time it takes more. */
-  private static final class Parts implements Runnable {
+  /** Sends a policy image in parts whenever the stream is ready. */
+  private static final class ImageSender implements Runnable {
     private final byte[] image;
     private final ServerCallStreamObserver<GetPolicyResponse> out;
     private int sent;
 
-    Parts(byte[] image, ServerCallStreamObserver<GetPolicyResponse> out) {
+    ImageSender(byte[] image, ServerCallStreamObserver<GetPolicyResponse> out) {
       this.image = image;
       this.out = out;
     }
@@ -151,7 +151,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .setVersion(status.version())
             .setMesh(mesh);
     status.voters().forEach(voter -> answer.addVoters(voter.toString()));
-    recoveries
+    recovery
         .current()
         .get()
         .ifPresent(epoch -> answer.setEpoch(epoch.number()).setEpochNode(epoch.node().toString()));
@@ -173,7 +173,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
       return;
     }
     var unused =
-        recoveries
+        recovery
             .recover()
             .apply(order)
             .whenComplete(

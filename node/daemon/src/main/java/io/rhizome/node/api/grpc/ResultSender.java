@@ -15,10 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Sends a job's results, a page each time that the connection takes more and there is memory for
- * it. Runs on threads that may block.
- */
+/** Sends a job's results page by page, as flow control and memory allow. May block. */
 final class ResultSender implements Runnable {
   private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -30,7 +27,7 @@ final class ResultSender implements Runnable {
   private long pageBytes;
   private boolean ended;
 
-  /** A sender of those results that takes its memory there. */
+  /** Creates a sender that reserves memory from {@code inFlight}. */
   ResultSender(
       ResultPages pages,
       ServerCallStreamObserver<JobResult> out,
@@ -41,12 +38,12 @@ final class ResultSender implements Runnable {
     this.out = out;
     this.timers = timers;
     this.blocking = blocking;
-    this.memory = inFlight.sending(this::giveWay);
+    this.memory = inFlight.sending(this::onEvicted);
     out.setOnCancelHandler(memory::close);
     out.setOnCloseHandler(memory::close);
   }
 
-  private void giveWay() {
+  private void onEvicted() {
     runSoon(() -> fail(new JobException(Code.UNAVAILABLE, "the client reads too slowly")));
   }
 

@@ -16,7 +16,7 @@ final class RetryHint {
 
   private RetryHint() {}
 
-  /** Trailers of this error, or of an answer for null. */
+  /** Returns the trailers for an error; null stands for success. */
   static Metadata trailers(@Nullable ServingError error) {
     Metadata trailers = new Metadata();
     if (error != null && error.code().retryLater()) {

@@ -18,7 +18,7 @@ import io.rhizome.v1.ExplainedChange;
 import io.rhizome.v1.ExplainedHolder;
 import java.util.concurrent.TimeUnit;
 
-/** Answers where a request would go and why. Any thread. */
+/** Explains how a request would be routed. Thread-safe. */
 public final class RouteExplainer {
   private static final int DEFAULT_BYTES = 1_000;
 
@@ -28,9 +28,9 @@ public final class RouteExplainer {
   private final String region;
 
   /**
-   * Over this serving.
+   * Creates an explainer.
    *
-   * @param region where requests of clients that say nothing come from: this node's own
+   * @param region this node's region, the default origin of requests
    */
   public RouteExplainer(Serving serving, ModelNames names, NodeId self, String region) {
     this.serving = serving;
@@ -46,14 +46,14 @@ public final class RouteExplainer {
     if (asked.getVersion() < 0 || asked.getBytes() < 0) {
       throw new MalformedException("version and bytes must not be negative");
     }
-    RequestHints wishes =
+    RequestHints hints =
         RequestHints.of(asked.getPriority().isEmpty() ? null : asked.getPriority(), null);
     Target target = names.current(asked.getModel(), asked.getVersion());
     String origin = asked.getOrigin().isEmpty() ? region : asked.getOrigin();
     Request request =
         target
             .entering(asked.getBytes() == 0 ? DEFAULT_BYTES : asked.getBytes())
-            .withPriority(wishes.priority())
+            .withPriority(hints.priority())
             .withClient(new Request.Client(asked.getTenant(), origin, ""));
     return response(request, serving.explain(request));
   }

@@ -16,11 +16,11 @@ import io.rhizome.v1.VerifyModelsResponse;
 import java.io.IOException;
 import java.util.List;
 
-/** What a node's store holds, as messages. */
+/** Converts the contents of the model store to API messages. */
 final class StoreReports {
   private StoreReports() {}
 
-  /** Blocks on the disk. */
+  /** Describes a stored model. Blocks on disk IO. */
   static ShowModelResponse shown(SignedManifest manifest, Models models) throws IOException {
     String id = manifest.id().toString();
     ShowModelResponse.Builder shown =

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * once, and answers them in their order. A request that fails does not end the stream.
  */
 final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
-  /** The number of requests of a stream that are served, or whose answers wait, at once. */
+  /** The maximum number of unanswered requests per stream. */
   private static final int WINDOW = 8;
 
   private final Body body;
@@ -101,7 +101,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
           });
     }
 
-    /** Sends the answers whose turn it is, as fast as the client takes them. */
+    /** Sends completed responses in request order, subject to flow control. */
     private void send() {
       while (!closed && !answers.isEmpty() && call.isReady()) {
         byte[] next = answers.element().message;
@@ -164,7 +164,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
               .setErrorMessage(error.code().grpc() + ": " + error.message())
               .build()
               .toByteArray();
-      // An error is told even if there is no room for it.
+      // Send the error even if the memory budget is exhausted.
       boolean unused = stream.memory.grow(encoded.length);
       end(encoded);
     }

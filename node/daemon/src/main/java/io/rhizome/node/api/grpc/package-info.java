@@ -3,8 +3,8 @@
  * The public gRPC port: the Open Inference Protocol, health, reflection, and {@code rhizome.v1} for
  * operators.
  *
- * <p>Start reading at {@link io.rhizome.node.api.grpc.ApiServer}. Nothing that a client sends here
- * as hop metadata is read: a client's request starts its way at this node.
+ * <p>Start reading at {@link io.rhizome.node.api.grpc.ApiServer}. Hop metadata from clients is
+ * ignored: this node is always the entry node of their requests.
  */
 @NullMarked
 package io.rhizome.node.api.grpc;

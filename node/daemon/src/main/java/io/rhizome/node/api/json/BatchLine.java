@@ -89,7 +89,7 @@ public record BatchLine(String customId, String path, byte[] body) {
     }
   }
 
-  /** The line as a job keeps it. */
+  /** Converts the line to a job item. */
   public ModelInferRequest request() {
     return ModelInferRequest.newBuilder()
         .setId(customId)
@@ -125,7 +125,7 @@ public record BatchLine(String customId, String path, byte[] body) {
         item.getInputs(0).getContents().getBytesContents(0).toByteArray());
   }
 
-  /** The answer as a job keeps it. */
+  /** Converts an engine's response to a job result. */
   public ModelInferResponse answer(String model, int status, byte[] answer) {
     return ModelInferResponse.newBuilder()
         .setModelName(model)

@@ -4,12 +4,11 @@ package io.rhizome.node.api.json;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 
 /**
- * A request's body, read.
+ * A parsed request body.
  *
- * @param request the message that a gRPC client would have sent, without model name and version
- * @param outputs in which form the answer is wanted
- * @param timeoutMicros {@code parameters.timeout}, the request's time limit in microseconds; 0
- *     where none was given
+ * @param request the equivalent gRPC message, without model name and version
+ * @param outputs the requested output formats
+ * @param timeoutMicros {@code parameters.timeout}; 0 if absent
  */
 public record InferBody(
     ModelInferRequest.Builder request, OutputForms outputs, long timeoutMicros) {}

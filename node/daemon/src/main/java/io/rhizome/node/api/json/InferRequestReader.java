@@ -32,11 +32,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the body of an inference request: the protocol's JSON, and after it, where the client says
- * how long the JSON is, the tensors of the binary tensor data extension.
+ * Parses an inference request: the protocol's JSON, followed by binary tensor data if the client
+ * declares the JSON's length.
  *
- * <p>Elements go from JSON to the raw form as they are read, so the memory needed is that of the
- * body and of the message. Binary tensors are not copied before the message is encoded.
+ * <p>Elements are converted to the raw form as they are read, so only the body and the message need
+ * memory. Binary tensors are not copied until the message is encoded.
  */
 public final class InferRequestReader {
   private static final JsonFactory JSON =
@@ -65,12 +65,12 @@ public final class InferRequestReader {
   }
 
   /**
-   * Reads a body.
+   * Parses a body.
    *
-   * @param jsonBytes how many of its bytes are JSON; the rest is binary tensor data
-   * @param maxBytes the most that a tensor's raw form may have
-   * @param hold takes the memory for them
-   * @throws MalformedException naming the field that is wrong
+   * @param jsonBytes the length of the JSON; the rest is binary tensor data
+   * @param maxBytes the maximum raw size of a tensor
+   * @param hold accounts for the tensors' memory
+   * @throws MalformedException naming the invalid field
    */
   public static InferBody read(byte[] body, int jsonBytes, int maxBytes, InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
@@ -92,7 +92,7 @@ public final class InferRequestReader {
     return new InferRequestReader(utf8, utf8.length, binary, maxBytes, hold).read();
   }
 
-  /** Reads a request that is JSON only, in a process whose memory nobody counts. */
+  /** Parses a JSON-only request without memory accounting. */
   public static InferBody read(byte[] json) throws MalformedException, RefusedException {
     return read(json, json.length, Integer.MAX_VALUE - Long.BYTES, CallMemory.hold());
   }
@@ -123,7 +123,7 @@ public final class InferRequestReader {
     return new InferBody(request, new OutputForms(binaryByDefault, binaryOutputs), timeoutMicros);
   }
 
-  /** Says what the request is, if it is something else altogether. */
+  /** Rejects a body that is not a JSON object, naming its format if recognized. */
   private void requireJson() throws MalformedException {
     int at = TextEncoding.markBytes(utf8);
     while (at < jsonBytes && Character.isWhitespace(utf8[at])) {
@@ -207,7 +207,7 @@ public final class InferRequestReader {
     request.addOutputs(output.putAllParameters(parameters));
   }
 
-  /** One input while its fields are read, in whatever order they come. */
+  /** An input being parsed. Its fields may come in any order. */
   private final class Input {
     private final String where;
     private final InferInputTensor.Builder tensor = InferInputTensor.newBuilder();
@@ -247,7 +247,7 @@ public final class InferRequestReader {
         hold.shrink(text);
         data = raw;
       } else {
-        // Its type comes later: it is read then, from here.
+        // The datatype comes later. Remember the offset and parse the data then.
         laterDataOffset = json.currentTokenLocation().getByteOffset();
         json.skipChildren();
       }

@@ -22,12 +22,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an answer's body piece by piece: the protocol's JSON, and after it the outputs that are
- * wanted as binary. JSON takes several times the memory of the tensors, so there is never more of
- * it than one piece.
+ * Writes a response body in pieces: the protocol's JSON, followed by the binary outputs. JSON is
+ * several times larger than the tensors, so only one piece is in memory at a time.
  */
 public final class InferResponseWriter {
-  /** A piece has about so many bytes, unless the body ends. */
+  /** The approximate size of every piece but the last. */
   public static final int PIECE_BYTES = 64 << 10;
 
   private static final JsonFactory JSON = new JsonFactory();
@@ -45,7 +44,7 @@ public final class InferResponseWriter {
   private long earlierBytes;
   private long jsonBytes = -1;
 
-  /** The next output to begin, and what is left of the one that was begun. */
+  /** The index of the next output. {@code data} holds the rest of the current output. */
   private int nextOutput;
 
   private @Nullable ByteBuffer data;
@@ -56,26 +55,26 @@ public final class InferResponseWriter {
   private int binaryOffset;
 
   /**
-   * A body.
+   * A complete response body.
    *
-   * @param bytes all of it
-   * @param jsonBytes how many of them are JSON; fewer than all where binary tensors follow
+   * @param bytes the whole body
+   * @param jsonBytes the length of the JSON, which binary tensors may follow
    */
-  @SuppressWarnings("ArrayRecordComponent") // Made, sent, gone; never compared or hashed.
+  @SuppressWarnings("ArrayRecordComponent") // Never compared or hashed.
   public record Body(byte[] bytes, int jsonBytes, boolean binary) {}
 
   /**
-   * A writer of that answer.
+   * Creates a writer.
    *
-   * @throws MalformedException if an output has no JSON form and was not wanted as binary
-   * @throws IOException if the answer itself is malformed
+   * @throws MalformedException if an output has no JSON form and was not requested as binary
+   * @throws IOException if the response is malformed
    */
   public InferResponseWriter(ModelInferResponse response, OutputForms forms)
       throws IOException, MalformedException {
     this(response, forms, -1);
   }
 
-  /** A writer of the answer to that item of a job, whose number comes first. */
+  /** Creates a writer for a job result, whose first field is the item number. */
   public InferResponseWriter(ModelInferResponse response, OutputForms forms, int item)
       throws IOException, MalformedException {
     JsonForm.check(response, forms);
@@ -129,7 +128,7 @@ public final class InferResponseWriter {
     return out.toByteArray();
   }
 
-  /** Writes a little more; false if there is none. */
+  /** Writes the next part. Returns false at the end of the body. */
   private boolean step() throws IOException {
     if (data != null) {
       elements(data);

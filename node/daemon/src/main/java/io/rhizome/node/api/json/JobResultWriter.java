@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes how one item of a job ended as a line of JSON, piece by piece: its number, its id if it
- * has one, and its answer or error.
+ * Writes a job item's result as a JSON line, in pieces: the item number, the id if any, and the
+ * response or error.
  */
 public final class JobResultWriter {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -24,10 +24,9 @@ public final class JobResultWriter {
 
   private final @Nullable InferResponseWriter answer;
 
-  /** Follows the answer, if there is one. */
+  /** The final piece, written after the response if there is one. */
   private byte[] last = LINE_END;
 
-  /** A writer of that result. */
   public JobResultWriter(JobResult result) throws IOException {
     if (result.getBatch() || BatchLine.is(result.getAnswer())) {
       this.answer = null;

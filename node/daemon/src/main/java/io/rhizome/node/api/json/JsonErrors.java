@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.node.protocol.MalformedException;
 import java.util.regex.Pattern;
 
-/** Says what is wrong with JSON that cannot be parsed, without the parser's options and classes. */
+/** Describes JSON syntax errors without the parser's option and class names. */
 final class JsonErrors {
   private static final Pattern INTERNALS =
       Pattern.compile(

@@ -14,10 +14,10 @@ final class JsonForm {
   private JsonForm() {}
 
   /**
-   * Checks those that are not wanted as binary.
+   * Checks the outputs that were not requested as binary.
    *
    * @throws MalformedException if an output has no JSON form
-   * @throws IOException if the answer itself is malformed
+   * @throws IOException if the response is malformed
    */
   static void check(ModelInferResponse response, OutputForms forms)
       throws IOException, MalformedException {

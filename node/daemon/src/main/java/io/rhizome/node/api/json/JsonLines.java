@@ -9,15 +9,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Cuts a text in UTF-8 or UTF-16 into its lines as it arrives, and holds no more of it than one
- * line. One thread at a time.
+ * Splits streamed UTF-8 or UTF-16 text into lines, buffering at most one line. Not thread-safe.
  *
- * @param <E> what else may go wrong with a line
+ * @param <E> an additional exception that the consumer may throw
  */
 public final class JsonLines<E extends Exception> implements AutoCloseable {
   private static final int FIRST_BYTES = 4 << 10;
 
-  /** A buffer of up to this size serves the next line, too. */
+  /** A buffer up to this size is reused for the next line. */
   private static final int KEPT_BYTES = 64 << 10;
 
   private static final byte[] NOTHING = {};
@@ -37,7 +36,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   /** True if the higher byte of a character comes first. */
   private boolean bigEndian;
 
-  /** The first byte of a character that came by half. */
+  /** The first byte of an incomplete UTF-16 code unit. */
   private int half;
 
   private boolean halfCame;
@@ -47,23 +46,23 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   private int number = 1;
 
   /**
-   * Takes each line that is not blank.
+   * A consumer of non-blank lines.
    *
-   * @param <E> what else may go wrong
+   * @param <E> an additional exception that it may throw
    */
   public interface Line<E extends Exception> {
-    /** Takes a line; the first of the text has the number 1. */
+    /** Consumes a line. Line numbers start at 1. */
     void take(int number, byte[] line) throws MalformedException, RefusedException, E;
   }
 
-  /** Lines of up to {@code limit}, whose memory {@code hold} takes. */
+  /** Creates a splitter for lines up to {@code limit}; {@code hold} accounts for the memory. */
   public JsonLines(Line<E> line, SizeLimit limit, InFlightBytes.Hold hold) {
     this.line = line;
     this.limit = limit;
     this.hold = hold;
   }
 
-  /** Takes what comes next of the text. */
+  /** Consumes the next part of the text. */
   public void feed(byte[] part) throws MalformedException, RefusedException, E {
     if (begun) {
       split(part, 0);
@@ -125,7 +124,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     length += more;
   }
 
-  /** While it is copied, there are two. */
+  /** Resizes the buffer. Both arrays count against the budget during the copy. */
   private void resize(int size) throws RefusedException {
     int before = bytes.length;
     RefusedException.unlessRoom(hold, size);
@@ -133,7 +132,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     hold.shrink(before);
   }
 
-  /** The text ends, with a line end or without. */
+  /** Ends the text. The last line needs no terminator. */
   public void end() throws MalformedException, RefusedException, E {
     if (!begun) {
       begin();
@@ -173,7 +172,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     return true;
   }
 
-  /** Gives its memory back. */
+  /** Releases the buffer. */
   @Override
   public void close() {
     bytes = NOTHING;

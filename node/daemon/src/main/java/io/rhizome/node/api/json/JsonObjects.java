@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The small pieces that the protocol's JSON objects are made of. */
+/** Parsing helpers for the protocol's JSON objects. */
 final class JsonObjects {
   private static final int MAX_FIELDS = 256;
 
@@ -25,7 +25,7 @@ final class JsonObjects {
 
   private JsonObjects() {}
 
-  /** What is done with one field's value; afterwards the parser stands on the end of it. */
+  /** Reads a field's value and leaves the parser on the value's last token. */
   interface Field {
     void read(String name) throws IOException, MalformedException, RefusedException;
   }
@@ -58,17 +58,14 @@ final class JsonObjects {
     return json.getText();
   }
 
-  /**
-   * The whole number that the parser stands on, 1.0 and 1e3 included; null if it stands on another
-   * value.
-   */
+  /** Returns the current token as an integer, accepting 1.0 and 1e3; null for other values. */
   static @Nullable BigInteger whole(JsonParser json) throws IOException {
     if (!json.currentToken().isNumeric()) {
       return null;
     }
     try {
       BigDecimal number = new BigDecimal(json.getText());
-      // Else a short text such as 1e999999999 would take all of the memory.
+      // Limit the digits: a short text such as 1e999999999 would exhaust the heap.
       long digits = (long) number.precision() - number.scale();
       if (number.signum() == 0) {
         return BigInteger.ZERO;

@@ -6,12 +6,12 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 
-/** The lengths of nested lists, level by level, followed while they are read. */
+/** Tracks the lengths of nested lists during parsing. */
 final class ListShape {
   private static final int MAX_LEVELS = 64;
   private static final long UNKNOWN = -1;
 
-  /** Elements so far of the open list of each level; and of all closed ones, which agree. */
+  /** The element count of each level's open list. {@code lengths} covers the closed lists. */
   private final long[] counts = new long[MAX_LEVELS];
 
   private final long[] lengths = new long[MAX_LEVELS];
@@ -23,7 +23,7 @@ final class ListShape {
     Arrays.fill(lengths, UNKNOWN);
   }
 
-  /** A list begins; false if that makes too many levels. */
+  /** Opens a list. Returns false if the nesting is too deep. */
   boolean begin() {
     if (open == MAX_LEVELS) {
       return false;
@@ -37,7 +37,7 @@ final class ListShape {
     return true;
   }
 
-  /** An element that is no list; false if others are nested deeper, or less deep. */
+  /** Counts a scalar. Returns false if other scalars have a different depth. */
   boolean element() {
     counts[open - 1]++;
     if (elementLevel == UNKNOWN) {
@@ -46,7 +46,7 @@ final class ListShape {
     return elementLevel == open;
   }
 
-  /** The innermost list ends; false if others of its level have another length. */
+  /** Closes the innermost list. Returns false if its length differs from others at its level. */
   boolean end() {
     open--;
     if (lengths[open] == UNKNOWN) {
@@ -64,15 +64,15 @@ final class ListShape {
   }
 
   /**
-   * Returns whether lists of these lengths hold a tensor of that shape in its order: a flat list
-   * does, and so do lists for some of its dimensions only, but not those of a transposed tensor.
+   * Returns whether the nesting matches a shape. Fully or partly flattened lists match; transposed
+   * lists do not.
    */
   boolean fits(List<Long> shape) {
     return (elementLevel == UNKNOWN || elementLevel == levels)
         && new HashSet<>(products(shape)).containsAll(products(lengths()));
   }
 
-  /** The number of parts that each dimension leaves a tensor in. */
+  /** Returns the prefix products of the dimensions. */
   private static List<Long> products(List<Long> dimensions) {
     List<Long> products = new ArrayList<>(List.of(1L));
     long product = 1;

@@ -10,10 +10,10 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Which outputs the client wants as binary tensor data.
+ * The outputs that a client requested as binary tensor data.
  *
- * @param binary unless an output says otherwise ({@code binary_data_output})
- * @param byName what single outputs say ({@code binary_data})
+ * @param binary the default ({@code binary_data_output})
+ * @param byName per-output overrides ({@code binary_data})
  */
 public record OutputForms(boolean binary, SortedMap<String, Boolean> byName) {
   public OutputForms {

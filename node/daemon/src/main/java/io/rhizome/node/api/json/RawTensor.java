@@ -22,7 +22,7 @@ import java.util.Map;
 final class RawTensor {
   private static final int FIRST_BYTES = 256;
 
-  /** Strings for the numbers that JSON lacks, as answers have them. */
+  /** The strings for non-finite numbers, the same as in responses. */
   private static final Map<String, Double> NOT_FINITE =
       Map.of(
           "NaN", Double.NaN,
@@ -38,11 +38,11 @@ final class RawTensor {
   private long elements;
 
   /**
-   * An empty tensor.
+   * Creates an empty tensor.
    *
-   * @param where names its data in complaints
-   * @param maxBytes the most that its raw form may have
-   * @param hold takes the memory for it
+   * @param where the field path for error messages
+   * @param maxBytes the maximum raw size
+   * @param hold accounts for the memory
    */
   RawTensor(String where, Datatype datatype, int maxBytes, InFlightBytes.Hold hold) {
     this.where = where;
@@ -51,15 +51,12 @@ final class RawTensor {
     this.hold = hold;
   }
 
-  /** All of it; nothing may be added afterwards. */
+  /** Returns the raw data. Nothing may be added afterwards. */
   ByteString bytes() {
     return UnsafeByteOperations.unsafeWrap(raw.flip());
   }
 
-  /**
-   * Adds what the parser stands on: a list of elements, nested or not. Afterwards the parser stands
-   * on the end of that.
-   */
+  /** Adds the flat or nested list at the current token and leaves the parser on its end. */
   void add(JsonParser json) throws IOException, MalformedException, RefusedException {
     if (json.currentToken() != JsonToken.START_ARRAY) {
       throw new MalformedException(where + " must be a list, nested or flat");
@@ -84,7 +81,7 @@ final class RawTensor {
     }
   }
 
-  /** Refuses a shape that the elements are not in the order of. */
+  /** Checks that the element count and nesting match a shape. */
   void requireShape(List<Long> shape) throws MalformedException {
     long wanted = 1;
     for (long d : shape) {
@@ -108,34 +105,36 @@ final class RawTensor {
   private void addElement(JsonParser json, JsonToken token)
       throws IOException, MalformedException, RefusedException {
     switch (datatype) {
-      case BOOL -> room(1).put((byte) (bool(json, token) ? 1 : 0));
-      case INT8 -> room(1).put((byte) whole(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
-      case INT16 -> room(2).putShort((short) whole(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
-      case INT32 -> room(4).putInt((int) whole(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
-      case INT64 -> room(8).putLong(whole(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
-      case UINT8 -> room(1).put((byte) whole(json, token, 0, 0xff));
-      case UINT16 -> room(2).putShort((short) whole(json, token, 0, 0xffff));
-      case UINT32 -> room(4).putInt((int) whole(json, token, 0, 0xffff_ffffL));
-      case UINT64 -> room(8).putLong(unsigned(json));
-      case FP16 -> room(2).putShort(real16(json, token, SmallFloat.FP16));
-      case BF16 -> room(2).putShort(real16(json, token, SmallFloat.BF16));
-      case FP32 -> room(4).putFloat(real32(json, token));
-      case FP64 -> room(8).putDouble(real64(json, token));
+      case BOOL -> reserve(1).put((byte) (bool(json, token) ? 1 : 0));
+      case INT8 -> reserve(1).put((byte) whole(json, token, Byte.MIN_VALUE, Byte.MAX_VALUE));
+      case INT16 ->
+          reserve(2).putShort((short) whole(json, token, Short.MIN_VALUE, Short.MAX_VALUE));
+      case INT32 ->
+          reserve(4).putInt((int) whole(json, token, Integer.MIN_VALUE, Integer.MAX_VALUE));
+      case INT64 -> reserve(8).putLong(whole(json, token, Long.MIN_VALUE, Long.MAX_VALUE));
+      case UINT8 -> reserve(1).put((byte) whole(json, token, 0, 0xff));
+      case UINT16 -> reserve(2).putShort((short) whole(json, token, 0, 0xffff));
+      case UINT32 -> reserve(4).putInt((int) whole(json, token, 0, 0xffff_ffffL));
+      case UINT64 -> reserve(8).putLong(unsigned(json));
+      case FP16 -> reserve(2).putShort(real16(json, token, SmallFloat.FP16));
+      case BF16 -> reserve(2).putShort(real16(json, token, SmallFloat.BF16));
+      case FP32 -> reserve(4).putFloat(real32(json, token));
+      case FP64 -> reserve(8).putDouble(real64(json, token));
       case BYTES -> {
         if (token != JsonToken.VALUE_STRING) {
           throw wrong(json, "a string");
         }
         String text = json.getText();
-        if (hasHalfCharacter(text)) {
+        if (hasUnpairedSurrogate(text)) {
           throw wrong(json, "a text of whole characters (a \\u escape lacks its second half)");
         }
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        room(Integer.BYTES + utf8.length).putInt(utf8.length).put(utf8);
+        reserve(Integer.BYTES + utf8.length).putInt(utf8.length).put(utf8);
       }
     }
   }
 
-  private ByteBuffer room(int more) throws RefusedException {
+  private ByteBuffer reserve(int more) throws RefusedException {
     if (raw.remaining() < more) {
       long wanted = (long) raw.position() + more;
       if (wanted > maxBytes) {
@@ -204,7 +203,7 @@ final class RawTensor {
     return Double.isFinite(value) ? value : notFinite(json, Double.MAX_VALUE);
   }
 
-  /** NaN or an infinity that is written as such; else there is no number, or too large a one. */
+  /** Parses a literal NaN or infinity; rejects non-numbers and numbers out of range. */
   private double notFinite(JsonParser json, Number largest) throws IOException, MalformedException {
     Double value = NOT_FINITE.get(json.getText());
     if (value == null) {
@@ -213,11 +212,8 @@ final class RawTensor {
     return value;
   }
 
-  /**
-   * Returns whether a character above U+FFFF lacks one of its two halves: UTF-8 has no form for
-   * that.
-   */
-  private static boolean hasHalfCharacter(String text) {
+  /** Returns whether the text has an unpaired surrogate, which UTF-8 cannot encode. */
+  private static boolean hasUnpairedSurrogate(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))) {
         if (Character.charCount(text.codePointAt(i)) == 1) {

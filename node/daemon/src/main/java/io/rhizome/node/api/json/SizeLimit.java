@@ -4,13 +4,13 @@ package io.rhizome.node.api.json;
 import io.rhizome.node.api.RefusedException;
 
 /**
- * The largest request.
+ * A request size limit.
  *
- * @param bytes how many it may have, unpacked
- * @param by whose limit that is, for complaints
+ * @param bytes the maximum size after decompression
+ * @param by the source of the limit, for error messages
  */
 public record SizeLimit(int bytes, String by) {
-  /** The refusal of a body that has more. */
+  /** Creates the rejection of an oversized body. */
   public RefusedException exceeded() {
     return RefusedException.tooLarge(
         "the request's body has more than " + bytes + " bytes (" + by + ")");

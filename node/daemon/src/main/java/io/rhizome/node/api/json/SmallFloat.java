@@ -16,7 +16,7 @@ enum SmallFloat {
     this.infinity = ((1 << exponentBits) - 1) << fractionBits;
   }
 
-  /** The nearest number of this format, the even one of two; infinite beyond its range. */
+  /** Rounds to the nearest value, ties to even. Values out of range become infinite. */
   short encode(double value) {
     int sign = Double.doubleToRawLongBits(value) < 0 ? 0x8000 : 0;
     if (Double.isNaN(value)) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The JSON form of the Open Inference Protocol's messages: REST, jobs and the command line read and
- * write it here, so that all of them take and refuse the same.
+ * The JSON form of Open Inference Protocol messages. REST, jobs and the CLI share this code, so
+ * they accept the same input.
  *
  * <p>Start reading at {@link io.rhizome.node.api.json.InferRequestReader} and {@link
- * io.rhizome.node.api.json.InferResponseWriter}. Depends on {@code protocol} and on the memory that
- * {@code serving} counts; knows neither HTTP nor files.
+ * io.rhizome.node.api.json.InferResponseWriter}. Depends on {@code protocol} and on memory
+ * accounting, but not on HTTP or files.
  */
 @NullMarked
 package io.rhizome.node.api.json;

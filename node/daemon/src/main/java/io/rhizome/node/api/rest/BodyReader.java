@@ -16,20 +16,20 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * Takes in one body. Its bytes count against what this node gives to requests in flight from the
- * moment they are here, so that many bodies on their way cannot fill the heap.
+ * Buffers a request body. Bytes count against the in-flight memory budget as they arrive, so
+ * concurrent uploads cannot fill the heap.
  *
- * <p>What comes of a body after it was refused is dropped by the server, so that a client that
- * first sends all and then reads gets to read why.
+ * <p>The server discards the rest of a rejected body, so a client that reads only after sending
+ * still receives the error.
  */
 final class BodyReader implements Subscriber<HttpObject> {
-  /** Bodies of up to this size get their room at once where the client says how long they are. */
+  /** The maximum initial buffer size for a body of declared length. */
   private static final int FIRST_BYTES = 64 << 10;
 
-  /** The speed of a link at which a large body still arrives: half a megabit a second. */
+  /** The slowest supported upload rate: half a megabit a second. */
   private static final int SLOWEST_BYTES_A_MILLI = 64;
 
-  private static final int UNTOLD_FIRST_BYTES = 4 << 10;
+  private static final int UNDECLARED_FIRST_BYTES = 4 << 10;
   private static final byte[] NOTHING = new byte[0];
   private static final Subscription NONE =
       new Subscription() {
@@ -43,12 +43,12 @@ final class BodyReader implements Subscriber<HttpObject> {
   private final CompletableFuture<Body> result = new CompletableFuture<>();
   private final InFlightBytes.Hold hold;
   private final SizeLimit limit;
-  private final int told;
+  private final int declaredBytes;
   private Subscription subscription = NONE;
   private byte[] bytes = NOTHING;
   private int length;
 
-  /** A body that is here whole, and its memory; to be released once by whoever has it. */
+  /** A complete body with its reserved memory. The owner must release it once. */
   static final class Body {
     private final InFlightBytes.Hold hold;
     private byte[] bytes;
@@ -62,7 +62,7 @@ final class BodyReader implements Subscriber<HttpObject> {
       return bytes;
     }
 
-    /** Counts what is made of it, too. */
+    /** Returns the reservation, which also covers data parsed from the body. */
     InFlightBytes.Hold hold() {
       return hold;
     }
@@ -74,26 +74,25 @@ final class BodyReader implements Subscriber<HttpObject> {
   }
 
   private BodyReader(
-      ServiceRequestContext ctx, InFlightBytes inFlight, SizeLimit limit, long told) {
-    this.hold = inFlight.receiving(() -> ctx.eventLoop().execute(this::giveWay));
+      ServiceRequestContext ctx, InFlightBytes inFlight, SizeLimit limit, long declaredBytes) {
+    this.hold = inFlight.receiving(() -> ctx.eventLoop().execute(this::onEvicted));
     this.limit = limit;
-    this.told = (int) Math.min(Math.max(told, 0), limit.bytes());
+    this.declaredBytes = (int) Math.min(Math.max(declaredBytes, 0), limit.bytes());
   }
 
   /**
-   * The body of this request; fails with {@link RefusedException} or as the connection did. A body
-   * of announced length has more time to arrive, by {@value #SLOWEST_BYTES_A_MILLI} bytes a
-   * millisecond.
+   * Reads a request's body. Fails with {@link RefusedException} or the connection's error. The
+   * timeout grows by a millisecond per {@value #SLOWEST_BYTES_A_MILLI} declared bytes.
    */
   static CompletableFuture<Body> read(
       ServiceRequestContext ctx, HttpRequest http, InFlightBytes inFlight, SizeLimit limit) {
     BodyReader reader = new BodyReader(ctx, inFlight, limit, http.headers().contentLength());
-    ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, reader.told / SLOWEST_BYTES_A_MILLI);
+    ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, reader.declaredBytes / SLOWEST_BYTES_A_MILLI);
     http.subscribe(reader, ctx.eventLoop());
     return reader.result;
   }
 
-  private void giveWay() {
+  private void onEvicted() {
     refuse(new RefusedException(ErrorCode.OVERLOADED, hold.refusal()));
   }
 
@@ -112,7 +111,7 @@ final class BodyReader implements Subscriber<HttpObject> {
       if (result.isDone() || data.isEmpty()) {
         return;
       }
-      makeRoom(data.length());
+      ensureCapacity(data.length());
       System.arraycopy(data.array(), 0, bytes, length, data.length());
       length += data.length();
       hold.received(data.length());
@@ -126,7 +125,7 @@ final class BodyReader implements Subscriber<HttpObject> {
     fail(why);
   }
 
-  private void makeRoom(int more) throws RefusedException {
+  private void ensureCapacity(int more) throws RefusedException {
     if (more > limit.bytes() - length) {
       throw limit.exceeded();
     }
@@ -136,14 +135,17 @@ final class BodyReader implements Subscriber<HttpObject> {
     }
     long capacity = Math.max(wanted, 2L * bytes.length);
     if (bytes.length == 0) {
-      capacity = Math.max(wanted, told > 0 ? Math.min(told, FIRST_BYTES) : UNTOLD_FIRST_BYTES);
+      capacity =
+          Math.max(
+              wanted,
+              declaredBytes > 0 ? Math.min(declaredBytes, FIRST_BYTES) : UNDECLARED_FIRST_BYTES);
     }
-    // Never beyond what the client announced, if that is the truth.
-    int grown = (int) Math.min(capacity, wanted <= told ? told : limit.bytes());
+    // Stay within the declared length unless the body already exceeds it.
+    int grown = (int) Math.min(capacity, wanted <= declaredBytes ? declaredBytes : limit.bytes());
     resize(grown);
   }
 
-  /** While it is copied, there are two. */
+  /** Resizes the buffer. Both arrays count against the budget during the copy. */
   private void resize(int size) throws RefusedException {
     int before = bytes.length;
     RefusedException.unlessRoom(hold, size);

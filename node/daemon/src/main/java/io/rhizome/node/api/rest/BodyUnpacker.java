@@ -16,8 +16,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Unpacks a body of any length in small steps: each kilobyte may become a megabyte, which is taken
- * before the next. One thread at a time.
+ * Decompresses a body of any length in small steps. A kilobyte may expand to a megabyte, so each
+ * step's output is consumed before the next step. Not thread-safe.
  */
 final class BodyUnpacker implements AutoCloseable {
   private static final String PLAIN = "identity";
@@ -28,12 +28,12 @@ final class BodyUnpacker implements AutoCloseable {
   private final @Nullable StreamDecoder decoder;
   private boolean ended;
 
-  /** Takes what a step gives. */
-  interface Taker {
-    void take(byte[] part) throws MalformedException, RefusedException, JobException;
+  /** Consumes decompressed data. */
+  interface Sink {
+    void accept(byte[] part) throws MalformedException, RefusedException, JobException;
   }
 
-  /** An unpacker of the body that has this head. */
+  /** Selects the decoder by {@code Content-Encoding}. */
   BodyUnpacker(RequestHeaders headers, ByteBufAllocator buffers) {
     String encoding = encoding(headers);
     this.decoder =
@@ -48,7 +48,7 @@ final class BodyUnpacker implements AutoCloseable {
     return headers.get(HttpHeaderNames.CONTENT_ENCODING, PLAIN).toLowerCase(Locale.ROOT);
   }
 
-  /** Refuses a body that is packed in another way than this unpacks. */
+  /** Rejects an unsupported {@code Content-Encoding}. */
   static void requireKnown(RequestHeaders headers) throws MalformedException {
     String encoding = encoding(headers);
     if (!encoding.equals(PLAIN)
@@ -58,31 +58,30 @@ final class BodyUnpacker implements AutoCloseable {
     }
   }
 
-  void unpack(byte[] packed, Taker taker)
-      throws MalformedException, RefusedException, JobException {
+  void unpack(byte[] packed, Sink sink) throws MalformedException, RefusedException, JobException {
     if (decoder == null) {
-      taker.take(packed);
+      sink.accept(packed);
       return;
     }
     for (int from = 0; from < packed.length; from += STEP_BYTES) {
       int length = Math.min(STEP_BYTES, packed.length - from);
-      take(decoder.decode(HttpData.copyOf(packed, from, length)), taker);
+      writePart(decoder.decode(HttpData.copyOf(packed, from, length)), sink);
     }
   }
 
-  /** The body ended. */
-  void end(Taker taker) throws MalformedException, RefusedException, JobException {
+  /** Flushes the decoder at the end of the body. */
+  void end(Sink sink) throws MalformedException, RefusedException, JobException {
     if (decoder != null && !ended) {
       ended = true;
-      take(decoder.finish(), taker);
+      writePart(decoder.finish(), sink);
     }
   }
 
-  private static void take(HttpData part, Taker taker)
+  private static void writePart(HttpData part, Sink sink)
       throws MalformedException, RefusedException, JobException {
     try (part) {
       if (!part.isEmpty()) {
-        taker.take(part.array());
+        sink.accept(part.array());
       }
     }
   }

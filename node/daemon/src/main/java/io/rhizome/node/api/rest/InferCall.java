@@ -49,7 +49,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One inference request's way through the HTTP port. */
+/** The state of one inference request on the HTTP port. */
 final class InferCall implements Reply {
   private static final Marshaller<ModelInferResponse> RESPONSES =
       ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
@@ -66,7 +66,7 @@ final class InferCall implements Reply {
   private long arrivedNanos;
   private @Nullable Target target;
   private @Nullable Cancellable running;
-  private boolean givenUp;
+  private boolean cancelled;
 
   InferCall(
       InferEndpoint.Parts parts,
@@ -81,22 +81,22 @@ final class InferCall implements Reply {
     this.version = version;
   }
 
-  /** The end of it. */
+  /** Returns the future response. */
   CompletableFuture<HttpResponse> answer() {
     return answer;
   }
 
   /** Reads a body. */
-  private interface Reading {
+  private interface BodyParser {
     InferBody read() throws MalformedException, RefusedException;
   }
 
   /** Reads a body that does not describe the model's inputs. */
-  private interface ReadingForModel {
+  private interface ModelBodyParser {
     InferBody read(ModelMetadataResponse model) throws MalformedException;
   }
 
-  /** The body is here, or will never be. */
+  /** Handles the complete body, or the failure to receive it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     if (body == null) {
       fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
@@ -117,7 +117,7 @@ final class InferCall implements Reply {
             model -> RawBody.read(model, body.bytes(), true));
         return;
       }
-      Reading json =
+      BodyParser json =
           () -> InferRequestReader.read(body.bytes(), jsonBytes, parts.body().bytes(), body.hold());
       if (jsonBytes <= MAX_JSON_ON_LOOP) {
         begin(body, json);
@@ -133,7 +133,7 @@ final class InferCall implements Reply {
     }
   }
 
-  /** Reads an image or a recording, after the manifest has told the name of the model's input. */
+  /** Reads an image or recording once the manifest provides the model's input name. */
   private void receivedMedia(BodyReader.Body body) throws MalformedException, RefusedException {
     Target first = target();
     OtherVersions others = others();
@@ -152,7 +152,7 @@ final class InferCall implements Reply {
   private void beginWithMetadata(
       BodyReader.Body body,
       CompletableFuture<ModelMetadataResponse> metadata,
-      ReadingForModel reading) {
+      ModelBodyParser parser) {
     var unused =
         metadata.whenComplete(
             (model, failure) -> {
@@ -160,15 +160,12 @@ final class InferCall implements Reply {
                 body.release();
                 fail(parts.errors().errorOf(failure));
               } else {
-                begin(body, () -> reading.read(model));
+                begin(body, () -> parser.read(model));
               }
             });
   }
 
-  /**
-   * Turns to the first of these versions that takes such files; stays with {@code first} if none
-   * does.
-   */
+  /** Selects the first version that accepts media files; keeps {@code first} if none does. */
   private CompletableFuture<ModelMetadataResponse> metadataForMedia(
       Target first, Iterator<Long> others, ModelMetadataResponse metadata) {
     if (!others.hasNext()) {
@@ -209,10 +206,10 @@ final class InferCall implements Reply {
         .formatted(bodyBytes, Excerpt.of(text));
   }
 
-  private void begin(BodyReader.Body body, Reading reading) {
-    InboundRequest arrival;
+  private void begin(BodyReader.Body body, BodyParser parser) {
+    InboundRequest inboundRequest;
     try {
-      arrival = arrival(reading.read(), body.hold());
+      inboundRequest = inboundRequest(parser.read(), body.hold());
     } catch (MalformedException | RefusedException | RuntimeException e) {
       fail(parts.errors().errorOf(e));
       return;
@@ -226,12 +223,12 @@ final class InferCall implements Reply {
       fail(ServingError.of(e));
       return;
     }
-    // The exchange counts the message's own bytes, and keeps the deadline.
+    // From here on, RequestExecution accounts for the message and enforces the deadline.
     ctx.clearRequestTimeout();
-    keep(parts.serving().serve(arrival, new PermittedReply(this, permit)));
+    setRunning(parts.serving().serve(inboundRequest, new PermittedReply(this, permit)));
   }
 
-  private InboundRequest arrival(InferBody read, InFlightBytes.Hold hold)
+  private InboundRequest inboundRequest(InferBody read, InFlightBytes.Hold hold)
       throws MalformedException, RefusedException {
     forms = read.outputs();
     int maxBytes = parts.body().bytes();
@@ -286,16 +283,16 @@ final class InferCall implements Reply {
         : Math.min(TimeUnit.MICROSECONDS.toNanos(timeoutMicros), MAX_TIMEOUT_NANOS);
   }
 
-  private synchronized void keep(Cancellable started) {
+  private synchronized void setRunning(Cancellable started) {
     running = started;
-    if (givenUp) {
+    if (cancelled) {
       started.cancel();
     }
   }
 
-  /** The client went away. */
+  /** Cancels the request because the client disconnected. */
   synchronized void giveUp() {
-    givenUp = true;
+    cancelled = true;
     if (running != null) {
       running.cancel();
     }
@@ -332,13 +329,13 @@ final class InferCall implements Reply {
   }
 
   /** Writes an answer in one of its forms. */
-  private interface Writing {
+  private interface ResponseEncoder {
     HttpResponse write() throws IOException, MalformedException;
   }
 
-  private void write(Writing writing) {
+  private void write(ResponseEncoder encoder) {
     try {
-      answer.complete(writing.write());
+      answer.complete(encoder.write());
     } catch (MalformedException e) {
       fail(new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage())));
     } catch (IOException e) {
@@ -375,7 +372,7 @@ final class InferCall implements Reply {
     }
   }
 
-  /** The head of an answer; {@code jsonBytes} is negative if no binary tensors follow the JSON. */
+  /** Builds the response headers. {@code jsonBytes} is negative without binary tensors. */
   private ResponseHeadersBuilder head(long jsonBytes) {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.OK);
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));

@@ -16,30 +16,30 @@ import io.rhizome.node.serving.Serving;
 import java.util.concurrent.Executor;
 
 /**
- * {@code POST /v2/models/{model}[/versions/{version}]/infer}: makes the message that a gRPC client
- * would have sent, has it served, and writes the answer in the forms asked for. A body that is an
- * image is the one input of a model that takes such.
+ * Serves {@code POST /v2/models/{model}[/versions/{version}]/infer}. Converts the body to the
+ * equivalent gRPC message and writes the response in the requested formats. An image body becomes
+ * the model's only input.
  *
- * <p>The deadline is {@code parameters.timeout} (Triton's, in microseconds), else the node's
- * default, counted from when the request is here whole.
+ * <p>The timeout is Triton's {@code parameters.timeout} in microseconds, or the node's default. It
+ * starts when the whole request has arrived.
  */
 final class InferEndpoint implements HttpService {
-  /** How much of a body is JSON; the rest is binary tensor data. On requests and answers. */
+  /** The request and response header with the length of the JSON before binary tensor data. */
   static final AsciiString JSON_BYTES = AsciiString.cached("inference-header-content-length");
 
-  /** How old the policy is that this node serves by, once that is worth a word. On answers. */
+  /** The response header with the age of this node's policy, sent only if it is stale. */
   static final AsciiString POLICY_AGE = AsciiString.cached("rhizome-policy-age-seconds");
 
   private final Parts parts;
 
   /**
-   * What calls need.
+   * The dependencies of inference calls.
    *
-   * @param access lets requests in
+   * @param access admits requests
    * @param served describes models
-   * @param blocking where long JSON is read and written: it would hold up the event loop
-   * @param defaultTimeoutNanos for a request that brings no deadline
-   * @param body the largest body; a request's encoded form may be no larger either
+   * @param blocking parses and writes large JSON, which would stall the event loop
+   * @param defaultTimeoutNanos the timeout for requests without a deadline
+   * @param body the size limit of a body and of the encoded request
    */
   record Parts(
       Access access,

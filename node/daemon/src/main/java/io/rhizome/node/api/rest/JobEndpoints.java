@@ -38,11 +38,11 @@ final class JobEndpoints {
   private final Parts parts;
 
   /**
-   * What calls need.
+   * The dependencies of job calls.
    *
-   * @param inFlight counts what is here of lines that are not whole
-   * @param body the longest line; an item's encoded form may be no larger either
-   * @param blocking where all of them run
+   * @param inFlight accounts for partly received lines
+   * @param body the size limit of a line and of an encoded item
+   * @param blocking runs all job calls
    */
   record Parts(
       TenantJobs jobs,
@@ -57,7 +57,7 @@ final class JobEndpoints {
   }
 
   void addTo(ServerBuilder server) {
-    // A body may be longer than the heap: lines have a limit, and so has a job.
+    // The body may exceed the heap. Lines and jobs have their own limits.
     RestServer.at(server, JOBS, HttpMethod.POST)
         .maxRequestLength(0)
         .build(guard.of(Permission.INFER, this::submit));
@@ -86,7 +86,7 @@ final class JobEndpoints {
         (ctx, caller) -> message(JobMessages.info(jobs.retry(caller, new JobParams(ctx).id()))));
   }
 
-  /** What a call is answered with. */
+  /** Produces the response to a call. */
   private interface Answer {
     HttpResponse to(ServiceRequestContext ctx, Caller caller) throws JobException, AccessException;
   }

@@ -13,7 +13,7 @@ import io.rhizome.text.Suggestions;
 import java.time.Duration;
 import java.util.List;
 
-/** What the path and the query of a call about jobs say. Complaints name the parameter. */
+/** Parses the path and query parameters of job calls. Errors name the parameter. */
 final class JobParams {
   private static final List<String> SUBMISSION =
       List.of(
@@ -33,7 +33,7 @@ final class JobParams {
     this.ctx = ctx;
   }
 
-  /** Refuses a query with other parameters: one that is misspelt would count for nothing. */
+  /** Rejects unknown parameters, so that a typo is not silently ignored. */
   private void requireKnown(List<String> known) throws JobException {
     for (String name : ctx.queryParams().names()) {
       if (!known.contains(name)) {
@@ -49,7 +49,7 @@ final class JobParams {
     return TenantJobs.id(String.valueOf(ctx.pathParam("id")));
   }
 
-  /** What a submission asks for. */
+  /** Parses the spec of a submission. */
   JobSpec spec(Caller caller) throws JobException {
     requireKnown(SUBMISSION);
     String id = text("id");
@@ -66,7 +66,6 @@ final class JobParams {
         TenantJobs.placement(text("objective"), text("window"), flag("on_mains")));
   }
 
-  /** {@code first_item}. */
   int firstItem() throws JobException {
     return item("first_item");
   }

@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A job's results as lines of JSON. Holds one page of results, for which there must be room, and
- * one piece of their JSON. One thread at a time; blocks.
+ * Encodes a job's results as JSON lines. Buffers one page of results, within the memory budget, and
+ * one piece of JSON. Blocks; not thread-safe.
  */
 final class JobResults implements PieceSender.Pieces {
   private final ResultPages pages;
@@ -54,9 +54,9 @@ final class JobResults implements PieceSender.Pieces {
     return piece.toByteArray();
   }
 
-  /** Reads the next page; false if there is no room for it now. */
+  /** Reads the next page. Returns false if no memory is available now. */
   boolean readPage() throws JobException {
-    // While this waits for room, the page that was sent must not stay in memory.
+    // Drop the previous page before waiting for memory.
     page = Collections.emptyIterator();
     hold.shrink(pageBytes);
     pageBytes = pages.mostBytes();

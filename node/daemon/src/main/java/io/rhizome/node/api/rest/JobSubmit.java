@@ -27,9 +27,9 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * One job on its way in through the HTTP port: each line of the body is an item. More of the body
- * is asked for when what came is kept; a client that then sends nothing for a minute is cut off.
- * What arrived stays for another try, however this ends.
+ * Receives a job over HTTP, one item per line. More data is requested once the previous data is
+ * stored. A client that is then idle for a minute is disconnected. Received items are always kept
+ * for a resumed upload.
  */
 final class JobSubmit implements Subscriber<HttpObject> {
   private static final Duration SILENCE_LIMIT = Duration.ofMinutes(1);
@@ -41,7 +41,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
   private final BodyUnpacker unpacker;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
 
-  /** What was begun on the threads that may block: one thing follows another. */
+  /** The tail of the chain of steps, which run in order on the blocking executor. */
   private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
 
   private @Nullable Subscription subscription;
@@ -50,12 +50,12 @@ final class JobSubmit implements Subscriber<HttpObject> {
   JobSubmit(JobEndpoints.Parts parts, ServiceRequestContext ctx) {
     this.parts = parts;
     this.ctx = ctx;
-    this.hold = parts.inFlight().receiving(this::giveWay);
+    this.hold = parts.inFlight().receiving(this::onEvicted);
     this.lines = new JsonLines<>(this::add, parts.body(), hold);
     this.unpacker = new BodyUnpacker(ctx.request().headers(), ctx.alloc());
   }
 
-  /** The end of it. */
+  /** Returns the future response. */
   CompletableFuture<HttpResponse> answer() {
     return answer;
   }
@@ -74,11 +74,11 @@ final class JobSubmit implements Subscriber<HttpObject> {
           JobParams params = new JobParams(ctx);
           var caller = RestGuard.caller(ctx);
           submission = parts.jobs().submit(caller, params.spec(caller), params.firstItem());
-          more(given);
+          requestMore(given);
         });
   }
 
-  private void more(Subscription from) {
+  private void requestMore(Subscription from) {
     ctx.setRequestTimeout(TimeoutMode.SET_FROM_NOW, SILENCE_LIMIT);
     from.request(1);
   }
@@ -99,7 +99,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
         () -> {
           unpacker.unpack(taken, lines::feed);
           if (from != null) {
-            more(from);
+            requestMore(from);
           }
         });
   }
@@ -127,7 +127,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
     }
   }
 
-  private void giveWay() {
+  private void onEvicted() {
     then(
         () -> {
           throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
@@ -160,7 +160,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
     then(() -> fail(failure));
   }
 
-  /** Goes on when what was begun before has ended well. */
+  /** Runs a step after all previous steps have succeeded. */
   private void then(Step step) {
     work =
         work.thenRunAsync(
@@ -190,11 +190,11 @@ final class JobSubmit implements Subscriber<HttpObject> {
 
   private void fail(Throwable failure) {
     end();
-    // No more is asked for; what comes once the answer is out the server drops.
+    // Request no more data. The server discards whatever arrives after the response.
     answer.complete(RestErrors.respond(parts.errors().errorOfBody(busy(failure))));
   }
 
-  /** What it means that no thread took a step. */
+  /** Maps an executor rejection to an overload error. */
   private static Throwable busy(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     return cause instanceof RejectedExecutionException ? JobEndpoints.tooManyCalls() : failure;

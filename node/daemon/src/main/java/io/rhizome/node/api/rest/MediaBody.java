@@ -12,14 +12,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is one image or recording and nothing else, as {@code curl
- * --data-binary @seven.png} sends it. It stays encoded: it becomes the one byte string of the
- * model's only input.
+ * A request body that is a single image or recording, as sent by {@code curl
+ * --data-binary @seven.png}. The undecoded file becomes the only element of the model's only input.
  */
 final class MediaBody {
   private MediaBody() {}
 
-  /** Returns whether a request says that it is one, or looks so and announces no JSON. */
+  /** Detects media by content type, or by magic bytes if no JSON length is declared. */
   static boolean is(RequestHeaders headers, byte[] body) {
     @Nullable MediaType type = headers.contentType();
     if (type != null && (type.is(MediaType.ANY_IMAGE_TYPE) || type.is(MediaType.ANY_AUDIO_TYPE))) {
@@ -35,7 +34,7 @@ final class MediaBody {
         && model.getInputs(0).getDatatype().equals(Datatype.BYTES.name());
   }
 
-  /** The request for that model. */
+  /** Builds the request for a model. */
   static InferBody read(ModelMetadataResponse model, byte[] file) throws MalformedException {
     if (!fits(model)) {
       throw new MalformedException(

@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/** {@code GET /metrics}: what Prometheus scrapes. */
+/** Serves {@code GET /metrics} for Prometheus. */
 final class MetricsEndpoint implements HttpService {
   private static final MediaType TEXT = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
@@ -22,9 +22,9 @@ final class MetricsEndpoint implements HttpService {
   private final Executor blocking;
 
   /**
-   * Serves these.
+   * Creates the endpoint.
    *
-   * @param metrics in the Prometheus text format 0.0.4; takes too long for an event loop
+   * @param metrics renders the Prometheus text format 0.0.4; too slow for an event loop
    */
   MetricsEndpoint(Supplier<String> metrics, Executor blocking) {
     this.metrics = metrics;

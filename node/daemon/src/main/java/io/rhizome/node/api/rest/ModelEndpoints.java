@@ -33,10 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/**
- * Everything over REST but inference: health, metadata, configuration, statistics and the index of
- * models.
- */
+/** The REST endpoints for health, metadata, configuration, statistics and the model repository. */
 final class ModelEndpoints {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final SizeLimit BODY = new SizeLimit(64 << 10, "the most that this path takes");
@@ -66,14 +63,14 @@ final class ModelEndpoints {
     this.errors = errors;
   }
 
-  /** What a GET of a model's version is answered with; fails with a {@link ModelException}. */
-  private interface OfModel {
+  /** Handles a GET for a model version; fails with a {@link ModelException}. */
+  private interface GetHandler {
     CompletableFuture<HttpResponse> get(String model, String version)
         throws MalformedException, ModelException;
   }
 
-  /** What a POST with this JSON is answered with. */
-  private interface OfBody {
+  /** Handles a POST with a JSON body. */
+  private interface PostHandler {
     CompletableFuture<HttpResponse> post(ServiceRequestContext ctx, JsonNode body)
         throws MalformedException, ModelException;
   }
@@ -112,7 +109,7 @@ final class ModelEndpoints {
         });
   }
 
-  private void get(ServerBuilder server, String path, OfModel answer) {
+  private void get(ServerBuilder server, String path, GetHandler answer) {
     HttpService service =
         (ctx, request) ->
             respond(
@@ -127,7 +124,7 @@ final class ModelEndpoints {
     RestServer.at(server, path, HttpMethod.GET, HttpMethod.HEAD).build(service);
   }
 
-  private void post(ServerBuilder server, Permission right, String path, OfBody answer) {
+  private void post(ServerBuilder server, Permission permission, String path, PostHandler answer) {
     HttpService service =
         (ctx, request) ->
             HttpResponse.of(
@@ -138,7 +135,7 @@ final class ModelEndpoints {
                                 ? RestErrors.respond(
                                     errors.errorOfBody(Objects.requireNonNull(failure)))
                                 : respond(() -> answer.post(ctx, object(body)))));
-    RestServer.at(server, path, HttpMethod.POST).build(guard.of(right, service));
+    RestServer.at(server, path, HttpMethod.POST).build(guard.of(permission, service));
   }
 
   private interface Source {
@@ -217,7 +214,10 @@ final class ModelEndpoints {
     return names;
   }
 
-  /** A change takes its time. The words are KServe's; Triton's clients look at the status only. */
+  /**
+   * Awaits a load or unload without a timeout. The body follows KServe; Triton's clients read only
+   * the status.
+   */
   private static CompletableFuture<HttpResponse> changed(
       ServiceRequestContext ctx, String verb, CompletableFuture<Void> change) {
     ctx.clearRequestTimeout();

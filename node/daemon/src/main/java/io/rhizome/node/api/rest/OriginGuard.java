@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which web pages may call the HTTP port: those of {@code http.corsOrigins}, and on a
- * loopback port those that this machine serves itself.
+ * Restricts browser access to the origins in {@code http.corsOrigins} and, on a loopback port, to
+ * local origins.
  *
- * <p>A loopback port asks for no key, so it refuses whatever pages of other sites send: a browser
- * on this machine would call it for them, and let them read the answers if their host's name leads
- * here. Elsewhere keys protect the port, and pages are only told why they cannot call it.
+ * <p>A loopback port requires no key, so it rejects all requests from other origins and for unknown
+ * hosts, which prevents cross-site request forgery and DNS rebinding. Other ports rely on keys and
+ * only reject preflight requests, with the reason.
  */
 final class OriginGuard implements DecoratingHttpServiceFunction {
   private static final Logger log = LoggerFactory.getLogger(OriginGuard.class);
@@ -82,7 +82,7 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
       String refusal =
           "pages of %s may not call this node; name the origin in http.corsOrigins"
               .formatted(Excerpt.of(origin));
-      // A browser does not show the answer.
+      // Log the reason, because browsers hide the response.
       if (logged.size() < MAX_LOGGED && logged.add(origin)) {
         log.warn(refusal);
       }
@@ -117,7 +117,7 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
         : host.equals("localhost") || host.endsWith(".localhost");
   }
 
-  /** Null if it has none. */
+  /** Returns a URL's host in lower case, or null. */
   private static @Nullable String host(String url) {
     try {
       String host = URI.create(url).getHost();

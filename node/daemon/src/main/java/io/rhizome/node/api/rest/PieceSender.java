@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends a large body piece by piece, the next when the client took the last. If one cannot be made,
- * the body breaks off.
- */
+/** Streams a large body in pieces with backpressure. Aborts the response if a piece fails. */
 final class PieceSender {
   private static final Logger log = LoggerFactory.getLogger(PieceSender.class);
   private static final long WAIT_MILLIS = 20;
@@ -31,11 +28,11 @@ final class PieceSender {
 
   /** Makes a body's pieces. Blocks. */
   interface Pieces {
-    /** The next one; empty at the end of the body, null if memory for it has to be waited for. */
+    /** Returns the next piece: empty at the end, null if no memory is available yet. */
     byte @Nullable [] next() throws IOException, JobException;
   }
 
-  /** A sender whose pieces are made on these threads. */
+  /** Creates a sender that produces pieces on {@code threads}. */
   PieceSender(ServiceRequestContext ctx, Executor threads, InFlightBytes inFlight) {
     this.ctx = ctx;
     this.threads = threads;
@@ -43,12 +40,12 @@ final class PieceSender {
     var unused = out.whenComplete().whenComplete((done, failure) -> hold.close());
   }
 
-  /** The memory that the body takes; given back when it was sent, or broke off. */
+  /** Returns the body's memory reservation, released when the response ends. */
   InFlightBytes.Hold hold() {
     return hold;
   }
 
-  /** Begins to send; takes as long as the client takes to read. */
+  /** Starts sending and disables the request timeout. */
   HttpResponse send(ResponseHeaders headers, Pieces pieces) {
     ctx.clearRequestTimeout();
     out.write(headers);
@@ -74,7 +71,7 @@ final class PieceSender {
     try {
       piece = out.isOpen() ? pieces.next() : new byte[0];
     } catch (IOException | JobException | RuntimeException e) {
-      log.warn("an answer breaks off: {}", e.getMessage());
+      log.warn("aborting a response: {}", e.getMessage());
       out.close(e);
       return;
     }

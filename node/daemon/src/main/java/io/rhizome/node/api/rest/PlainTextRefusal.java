@@ -19,7 +19,7 @@ final class PlainTextRefusal extends ByteToMessageDecoder {
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (Character.isUpperCase(in.getByte(in.readerIndex()))) {
-      // A method's name; no TLS record begins with a letter.
+      // A letter starts an HTTP method, but never a TLS record.
       in.skipBytes(in.readableBytes());
       context
           .writeAndFlush(Unpooled.copiedBuffer(ANSWER, StandardCharsets.US_ASCII))

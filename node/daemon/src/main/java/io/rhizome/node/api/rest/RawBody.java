@@ -26,10 +26,9 @@ final class RawBody {
   private RawBody() {}
 
   /**
-   * The request for that model.
+   * Builds the request for a model.
    *
-   * @param binaryAnswer whether outputs are wanted as binary, as Triton gives them to a client that
-   *     sends no JSON
+   * @param binaryAnswer whether to return binary outputs, as Triton does for a raw request
    */
   static InferBody read(ModelMetadataResponse model, byte[] body, boolean binaryAnswer)
       throws MalformedException {

@@ -12,9 +12,9 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads at a few megabytes a second what a client still sends of a request that was answered with
- * 429. At full speed, many clients that are to come later would take the processor from the
- * requests that this node has room for. Each HTTP/1 connection has its own.
+ * Throttles the rest of a request body to a few megabytes a second after a 429 response. At full
+ * speed, rejected clients would take CPU time from admitted requests. Each HTTP/1 connection has
+ * its own instance.
  */
 final class RefusedBodyPace extends ChannelDuplexHandler {
   static final int PIECE_BYTES = 1 << 20;

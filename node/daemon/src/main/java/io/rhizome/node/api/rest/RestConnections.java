@@ -21,9 +21,8 @@ final class RestConnections {
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /**
-   * Longer than proxies and balancers keep theirs, an hour at most: if the node were first, a proxy
-   * could send a request into a connection that is just being closed. Connections of clients that
-   * are gone end sooner, by TCP keep-alive.
+   * Exceeds the idle timeouts of proxies and load balancers, which are at most an hour. Otherwise a
+   * proxy could send a request on a closing connection. TCP keep-alive detects dead clients sooner.
    */
   private static final Duration IDLE_LIMIT = Duration.ofMinutes(65);
 
@@ -31,7 +30,7 @@ final class RestConnections {
 
   private RestConnections() {}
 
-  /** A builder of a server that listens there; {@code tls} is null for plain text. */
+  /** Creates a server builder for an address; {@code tls} is null for plaintext. */
   static ServerBuilder accept(
       InetSocketAddress address, @Nullable Supplier<PrivateKeyEntry> tls, EventLoops loops) {
     ServerBuilder server = tls == null ? plainText(address) : overTls(address, tls);
@@ -68,7 +67,7 @@ final class RestConnections {
     return TlsKeyPair.of(entry.getPrivateKey(), (X509Certificate[]) entry.getCertificateChain());
   }
 
-  /** The path of a whole URL, as clients of a proxy send it. */
+  /** Extracts the path from an absolute URL, as proxy clients send it. */
   private static String path(String url) {
     return SCHEME_AND_AUTHORITY.matcher(url).replaceFirst("/");
   }

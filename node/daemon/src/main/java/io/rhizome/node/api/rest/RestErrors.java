@@ -34,23 +34,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Errors in the form of the API that a request uses, whoever noticed them. */
+/** Renders application and server errors in the format of the API that a request uses. */
 final class RestErrors implements ServerErrorHandler {
   private static final Logger log = LoggerFactory.getLogger(RestErrors.class);
 
   private final SizeLimit limit;
 
-  /** Errors of a server that takes bodies of up to {@code limit}. */
   RestErrors(SizeLimit limit) {
     this.limit = limit;
   }
 
-  /** The answer that tells of an error, in the form of Rhizome's own paths. */
+  /** Renders an error in the format of Rhizome's own paths. */
   static HttpResponse respond(ServingError error) {
     return response(ApiStyle.OLLAMA, error.code().http(), error).toHttpResponse();
   }
 
-  /** The answer to that request which tells of an error, in the form of the API that it uses. */
+  /** Renders an error in the format of the request's API. */
   static HttpResponse respond(ServiceRequestContext ctx, ServingError error) {
     return response(style(ctx.path()), error.code().http(), error).toHttpResponse();
   }
@@ -59,7 +58,7 @@ final class RestErrors implements ServerErrorHandler {
     return ApiRoute.of(path).style();
   }
 
-  /** The error in the table that a failure amounts to; a defect is logged. */
+  /** Converts a failure, and logs it if it is unexpected. */
   ServingError errorOf(Throwable failure) {
     Throwable cause = failure;
     while (cause instanceof CompletionException && cause.getCause() != null) {
@@ -86,13 +85,13 @@ final class RestErrors implements ServerErrorHandler {
     }
     if (cause instanceof RequestTimeoutException) {
       return new ServingError(
-          ErrorCode.DEADLINE_EXCEEDED, "the deadline passed before the request was here whole");
+          ErrorCode.DEADLINE_EXCEEDED, "the deadline passed before the whole request arrived");
     }
-    log.error("a REST call met a defect", cause);
+    log.error("unexpected error in a REST call", cause);
     return new ServingError(ErrorCode.INTERNAL, "internal error");
   }
 
-  /** The same for a body that did not arrive whole or does not unpack. */
+  /** Converts a failure to receive or decompress a body. */
   ServingError errorOfBody(Throwable failure) {
     if (failure instanceof CompositeException several) {
       return errorOfBody(several.getExceptions().get(0));

@@ -15,28 +15,28 @@ import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.serving.ServingError;
 import java.util.Objects;
 
-/** Stands before the services of the HTTP port that take a right; bodies come after. */
+/** Authorizes HTTP requests before their bodies are read. */
 final class RestGuard {
-  /** The other header that a key may come in. */
+  /** The alternative to the {@code authorization} header. */
   static final AsciiString API_KEY = AsciiString.cached("x-api-key");
 
   private static final AttributeKey<Caller> CALLER =
       AttributeKey.valueOf(RestGuard.class, "CALLER");
 
-  private final PortAuthenticator door;
+  private final PortAuthenticator authenticator;
 
-  RestGuard(PortAuthenticator door) {
-    this.door = door;
+  RestGuard(PortAuthenticator authenticator) {
+    this.authenticator = authenticator;
   }
 
-  /** That service for callers that have the right. */
-  HttpService of(Permission right, HttpService service) {
+  /** Wraps a service so that it requires a permission. */
+  HttpService of(Permission permission, HttpService service) {
     return (ctx, request) -> {
       RequestHeaders headers = request.headers();
       try {
         Caller caller =
-            door.require(
-                right,
+            authenticator.require(
+                permission,
                 ctx.remoteAddress(),
                 KeyText.shown(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)),
                 null);
@@ -48,7 +48,7 @@ final class RestGuard {
     };
   }
 
-  /** Who makes a call that a guard let through. */
+  /** Returns the caller of an authorized request. */
   static Caller caller(ServiceRequestContext ctx) {
     return Objects.requireNonNull(ctx.attr(CALLER), "a guard comes first");
   }

@@ -52,16 +52,16 @@ public final class RestServer implements AutoCloseable {
   private static final Duration GRACE = Duration.ofSeconds(5);
 
   private final Server server;
-  private final AtomicBoolean leaving;
+  private final AtomicBoolean draining;
   private CompletableFuture<?> stopped = CompletableFuture.completedFuture(null);
 
   /**
-   * How it serves.
+   * The server's settings.
    *
-   * @param defaultTimeout for requests that bring no deadline
-   * @param maxBytes largest body, unpacked
-   * @param corsOrigins origins whose pages may call it, {@code *} for all; empty for none
-   * @param tls the certificate to speak TLS with, asked at each connection; null for plain text
+   * @param defaultTimeout the timeout for requests without a deadline
+   * @param maxBytes the maximum body size after decompression
+   * @param corsOrigins the allowed browser origins, {@code *} for all
+   * @param tls supplies the certificate for each connection; null for plaintext
    */
   public record Settings(
       Duration defaultTimeout,
@@ -73,25 +73,24 @@ public final class RestServer implements AutoCloseable {
     }
   }
 
-  private RestServer(Server server, AtomicBoolean leaving) {
+  private RestServer(Server server, AtomicBoolean draining) {
     this.server = server;
-    this.leaving = leaving;
+    this.draining = draining;
   }
 
   /**
-   * Listens there. Blocks.
+   * Starts a server and blocks until it listens.
    *
-   * @param door who may do what here
-   * @param ready whether this node serves
-   * @param metrics makes what Prometheus scrapes
-   * @param blocking where large JSON bodies are read and metrics made
-   * @param jobThreads where calls about jobs run; all else runs on the event loops
-   * @throws IOException naming the address where that fails
+   * @param ready whether this node is serving
+   * @param metrics renders the Prometheus metrics
+   * @param blocking parses large JSON bodies and renders metrics
+   * @param jobThreads runs job calls; everything else runs on the event loops
+   * @throws IOException if the address cannot be bound
    */
   public static RestServer start(
       InetSocketAddress address,
       Settings settings,
-      PortAuthenticator door,
+      PortAuthenticator authenticator,
       Serving serving,
       ServedModels served,
       ModelControl control,
@@ -105,10 +104,10 @@ public final class RestServer implements AutoCloseable {
     SizeLimit limit = new SizeLimit(settings.maxBytes(), "request.maxBytes");
     RestErrors errors = new RestErrors(limit);
     ServerBuilder builder = base(address, settings, loops).errorHandler(errors);
-    RestGuard guard = new RestGuard(door);
+    RestGuard guard = new RestGuard(authenticator);
     InferEndpoint.Parts parts =
         new InferEndpoint.Parts(
-            door.access(),
+            authenticator.access(),
             serving,
             served,
             loops,
@@ -125,7 +124,7 @@ public final class RestServer implements AutoCloseable {
     for (String path : new String[] {"detection", "custom/{model}"}) {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
-    LanguageModels models = new LanguageModels(served, door.access());
+    LanguageModels models = new LanguageModels(served, authenticator.access());
     HttpService engines = guard.of(Permission.INFER, new EngineEndpoint(parts));
     builder
         .route()
@@ -150,37 +149,35 @@ public final class RestServer implements AutoCloseable {
         builder,
         settings.corsOrigins(),
         address.getAddress() != null && address.getAddress().isLoopbackAddress());
-    AtomicBoolean leaving = new AtomicBoolean();
+    AtomicBoolean draining = new AtomicBoolean();
     builder.decorator(
-        (delegate, ctx, request) -> leaving.get() ? leave(ctx) : delegate.serve(ctx, request));
+        (delegate, ctx, request) ->
+            draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request));
     Server server = builder.build();
     try {
       server.start().join();
     } catch (CompletionException e) {
       throw new IOException("Failed to bind to address " + address, e.getCause());
     }
-    return new RestServer(server, leaving);
+    return new RestServer(server, draining);
   }
 
   private static ServerBuilder base(
       InetSocketAddress address, Settings settings, EventLoops loops) {
     return RestConnections.accept(address, settings.tls(), loops)
         .disableServerHeader()
-        // Who reads a body has a limit for it and answers so that the client can read why; beyond
-        // this the connection is cut.
+        // Body readers enforce their own limits with a readable error. Above this hard limit the
+        // connection is closed.
         .maxRequestLength((long) settings.maxBytes() * CUT_OFF_FACTOR)
-        // Guards the time until a request is here whole; then the exchange keeps its deadline.
+        // Covers only receiving the request. RequestExecution enforces the deadline afterwards.
         .requestTimeout(settings.defaultTimeout().plus(GRACE))
         .gracefulShutdownTimeout(QUIET, STOP_LIMIT)
-        // Measures nothing; one for each, since two nodes in a process would meet in a shared one.
+        // A no-op registry per server: two nodes in one process would collide in a shared one.
         .meterRegistry(new CompositeMeterRegistry())
         .decorator(RestServer::unpacking);
   }
 
-  /**
-   * Begins a route to a service. A slash at the end of the path changes nothing, as proxies and
-   * people add one.
-   */
+  /** Starts a route that also matches with a trailing slash, which proxies and users add. */
   static ServiceBindingBuilder at(ServerBuilder server, String path, HttpMethod... methods) {
     return server.route().path(path).path(path + "/").methods(methods);
   }
@@ -197,7 +194,7 @@ public final class RestServer implements AutoCloseable {
         .build(service);
   }
 
-  /** Unpacks bodies, except those of any length: whoever reads them does. */
+  /** Decompresses bodies, except on routes of unlimited length, which decompress their own. */
   private static HttpService unpacking(HttpService service) {
     HttpService unpacking =
         DecodingService.newDecorator(StreamDecoderFactory.gzip(), StreamDecoderFactory.deflate())
@@ -206,25 +203,25 @@ public final class RestServer implements AutoCloseable {
         (ctx.maxRequestLength() == 0 ? service : unpacking).serve(ctx, request);
   }
 
-  /** The port it listens on. */
+  /** Returns the bound port. */
   public int port() {
     return server.activeLocalPort();
   }
 
-  /** Whoever comes while others' requests still run is sent elsewhere. */
-  private static HttpResponse leave(ServiceRequestContext ctx) {
+  /** Rejects a request that arrives while the server is draining. */
+  private static HttpResponse rejectDraining(ServiceRequestContext ctx) {
     var unused = ctx.initiateConnectionShutdown();
     return RestErrors.respond(
         ctx, new ServingError(ErrorCode.UNAVAILABLE, "the node is draining; ask another"));
   }
 
-  /** Takes no more requests; those that run go on. */
+  /** Stops accepting requests. Running requests continue. */
   public void shutdown() {
-    leaving.set(true);
+    draining.set(true);
     stopped = server.stop();
   }
 
-  /** Waits until what runs has ended, at most until then ({@link System#nanoTime()}). Blocks. */
+  /** Waits for running requests until a {@link System#nanoTime()} deadline. */
   public void awaitEnd(long atNanos) throws InterruptedException {
     try {
       stopped.get(Math.max(0, atNanos - System.nanoTime()), TimeUnit.NANOSECONDS);

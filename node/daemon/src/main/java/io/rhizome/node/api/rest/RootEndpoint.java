@@ -16,8 +16,8 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /**
- * {@code /}, which says what is where on this port, and {@code /openapi.json}. Both need no key.
- * Balancers ask for {@code /} unless told otherwise, some with {@code OPTIONS}.
+ * Serves the path index at {@code /} and {@code /openapi.json}, both without a key. Load balancers
+ * probe {@code /} by default, some with {@code OPTIONS}.
  */
 final class RootEndpoint {
   private static final String PATHS =
@@ -49,7 +49,7 @@ final class RootEndpoint {
         .build((ctx, request) -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, openApi));
   }
 
-  /** Returns whether a client takes anything, as those of Ollama do, but browsers do not. */
+  /** Detects Ollama clients, which ask for neither HTML nor JSON. */
   private static boolean isOllamaClient(RequestHeaders headers) {
     String accepted = headers.get(HttpHeaderNames.ACCEPT, "");
     return !accepted.contains("text/html") && !accepted.contains("json");

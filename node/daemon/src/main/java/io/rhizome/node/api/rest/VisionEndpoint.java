@@ -30,25 +30,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * {@code POST /v1/vision/detection}, as DeepStack has it: a form with a photograph in, things and
- * their places in pixels out. Recorders of cameras such as Frigate speak it. The model is the one
- * named {@value #MODEL}, or that of the path {@code /v1/vision/custom/MODEL}.
+ * Serves DeepStack's {@code POST /v1/vision/detection}, which video recorders such as Frigate use.
+ * Takes a form with an image and returns objects with bounding boxes in pixels. Uses the model
+ * {@value #MODEL}, or the one in the path {@code /v1/vision/custom/MODEL}.
  */
 final class VisionEndpoint implements HttpService {
-  /** The model, or alias, that finds things where a client names none. */
+  /** The name or alias of the default detection model. */
   private static final String MODEL = "detection";
 
   private static final double USUAL_CONFIDENCE = 0.4;
   private static final int MAX_ANSWER_BYTES = 256 << 10;
   private static final String NO_DETECTOR =
-      "the model does not find things in images; use one for the task object-detection";
+      "the model does not detect objects in images; use one for the task object-detection";
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final RestGuard guard;
   private final InferEndpoint.Parts parts;
   private final InferEndpoint infer;
 
-  /** An endpoint whose images become inference requests. */
   VisionEndpoint(RestGuard guard, InferEndpoint.Parts parts) {
     this.guard = guard;
     this.parts = parts;
@@ -64,7 +63,7 @@ final class VisionEndpoint implements HttpService {
             .exceptionally(this::refuse));
   }
 
-  /** Reads the form of a body, and lets the body go. */
+  /** Parses a multipart form and releases the body. */
   private static CompletableFuture<AggregatedMultipart> form(
       RequestHeaders headers, BodyReader.Body body) {
     return CompletableFuture.completedFuture(HttpRequest.of(headers, HttpData.wrap(body.bytes())))
@@ -128,19 +127,19 @@ final class VisionEndpoint implements HttpService {
       if (!answer.status().isSuccess()) {
         return refuse(answer.status(), body.path("error").asText());
       }
-      JsonNode things = JSON.readTree(body.at("/outputs/0/data/0").asText());
-      if (!things.isArray()) {
+      JsonNode detections = JSON.readTree(body.at("/outputs/0/data/0").asText());
+      if (!detections.isArray()) {
         return refuse(HttpStatus.BAD_REQUEST, NO_DETECTOR);
       }
       ObjectNode found = JSON.createObjectNode().put("success", true);
       ArrayNode predictions = found.putArray("predictions");
-      for (JsonNode thing : things) {
-        JsonNode box = thing.path("box");
-        if (box.isObject() && thing.path("score").asDouble() >= confidence) {
+      for (JsonNode detection : detections) {
+        JsonNode box = detection.path("box");
+        if (box.isObject() && detection.path("score").asDouble() >= confidence) {
           predictions
               .addObject()
-              .put("label", thing.path("label").asText())
-              .put("confidence", thing.path("score").asDouble())
+              .put("label", detection.path("label").asText())
+              .put("confidence", detection.path("score").asDouble())
               .put("x_min", box.path("xmin").asInt())
               .put("y_min", box.path("ymin").asInt())
               .put("x_max", box.path("xmax").asInt())
@@ -153,7 +152,7 @@ final class VisionEndpoint implements HttpService {
     }
   }
 
-  /** Fails an answer that is too long for a list of things, as nothing counts its memory here. */
+  /** Limits the size of a detection response, which no memory budget covers. */
   private static final class AnswerLimit {
     private int bytes;
 

@@ -2,9 +2,9 @@
 /**
  * The public HTTP port: the Open Inference Protocol over REST with Triton's extensions.
  *
- * <p>Start reading at {@link io.rhizome.node.api.rest.RestServer}. A request becomes the very
- * message that a gRPC client would have sent and takes the same road through {@code serving}; only
- * this package knows HTTP; {@code api.json} has the JSON form.
+ * <p>Start reading at {@link io.rhizome.node.api.rest.RestServer}. A request is converted to the
+ * equivalent gRPC message and takes the same path through {@code serving}. HTTP handling stays in
+ * this package; the JSON form is in {@code api.json}.
  */
 @NullMarked
 package io.rhizome.node.api.rest;

@@ -14,9 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The members of the mesh as a node last knew them, so that it can talk to its peers before it has
- * heard from any voter. It lies in a directory that only its owner may enter, for the mesh key is
- * in it.
+ * Persists the last known membership, so that a node can talk to peers before it reaches a voter.
+ * The directory is private to its owner because the file contains the mesh key.
  */
 public final class AdmissionFile {
   /** The format number of a policy image, its first byte. */
@@ -52,7 +51,7 @@ public final class AdmissionFile {
     }
   }
 
-  /** Keeps it, forced to disk. */
+  /** Saves the membership and syncs it to disk. */
   public synchronized void save(Admissions admissions) throws IOException {
     DurableFiles.replace(file, encode(admissions));
   }

@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Common parts of these kinds' bodies, which are JSON in one exact form. */
+/** Helpers for the canonical JSON bodies of admission resources. */
 final class AdmissionJson {
   static final JsonMapper MAPPER = JsonMapper.builder().build();
 
@@ -26,12 +26,12 @@ final class AdmissionJson {
   }
 
   /**
-   * There is one text for one meaning, so whatever a reader overlooked is found here. Asked of what
-   * is written only: what is in policy counts, however another release wrote it.
+   * Requires a body to equal its canonical form, which catches fields that the parser ignored.
+   * Applies only to new writes; committed bodies from other releases stay valid.
    */
-  static void requireSame(ResourceKey key, String body, String meant) {
-    if (!body.equals(meant)) {
-      throw new IllegalArgumentException(key + ": should be written as " + meant);
+  static void requireSame(ResourceKey key, String body, String canonical) {
+    if (!body.equals(canonical)) {
+      throw new IllegalArgumentException(key + ": should be written as " + canonical);
     }
   }
 

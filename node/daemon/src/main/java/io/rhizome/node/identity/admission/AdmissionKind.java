@@ -6,22 +6,22 @@ import io.rhizome.node.policy.ResourceKey;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Kinds of policy that say who belongs. None of them is applied from files. */
+/** The resource kinds that define membership. None can be applied from a file. */
 public enum AdmissionKind {
   /** An admitted node, named by its id. */
   NODE("Node"),
   /** An operator, named by its id. */
   OPERATOR("Operator"),
-  /** What lets nodes join, named by its id. */
+  /** A join token, named by its id. */
   TOKEN("Token"),
-  /** A key that belonged once and never shall again, named by its id. */
+  /** A permanently revoked key, named by its id. */
   REVOKED("Revoked"),
-  /** The secret that seals gossip; there is one. */
+  /** The gossip secret, a singleton. */
   MESH_KEY("MeshKey"),
-  /** How the mesh began; there is one, and it never changes. */
+  /** The mesh's bootstrap record, an immutable singleton. */
   FOUNDING("Founding");
 
-  /** The name of what there is one of. */
+  /** The name of singleton resources. */
   static final String ONLY = "mesh";
 
   private final String text;
@@ -30,12 +30,12 @@ public enum AdmissionKind {
     this.text = text;
   }
 
-  /** As policy writes it. */
+  /** Returns the kind's name in policy. */
   public String text() {
     return text;
   }
 
-  /** The kind that is written so. */
+  /** Parses a kind name. */
   public static Optional<AdmissionKind> of(String text) {
     return Arrays.stream(values()).filter(kind -> kind.text.equals(text)).findFirst();
   }
@@ -50,7 +50,7 @@ public enum AdmissionKind {
     return key(id.toString());
   }
 
-  /** The one resource of a kind that there is one of. */
+  /** Returns the key of a singleton kind's resource. */
   public ResourceKey only() {
     return key(ONLY);
   }

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The members of the mesh by one version of policy. Immutable; any thread. */
+/** The mesh's members at one policy version. Immutable. */
 public final class Admissions implements AdmittedMembers {
   /** No members. */
   public static final Admissions NONE = new Admissions(PolicySnapshot.EMPTY);
@@ -48,8 +48,8 @@ public final class Admissions implements AdmittedMembers {
           try {
             made.add(key, resource, this);
           } catch (IllegalArgumentException e) {
-            // Another version of this program wrote it; the rest is true all the same.
-            log.warn("policy has something that is not understood: {}", e.getMessage());
+            // Another release wrote this resource. The remaining ones are still valid.
+            log.warn("ignoring an unreadable policy resource: {}", e.getMessage());
           }
         });
     return made;
@@ -75,7 +75,7 @@ public final class Admissions implements AdmittedMembers {
         : EntryBody.parse(key, resource.body());
   }
 
-  /** The same, where that node's key was replaced. */
+  /** Returns a copy with one node's key replaced. */
   public Admissions withSuccessor(NodeId old, PublicKey key) {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>(policy.resources());
     Resource replaced = resources.remove(AdmissionKind.NODE.key(old));
@@ -97,7 +97,7 @@ public final class Admissions implements AdmittedMembers {
     return of(new PolicySnapshot(policy.version(), resources));
   }
 
-  /** The resources that this follows from, and no others. */
+  /** Returns a snapshot with only the admission resources. */
   public PolicySnapshot policy() {
     return policy;
   }

@@ -12,12 +12,12 @@ import java.util.List;
 
 /** The body of {@code Node} and {@code Operator}: {@code {"key":..,"labels":{..},"name":..}}. */
 public final class EntryBody {
-  /** The labels that are given with admission, and only there. */
+  /** The labels that can be set only at admission. */
   public static final List<String> LABELS = List.of("region", "security", "site", "tier");
 
   private EntryBody() {}
 
-  /** What policy holds of it; {@link IllegalArgumentException} names what does not fit. */
+  /** Encodes an entry; throws {@link IllegalArgumentException} for an invalid field. */
   public static String of(Roster.Entry entry) {
     AdmissionJson.requireName("a name", entry.name());
     ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
@@ -38,8 +38,8 @@ public final class EntryBody {
   }
 
   /**
-   * Reads it, also where another release wrote it in another form; {@link IllegalArgumentException}
-   * names what does not fit.
+   * Parses a body, which may be non-canonical if another release wrote it. Throws {@link
+   * IllegalArgumentException} for an invalid field.
    */
   public static Roster.Entry parse(ResourceKey key, String body) {
     JsonNode json = AdmissionJson.read(key, body);

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What holds of nodes and operators whoever admits them. */
+/** Invariants of node and operator entries, for proposals from any author. */
 final class EntryRules {
   private EntryRules() {}
 
-  /** No name is given twice, and no revoked key comes back. */
+  /** Checks that an entry's name is unique and its key is not revoked. */
   static void checkPut(PolicySnapshot policy, Proposal proposal, ResourceKey key, String body)
       throws PolicyException {
     Roster.Entry entry = EntryBody.parse(key, body);
@@ -49,21 +49,21 @@ final class EntryRules {
     return AdmissionJson.read(key, body).path("name").asText().equals(name);
   }
 
-  /** Somebody must remain who can admit others, and somebody who votes; who is revoked goes. */
+  /** Checks that revoked keys are deleted and that an operator and a node remain. */
   static void check(PolicySnapshot policy, Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
       if (change.body() != null && change.key().kind().equals(AdmissionKind.REVOKED.text())) {
-        requireGone(policy, proposal, change.key().name());
+        requireDeleted(policy, proposal, change.key().name());
       }
     }
     for (AdmissionKind kind : List.of(AdmissionKind.OPERATOR, AdmissionKind.NODE)) {
-      boolean takes =
+      boolean deletes =
           proposal.changes().stream()
               .anyMatch(change -> change.body() == null && change.key().kind().equals(kind.text()));
-      boolean gives =
+      boolean adds =
           proposal.changes().stream()
               .anyMatch(change -> change.body() != null && change.key().kind().equals(kind.text()));
-      if (takes && !gives && remaining(policy, proposal, kind.text()).isEmpty()) {
+      if (deletes && !adds && remaining(policy, proposal, kind.text()).isEmpty()) {
         throw MeshRules.denied(
             "the last %s cannot be taken away; admit another first"
                 .formatted(kind == AdmissionKind.NODE ? "node" : "operator"));
@@ -71,7 +71,7 @@ final class EntryRules {
     }
   }
 
-  private static void requireGone(PolicySnapshot policy, Proposal proposal, String id)
+  private static void requireDeleted(PolicySnapshot policy, Proposal proposal, String id)
       throws PolicyException {
     for (AdmissionKind kind : List.of(AdmissionKind.OPERATOR, AdmissionKind.NODE)) {
       if (remaining(policy, proposal, kind.text()).contains(kind.key(id))) {
@@ -81,7 +81,7 @@ final class EntryRules {
     }
   }
 
-  /** Those of a kind that the proposal does not take away. */
+  /** Returns the existing keys of a kind that the proposal does not delete. */
   private static SortedSet<ResourceKey> remaining(
       PolicySnapshot policy, Proposal proposal, String kind) {
     SortedSet<ResourceKey> keys =

@@ -21,18 +21,18 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * How a mesh begins: what its first nodes were given in files becomes policy, once. All of them
- * have the same files, so each voter knows what the founding must be and lets nothing else pass.
+ * The bootstrap proposal, which turns the initial nodes' files into policy once. All initial nodes
+ * have the same files, so each voter can compute the proposal and rejects any other.
  *
- * @param mesh the mesh's id
- * @param changes the founding, the same whoever makes it of the same files
+ * @param mesh the mesh id
+ * @param changes the initial resources, derived deterministically from the files
  */
 public record Founding(String mesh, List<Change> changes) {
   public Founding {
     changes = List.copyOf(changes);
   }
 
-  /** The founding of these files; {@link ConfigException} names what does not fit. */
+  /** Derives the proposal from the files; throws {@link ConfigException} if they are invalid. */
   public static Founding of(Roster roster, MeshKey key) {
     List<Change> changes = new ArrayList<>();
     put(
@@ -63,7 +63,7 @@ public record Founding(String mesh, List<Change> changes) {
     changes.add(Change.put(key, body, Change.ABSENT));
   }
 
-  /** Who belongs until policy says more: what the founding will have made. */
+  /** Returns the policy that bootstrap will create, which defines membership until then. */
   public PolicySnapshot policy() {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     for (Change change : changes) {
@@ -75,7 +75,7 @@ public record Founding(String mesh, List<Change> changes) {
     return new PolicySnapshot(0, resources);
   }
 
-  /** The proposal that founds, signed by one of the first nodes. */
+  /** Signs the proposal as one of the initial nodes. */
   public Proposal proposal(Identity node, long basis, RandomGenerator random) {
     return Proposals.sign(node, Proof.By.NODE, ProposalId.random(random), mesh, basis, changes);
   }

@@ -9,8 +9,8 @@ import io.rhizome.node.policy.ResourceKey;
 /**
  * The body of {@code Founding}.
  *
- * @param founder the node that was the first voter
- * @param mesh what proposals must be for: the mesh's id
+ * @param founder the first voter
+ * @param mesh the mesh id, which proposals must name
  */
 record FoundingBody(NodeId founder, String mesh) {
   String text() {

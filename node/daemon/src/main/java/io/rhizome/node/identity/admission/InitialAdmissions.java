@@ -11,17 +11,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of who belongs when it starts.
+ * The membership that a node starts with.
  *
- * @param known who belongs
- * @param founding what to found, where this is one of the first nodes and has not heard yet that
- *     the mesh is founded
+ * @param known the known members
+ * @param founding the bootstrap proposal, if this is an initial node that has not seen it committed
  */
 public record InitialAdmissions(Admissions known, @Nullable Founding founding) {
   /**
-   * What it knew when it stopped; at its first start what its files say.
+   * Loads the saved membership, or the roster on the first start.
    *
-   * @throws ConfigException where there is neither
+   * @throws ConfigException if neither exists
    */
   public static InitialAdmissions load(AdmissionFile file, Path roster, Path meshKey)
       throws IOException {

@@ -30,8 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 
 /**
- * Where a joiner is let in: proposes what its statement says, in the name of its token. What the
- * token allows is for the voters to say. Any thread; does not block.
+ * Admits a joining node by proposing its statement under its token. The voters decide whether the
+ * token allows it. Thread-safe and non-blocking.
  */
 public final class JoinHandler {
   private static final int MAX_AT_ONCE = 32;
@@ -44,25 +44,20 @@ public final class JoinHandler {
   private final SecureRandom random = new SecureRandom();
   private final AtomicInteger joining = new AtomicInteger();
 
-  /**
-   * A desk of this node.
-   *
-   * @param nanoClock such as {@link System#nanoTime}
-   */
   public JoinHandler(NodeId self, PolicyStore store, LongSupplier nanoClock) {
     this.self = self;
     this.store = store;
     this.nonces = new Nonces(nanoClock);
   }
 
-  /** What the next statement must carry. */
+  /** Issues the nonce for a join statement. */
   public byte[] challenge() {
     return nonces.issue();
   }
 
   /**
-   * Admits the holder of that key; completes once this node's policy says so, or with a {@link
-   * PolicyException}, or with a gRPC status where the nonce is not good.
+   * Admits a key. Completes once this node's policy contains it. Fails with a {@link
+   * PolicyException}, or with a gRPC status if the nonce is invalid.
    */
   public CompletionStage<Void> join(PublicKey joiner, JoinRequest request) {
     JoinStatement statement;
@@ -73,28 +68,29 @@ public final class JoinHandler {
           new PolicyException(Code.INVALID, "the statement is damaged", e));
     }
     byte[] nonce = statement.getNonce().toByteArray();
-    Status good = nonces.check(nonce);
-    if (good.isOk() && !Arrays.equals(statement.getSeed().toByteArray(), self.bytes())) {
-      good = Status.UNAUTHENTICATED.withDescription("the statement is for another node");
+    Status status = nonces.check(nonce);
+    if (status.isOk() && !Arrays.equals(statement.getSeed().toByteArray(), self.bytes())) {
+      status = Status.UNAUTHENTICATED.withDescription("the statement is for another node");
     }
-    if (good.isOk() && !isAdmitted(joiner)) {
-      // First: there is room for so many used nonces, which strangers must not fill.
+    if (status.isOk() && !isAdmitted(joiner)) {
+      // Verify the token first, so that outsiders cannot fill the bounded set of used nonces.
       try {
         TokenBody unused = signedToken(store.snapshot(), request);
       } catch (PolicyException | IllegalArgumentException e) {
         return refused(e);
       }
     }
-    if (good.isOk()) {
-      good = nonces.useUp(nonce);
+    if (status.isOk()) {
+      status = nonces.useUp(nonce);
     }
-    if (!good.isOk()) {
-      return CompletableFuture.failedFuture(good.asRuntimeException());
+    if (!status.isOk()) {
+      return CompletableFuture.failedFuture(status.asRuntimeException());
     }
     if (joining.incrementAndGet() > MAX_AT_ONCE) {
       joining.decrementAndGet();
       return CompletableFuture.failedFuture(
-          new PolicyException(Code.NO_QUORUM, "too many join at once; try again in a moment"));
+          new PolicyException(
+              Code.NO_QUORUM, "too many nodes are joining at once; try again in a moment"));
     }
     return attempt(joiner, statement, request, ATTEMPTS)
         .whenComplete((joined, failure) -> joining.decrementAndGet());
@@ -105,7 +101,7 @@ public final class JoinHandler {
     return store.snapshot().resources().containsKey(AdmissionKind.NODE.key(id));
   }
 
-  /** The token that signed the request, as policy has it. */
+  /** Returns the request's token from policy, after verifying its signature. */
   private static TokenBody signedToken(PolicySnapshot policy, JoinRequest request)
       throws PolicyException {
     TokenBody token = JoinRules.token(policy, AdmissionKind.TOKEN.key(request.getTokenId()));
@@ -117,7 +113,7 @@ public final class JoinHandler {
   private CompletionStage<Void> attempt(
       PublicKey joiner, JoinStatement statement, JoinRequest request, int left) {
     if (isAdmitted(joiner)) {
-      // It came before, and has not heard the answer.
+      // The joiner is retrying after a lost response.
       return CompletableFuture.completedFuture(null);
     }
     Proposal proposal;
@@ -136,9 +132,9 @@ public final class JoinHandler {
                 return CompletableFuture.completedFuture(null);
               }
               Throwable cause = PolicyException.cause(failure);
-              boolean overtaken =
+              boolean conflict =
                   cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
-              return overtaken && left > 1
+              return conflict && left > 1
                   ? CompletableFuture.supplyAsync(
                           () -> attempt(joiner, statement, request, left - 1),
                           CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS))
@@ -151,7 +147,7 @@ public final class JoinHandler {
       throws PolicyException {
     PolicySnapshot policy = store.snapshot();
     ResourceKey tokenKey = AdmissionKind.TOKEN.key(request.getTokenId());
-    // The voters check all of it; what cannot pass does not get that far.
+    // Reject early what the voters would reject anyway.
     TokenBody body = signedToken(policy, request);
     JoinRules.requireUnused(body);
     NodeId id = NodeId.ofPublicKey(joiner.getEncoded());
@@ -182,7 +178,7 @@ public final class JoinHandler {
   private CompletionStage<Void> known(long version) {
     CompletableFuture<Void> known = new CompletableFuture<>();
     Runnable stop = store.watch(version - 1, new PolicyVersionWaiter(version, known));
-    // On another thread: the store calls watchers under a lock of its own.
+    // Stop the watch on another thread, because the store calls watchers under its lock.
     return known.orTimeout(5, TimeUnit.SECONDS).whenCompleteAsync((done, failure) -> stop.run());
   }
 }

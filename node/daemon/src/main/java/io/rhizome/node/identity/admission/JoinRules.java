@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a token may do: put one {@code Node}, as the holder of the token said and the token allows,
- * and take one of the token's uses. The seed that made the proposal can add nothing to it.
+ * Validates a join proposal. It must add exactly one {@code Node}, as stated by the token's holder
+ * and allowed by the token, and consume one use. The proposing seed cannot add anything.
  */
 final class JoinRules {
   private JoinRules() {}
@@ -40,7 +40,7 @@ final class JoinRules {
     requireAsStated(statement, entry);
     Resource admitted = policy.resources().get(node.key());
     if (admitted != null && admitted.body().equals(node.body())) {
-      // Nothing can come of it: it expects that there is no such node.
+      // A replay is harmless, because the change requires the node to be absent.
       return;
     }
     requireUnused(token);
@@ -65,7 +65,7 @@ final class JoinRules {
   static void requireSigned(TokenBody token, byte[] statement, byte[] signature)
       throws PolicyException {
     if (!TokenKey.verify(token.key().toArray(), statement, signature)) {
-      throw MeshRules.denied("the token did not sign that");
+      throw MeshRules.denied("the token did not sign the join statement");
     }
   }
 
@@ -98,7 +98,7 @@ final class JoinRules {
             && statement.getName().equals(entry.name())
             && new TreeMap<>(statement.getLabelsMap()).equals(entry.labels());
     if (!same) {
-      throw MeshRules.denied("the node is not what the token's holder said");
+      throw MeshRules.denied("the node does not match the signed join statement");
     }
   }
 
@@ -142,14 +142,14 @@ final class JoinRules {
       throws PolicyException {
     boolean used = proposal.changes().contains(Change.put(tokenKey, token.used().text(), version));
     if (!used) {
-      boolean overtaken =
+      boolean conflict =
           proposal.changes().stream()
               .anyMatch(change -> change.key().equals(tokenKey) && change.expected() < version);
-      if (overtaken) {
+      if (conflict) {
         throw new PolicyException(
-            PolicyException.Code.CONFLICT, "another joined with the same token just now");
+            PolicyException.Code.CONFLICT, "another node joined with the same token just now");
       }
-      throw MeshRules.denied("whoever joins takes one of the token's uses");
+      throw MeshRules.denied("a join must consume one of the token's uses");
     }
   }
 }

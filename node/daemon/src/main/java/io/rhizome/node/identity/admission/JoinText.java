@@ -8,7 +8,7 @@ import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.config.ConfigException;
 import java.util.Base64;
 
-/** A join token as people carry it: {@code rzt1.} and base64url of a {@link JoinToken}. */
+/** The text form of a join token: {@code rzt1.} and the base64url of a {@link JoinToken}. */
 public final class JoinText {
   private static final String PREFIX = "rzt1.";
   private static final int MAX_CHARACTERS = 4096;
@@ -21,10 +21,10 @@ public final class JoinText {
     return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(token.toByteArray());
   }
 
-  /** Reads it; {@link ConfigException} says what is wrong with it, but does not repeat it. */
+  /** Parses a token. The {@link ConfigException} for an invalid one omits the secret text. */
   public static JoinToken parse(String text) {
     if (!text.startsWith(PREFIX) || text.length() > MAX_CHARACTERS) {
-      throw new ConfigException("that is no join token; `rhizome token create` prints one");
+      throw new ConfigException("not a join token; `rhizome token create` prints one");
     }
     try {
       JoinToken token =

@@ -12,7 +12,7 @@ import java.util.HexFormat;
 public final class MeshKeyBody {
   private MeshKeyBody() {}
 
-  /** What policy holds of that key. */
+  /** Encodes a key as a resource body. */
   static String of(byte[] key) {
     ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("key", HexFormat.of().formatHex(key));

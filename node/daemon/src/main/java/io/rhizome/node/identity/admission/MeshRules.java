@@ -19,18 +19,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What may be written into policy, by whom. Any thread; does not block.
+ * Authorizes policy proposals by their proof. Thread-safe and non-blocking.
  *
  * <pre>
  * proof      may
- * OPERATOR   everything that is well formed, but not take the last operator or node away
- * TOKEN      admit one node, and use the token once: see {@link JoinRules}
- * NODE       found the mesh, exactly as the first nodes' files say, while it is not founded;
+ * OPERATOR   make any valid change, except removing the last operator or node
+ * TOKEN      admit one node, consuming one use: see {@link JoinRules}
+ * NODE       bootstrap the mesh once, exactly as the initial nodes' files specify;
  *            replace its own key: see {@link SuccessionRules}
  * </pre>
  *
- * <p>A proposal that is repeated after it was committed passes too, where nothing more can come of
- * it: the policy machine then answers as it did at first.
+ * <p>A replay of a committed proposal also passes if it can have no further effect. The state
+ * machine then returns the original result.
  */
 public final class MeshRules implements ProposalGuard {
   private final String mesh;
@@ -38,19 +38,19 @@ public final class MeshRules implements ProposalGuard {
   private final ResourceCheck declared;
   private final LongSupplier wallMillis;
 
-  /** Checks what is not of these kinds. */
+  /** Validates resources that are not of an {@link AdmissionKind}. */
   @FunctionalInterface
   public interface ResourceCheck {
-    /** Passes the change, or says why not. */
+    /** Throws if the change is invalid. */
     void check(Change change) throws PolicyException;
   }
 
   /**
-   * Rules for one mesh.
+   * Creates the rules of a mesh.
    *
-   * @param founding what the first nodes' files make; null on a node that joined later
-   * @param declared what other kinds must be like
-   * @param wallMillis the wall clock, Unix milliseconds; only tokens' expiry depends on it
+   * @param founding the expected bootstrap proposal; null on a node that joined later
+   * @param declared validates all other kinds
+   * @param wallMillis the wall clock in Unix milliseconds, used only for token expiry
    */
   public MeshRules(
       String mesh, @Nullable Founding founding, ResourceCheck declared, LongSupplier wallMillis) {
@@ -99,7 +99,7 @@ public final class MeshRules implements ProposalGuard {
       throw denied("this is not how the mesh is founded; the first nodes' files must be the same");
     }
     if (resource(policy, AdmissionKind.FOUNDING.only()).isPresent()) {
-      // Nothing can come of it: it expects that there is no founding.
+      // A replay is harmless, because the change requires the resource to be absent.
       return;
     }
     requireSignature(Admissions.of(expected.policy()), proposal);
@@ -125,7 +125,7 @@ public final class MeshRules implements ProposalGuard {
     }
   }
 
-  /** Whether the holder of that key signed it. */
+  /** Verifies a proposal's signature with a key. */
   static boolean signedBy(PublicKey key, Proposal proposal) {
     return PublicKeys.verify(
         key, proposal.signedBytes().toArray(), proposal.proof().signature().toArray());

@@ -12,34 +12,35 @@ import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/** Who belongs now, as this node's policy has it. Any thread; nothing blocks. */
+/** The current membership according to this node's policy. Thread-safe and non-blocking. */
 public final class PolicyAdmittedMembers implements AdmittedMembers {
   private final List<Consumer<Admissions>> listeners = new CopyOnWriteArrayList<>();
   private volatile Admissions now;
 
-  /** Begins with what this node knew when it stopped. */
+  /** Starts from the saved membership. */
   public PolicyAdmittedMembers(Admissions known) {
     this.now = known;
   }
 
-  /** Who belongs at this moment. */
+  /** Returns the current membership. */
   public Admissions now() {
     return now;
   }
 
-  /** Calls back after each change, on the thread that policy tells of it; must not block. */
+  /** Adds a listener, which runs on the policy watcher's thread and must not block. */
   public void onChange(Consumer<Admissions> listener) {
     listeners.add(listener);
   }
 
-  /** Goes by that policy from now on. */
+  /** Starts watching a policy store. */
   public void follow(PolicyStore store) {
     var unused =
-        PolicyWatcher.ofKinds(store, kind -> AdmissionKind.of(kind).isPresent(), this::take);
+        PolicyWatcher.ofKinds(
+            store, kind -> AdmissionKind.of(kind).isPresent(), this::applySnapshot);
   }
 
-  /** A store begins with less than this node knew when it stopped: that does not count. */
-  private synchronized void take(PolicySnapshot policy) {
+  /** Applies a snapshot, unless it is older than the saved membership, as at startup. */
+  private synchronized void applySnapshot(PolicySnapshot policy) {
     if (policy.version() <= now.policy().version()
         || !policy.resources().containsKey(AdmissionKind.FOUNDING.only())) {
       return;

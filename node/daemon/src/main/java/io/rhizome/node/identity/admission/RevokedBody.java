@@ -8,8 +8,8 @@ import io.rhizome.node.policy.ResourceKey;
 /**
  * The body of {@code Revoked}.
  *
- * @param name what the key was called
- * @param reason for people
+ * @param name the key's former name
+ * @param reason a human-readable reason
  */
 public record RevokedBody(String name, String reason) {
   private static final int MAX_REASON = 256;
@@ -22,7 +22,7 @@ public record RevokedBody(String name, String reason) {
     }
   }
 
-  /** A body with the name that people see if policy takes that, or else the admitted name. */
+  /** Uses the display name if it is valid in policy, otherwise the admitted name. */
   public static RevokedBody of(String shown, String admitted, String reason) {
     return new RevokedBody(AdmissionJson.isName(shown) ? shown : admitted, reason);
   }

@@ -14,14 +14,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** A node's key vouches for the key that replaces it: same name, same labels, and it is revoked. */
+/**
+ * Validates node key rotation. The old key signs for its successor and is revoked. Name and labels
+ * stay the same.
+ */
 public final class SuccessionRules {
   private static final String REASON = "replaced by the node itself";
 
   private SuccessionRules() {}
 
   /**
-   * What replaces that node's key.
+   * Returns the changes that replace a node's key.
    *
    * @param version the policy version that last changed the node
    */
@@ -51,7 +54,7 @@ public final class SuccessionRules {
     }
     Roster.Entry old = EntryBody.parse(key, resource.body());
     if (!MeshRules.signedBy(old.key(), proposal)) {
-      throw MeshRules.denied("node %s did not sign that".formatted(node.shortName()));
+      throw MeshRules.denied("node %s did not sign the proposal".formatted(node.shortName()));
     }
     Change next =
         proposal.changes().stream()
@@ -66,7 +69,7 @@ public final class SuccessionRules {
     }
   }
 
-  /** Nothing more can come of it: what it deletes does not exist. */
+  /** Detects a replay, which is harmless because the entry that it deletes is gone. */
   private static boolean isDone(PolicySnapshot policy, Proposal proposal, NodeId old) {
     return policy.resources().containsKey(AdmissionKind.REVOKED.key(old))
         && proposal.changes().stream()

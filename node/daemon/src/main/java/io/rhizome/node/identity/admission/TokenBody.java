@@ -14,16 +14,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The body of {@code Token}: the public half of what lets nodes join.
+ * The body of {@code Token}: the public part of a join token.
  *
- * @param expiresMillis the wall clock until which it serves, Unix milliseconds
+ * @param expiresMillis the expiry in Unix milliseconds
  * @param key the Ed25519 public key, 32 bytes
- * @param labels what a joiner may claim: for each label the values to choose from
- * @param uses how many may still join with it
+ * @param labels the values that a joiner may choose for each label
+ * @param uses the number of remaining joins
  */
 public record TokenBody(
     long expiresMillis, Bytes key, SortedMap<String, List<String>> labels, int uses) {
-  /** The most nodes that one token lets in. */
+  /** The maximum number of joins per token. */
   public static final int MAX_USES = 10_000;
 
   private static final int MAX_VALUES = 16;
@@ -48,12 +48,12 @@ public record TokenBody(
         });
   }
 
-  /** The same with one use less. */
+  /** Returns a copy with one use consumed. */
   TokenBody used() {
     return new TokenBody(expiresMillis, key, labels, uses - 1);
   }
 
-  /** What policy holds of it. */
+  /** Returns the resource body. */
   public String text() {
     ObjectNode body = AdmissionJson.MAPPER.createObjectNode();
     body.put("expires", expiresMillis);
@@ -68,7 +68,7 @@ public record TokenBody(
     return body.toString();
   }
 
-  /** Reads it; {@link IllegalArgumentException} names what does not fit. */
+  /** Parses a body; throws {@link IllegalArgumentException} for an invalid field. */
   public static TokenBody parse(ResourceKey key, String body) {
     JsonNode json = AdmissionJson.read(key, body);
     try {

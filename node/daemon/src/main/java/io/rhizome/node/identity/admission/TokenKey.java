@@ -20,7 +20,7 @@ public final class TokenKey {
 
   private final Ed25519PrivateKeyParameters secret;
 
-  /** The key that this secret makes. */
+  /** Derives the key from a secret seed. */
   public TokenKey(byte[] seed) {
     if (seed.length != SEED_BYTES) {
       throw new IllegalArgumentException("a token's secret has 32 bytes, not " + seed.length);
@@ -40,7 +40,7 @@ public final class TokenKey {
     return secret.generatePublicKey().getEncoded();
   }
 
-  /** What the token is called: 20 hexadecimal characters of the SHA-256 of its public key. */
+  /** Returns the token id: 20 hexadecimal characters of the public key's SHA-256. */
   public String id() {
     return id(publicKey());
   }
@@ -63,7 +63,7 @@ public final class TokenKey {
     return signer.generateSignature();
   }
 
-  /** Whether the holder of that token signed this statement. */
+  /** Verifies a join statement's signature. */
   static boolean verify(byte[] publicKey, byte[] statement, byte[] signature) {
     if (publicKey.length != Ed25519PublicKeyParameters.KEY_SIZE) {
       return false;

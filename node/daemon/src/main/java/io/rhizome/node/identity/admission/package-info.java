@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who belongs to the mesh, as policy has it: the kinds {@code Node}, {@code Operator}, {@code
- * Token}, {@code Revoked}, {@code MeshKey} and {@code Founding}, what may be done to them, and how
- * a node gets in. Start at {@link io.rhizome.node.identity.admission.MeshRules}, which says what a
- * voter lets pass; {@link io.rhizome.node.identity.admission.Admissions} is what follows from
- * policy, {@link io.rhizome.node.identity.admission.JoinHandler} lets a joiner in.
+ * Mesh membership in policy: the kinds {@code Node}, {@code Operator}, {@code Token}, {@code
+ * Revoked}, {@code MeshKey} and {@code Founding}, and the rules for changing them. Start at {@link
+ * io.rhizome.node.identity.admission.MeshRules}, which voters apply to proposals. {@link
+ * io.rhizome.node.identity.admission.Admissions} derives the members from policy, and {@link
+ * io.rhizome.node.identity.admission.JoinHandler} admits new nodes.
  *
- * <p>Depends on policy's port and on keys; not on connections.
+ * <p>Depends on the policy port and on keys, but not on connections.
  */
 @NullMarked
 package io.rhizome.node.identity.admission;

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets through the public gRPC port where clients need keys. */
+/** Tests authorization on a gRPC port that requires keys. */
 class AccessGuardTest {
   private static final Metadata.Key<byte[]> OPERATOR =
       Metadata.Key.of("rhizome-operator-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -167,7 +167,7 @@ class AccessGuardTest {
   }
 
   @Test
-  void aClientsKeyInfersAndTheServiceKnowsForWhom() {
+  void aClientKeyAllowsInferenceAndIdentifiesTheCaller() {
     String key = policy.key("acme", Role.CLIENT);
 
     assertThat(inference(key).modelInfer(ModelInferRequest.getDefaultInstance())).isNotNull();
@@ -216,7 +216,7 @@ class AccessGuardTest {
   }
 
   @Test
-  void anotherMeshesOperatorReadsWhatAnybodyMay() {
+  void anOperatorOfAnotherMeshHasAnonymousAccess() {
     Metadata claim = new Metadata();
     claim.put(OPERATOR, new byte[32]);
     var attached = MetadataUtils.newAttachHeadersInterceptor(claim);
@@ -227,7 +227,7 @@ class AccessGuardTest {
   }
 
   @Test
-  void tooManyWrongKeysAreToldToWait() {
+  void throttlesRepeatedInvalidKeys() {
     String wrong = "rzk1.aaaaaaaaaaaaaaaa." + "A".repeat(43);
     AtomicReference<Status.Code> last = new AtomicReference<>(Status.Code.UNAUTHENTICATED);
     for (int i = 0; i < 100 && last.get() == Status.Code.UNAUTHENTICATED; i++) {

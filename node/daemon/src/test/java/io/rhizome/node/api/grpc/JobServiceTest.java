@@ -219,13 +219,13 @@ class JobServiceTest {
     passTime();
     passTime();
 
-    refused(Status.Code.UNAVAILABLE, "nothing came for a minute", call::read);
+    refused(Status.Code.UNAVAILABLE, "idle for a minute", call::read);
     UploadInfo kept = as(acme).getUpload(named("a"));
     assertThat(kept.getItems()).isEqualTo(2);
   }
 
   @Test
-  void whereAndWhenItemsRunIsKeptAndTold() throws Exception {
+  void storesAndReportsPlacementOptions() throws Exception {
     JobSpec spec =
         spec("a").toBuilder()
             .setObjective("energy")
@@ -253,7 +253,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aSubmissionThatBrokeGoesOnFromWhatArrived() throws Exception {
+  void resumesAnInterruptedUpload() throws Exception {
     jobs.breakAt(3);
     Metadata trailers =
         refused(Status.Code.UNAVAILABLE, "majority", () -> submit(acme, spec("a"), 0, 5));
@@ -287,7 +287,7 @@ class JobServiceTest {
     "FULL,RESOURCE_EXHAUSTED,true",
     "UNAVAILABLE,UNAVAILABLE,true"
   })
-  void eachFailureHasItsStatusAndAHintWhereItHelps(
+  void mapsFailuresToStatusesAndRetryHints(
       JobException.Code code, Status.Code status, boolean retry) {
     jobs.fail(code);
 
@@ -298,7 +298,7 @@ class JobServiceTest {
   }
 
   @Test
-  void whatMakesNoSenseSaysWhy() throws Exception {
+  void rejectsInvalidRequestsWithAReason() throws Exception {
     refused(Status.Code.INVALID_ARGUMENT, "job id", () -> submit(acme, spec("not an id"), 0, 1));
     refused("priority", spec -> spec.setPriority(10));
     refused("expires", spec -> spec.setExpiresSeconds(-1));
@@ -459,7 +459,7 @@ class JobServiceTest {
     assertThat(watch.read()).isNull();
   }
 
-  /** The watch that there is looks at its job again, before this returns. */
+  /** Runs the open watch's next poll synchronously. */
   private void passTime() throws Exception {
     Runnable task = timers.poll(10, TimeUnit.SECONDS);
     if (task == null) {

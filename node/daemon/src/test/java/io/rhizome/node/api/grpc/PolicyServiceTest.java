@@ -94,7 +94,7 @@ class PolicyServiceTest {
   }
 
   @Test
-  void whatDoesNotFollowItsSchemaIsNotProposed() {
+  void rejectsSchemaViolationsBeforeProposing() {
     assertThatThrownBy(
             () ->
                 propose(
@@ -134,7 +134,7 @@ class PolicyServiceTest {
         new Proof(Proof.By.NODE, "n", Bytes.EMPTY, Bytes.EMPTY));
   }
 
-  /** Past the service, which takes only kinds that it knows. */
+  /** Writes directly to the store, because the service rejects unknown kinds. */
   private void write(long id, Change change) {
     assertThat(store.propose(proposal(id, change)).toCompletableFuture().join()).isEqualTo(id + 1);
   }

@@ -112,7 +112,7 @@ class StreamInferTest {
   }
 
   @Test
-  void givesUpWhatRunsWhenTheClientLeaves() {
+  void cancelsRunningRequestsWhenTheClientDisconnects() {
     send(2);
 
     channel.shutdownNow();

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Values of each datatype in JSON: those that are taken come back as they went in. */
+/** Tests that accepted JSON values of every datatype survive a round trip. */
 class TensorValuesTest {
   private static final Set<Datatype> WHOLE = EnumSet.range(Datatype.UINT8, Datatype.INT64);
   private static final Set<Datatype> REAL = EnumSet.range(Datatype.FP16, Datatype.FP64);
@@ -37,7 +37,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void refusesWhatIsNoWholeNumberOrOutsideOfTheDatatype() {
+  void rejectsNonIntegersAndIntegersOutOfRange() {
     for (Datatype type : WHOLE) {
       for (String value :
           List.of(
@@ -77,7 +77,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void refusesWhatIsNoNumberOrBeyondTheDatatype() {
+  void rejectsNonNumbersAndNumbersOutOfRange() {
     for (Datatype type : REAL) {
       for (String value : List.of("1e999", "-1e999", "\"1.5\"", "\"inf\"", "true", "null", "{}")) {
         assertRefused(type, value);
@@ -97,7 +97,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void takesTextsOfWholeCharactersOnly() throws Exception {
+  void rejectsUnpairedSurrogates() throws Exception {
     assertThat(echo(Datatype.BYTES, "[\"a\\u0000ß😀\", \"\\ud83d\\ude00\", \"\"]"))
         .hasToString("[\"a\\u0000ß😀\",\"😀\",\"\"]");
     assertRefused(Datatype.BYTES, "\"\\ud83d\"");
@@ -137,7 +137,7 @@ class TensorValuesTest {
         .hasMessageContaining(type.name());
   }
 
-  /** The data of an answer that has what a request had. */
+  /** Parses data as a request and returns it as written in a response. */
   private static JsonNode echo(Datatype type, String data) throws Exception {
     int count = new ObjectMapper().readTree(data.replaceAll("-?(NaN|Infinity)", "0")).size();
     byte[] json =

@@ -65,7 +65,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void theQuerySaysWhereAndWhenItemsRun() throws Exception {
+  void readsPlacementOptionsFromTheQuery() throws Exception {
     HttpResponse<byte[]> answer =
         submit(
             "model=echo&id=a&objective=cost&window=22:00-06:00%20Europe/Rome&on_mains=true", ITEM);
@@ -115,7 +115,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aBadLineIsNamedAndWhatCameBeforeItStays() throws Exception {
+  void namesAnInvalidLineAndKeepsEarlierItems() throws Exception {
     refused(submit("model=echo&id=a", ITEM + ITEM + "{\"inputs\":[]}\n"), 400, "line 3: inputs");
     refused(submit("model=echo&id=b", ITEM + "\n{oops\n"), 400, "line 3: the request's JSON");
     refused(submit("model=echo&id=c", ITEM + " ".repeat(RestFixture.MAX_BYTES + 1)), 413, "line 2");
@@ -146,7 +146,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void whoIsRefusedWhileItSendsIsToldWhy() throws Exception {
+  void aClientRejectedDuringUploadReceivesTheReason() throws Exception {
     for (int i = 0; i < 100; i++) {
       refused(submit("model=echo", ITEM.repeat(1 + 100 * i)), 400, "id is missing");
     }
@@ -163,8 +163,8 @@ class JobEndpointsTest {
     "FULL,429,true",
     "UNAVAILABLE,503,true"
   })
-  void eachFailureHasItsStatusAndAHintWhereItHelps(
-      JobException.Code code, int status, boolean retry) throws Exception {
+  void mapsFailuresToStatusesAndRetryHints(JobException.Code code, int status, boolean retry)
+      throws Exception {
     node.jobs.fail(code);
 
     HttpResponse<byte[]> refused = submit("model=echo&id=a", ITEM);
@@ -211,7 +211,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aRequestOverSeveralLinesIsToldToBeOne() throws Exception {
+  void rejectsARequestThatSpansSeveralLines() throws Exception {
     refused(
         submit("model=echo&id=a", ITEM.replace(",", ",\n")),
         400,
@@ -296,7 +296,7 @@ class JobEndpointsTest {
     assertThat(node.begin(broken)).failsWithin(Duration.ofSeconds(10));
 
     String body = ITEM + ITEM + ITEM;
-    // Until the node notices the break the id is taken.
+    // The id stays reserved until the node detects the disconnect.
     HttpResponse<byte[]> again =
         await().until(() -> submit("model=echo&id=a", body), answer -> answer.statusCode() != 409);
 

@@ -25,14 +25,14 @@ class RefusedBodyPaceTest {
     connection.writeOutbound(new DefaultHttpResponse(HttpVersion.HTTP_1_1, status));
   }
 
-  /** Returns whether the connection is read on after so many bytes of a body. */
+  /** Returns whether reading continues after this many body bytes. */
   private boolean isReadAfter(int bytes) {
     connection.writeInbound(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[bytes])));
     return connection.config().isAutoRead();
   }
 
   @Test
-  void pausesWhileABodyStillComesThatWasToldToComeLater() {
+  void throttlesTheRestOfABodyAfter429() {
     request();
     assertThat(isReadAfter(RefusedBodyPace.PIECE_BYTES)).isTrue();
     answer(HttpResponseStatus.TOO_MANY_REQUESTS);

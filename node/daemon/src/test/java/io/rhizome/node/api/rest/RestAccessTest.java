@@ -42,7 +42,7 @@ class RestAccessTest {
   }
 
   @Test
-  void whereTheMeshAsksForKeysNothingButHealthIsThereWithoutOne() throws Exception {
+  void onlyHealthIsOpenIfTheMeshRequiresKeys() throws Exception {
     assertThat(infer(null).statusCode()).isEqualTo(200);
     node.policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
 
@@ -73,7 +73,7 @@ class RestAccessTest {
   }
 
   @Test
-  void aTenantOverItsRateIsToldToComeBack() throws Exception {
+  void aTenantOverItsRateGetsARetryHint() throws Exception {
     String key = node.policy.key("acme", Role.CLIENT);
     node.policy.put("Tenant", "acme", "{\"rate\":0.001}");
 
@@ -111,7 +111,7 @@ class RestAccessTest {
   }
 
   @Test
-  void oldPolicyIsToldAndRefusedWhereARuleSaysSo() throws Exception {
+  void reportsStalePolicyAndEnforcesTheMaximumAge() throws Exception {
     node.policy.age(TimeUnit.SECONDS.toNanos(90));
     HttpResponse<byte[]> answer = infer(null);
     assertThat(answer.statusCode()).isEqualTo(200);

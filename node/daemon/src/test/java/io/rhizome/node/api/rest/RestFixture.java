@@ -89,7 +89,7 @@ final class RestFixture implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  /** What this node would tell Prometheus. */
+  /** The body of {@code /metrics}. */
   static final String METRICS = "# TYPE made_up counter\nmade_up 1\n";
 
   final ScriptedExecutor executor = new ScriptedExecutor();
@@ -97,7 +97,7 @@ final class RestFixture implements AutoCloseable {
   /** The engine beside this node. */
   final ScriptedEngines engines = new ScriptedEngines();
 
-  /** What this node has of policy: nothing, at first. */
+  /** The node's policy, initially empty. */
   final TestPolicy policy = new TestPolicy(0);
 
   /** Jobs of its site. */
@@ -244,7 +244,7 @@ final class RestFixture implements AutoCloseable {
     loops.close();
   }
 
-  /** Holds the one model; knows nobody else. */
+  /** A model source without peers. */
   private static final class NoPeers implements ReadyModels, ModelSource, Forwarder {
     @Override
     public Executor.Cancellable forward(
@@ -355,7 +355,7 @@ final class RestFixture implements AutoCloseable {
     volatile Datatype answers = Datatype.FP32;
     volatile boolean brokenAnswers;
 
-    /** The answers to what was asked while it hung. */
+    /** Responses to requests that arrived while the executor hung. */
     final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
 
     void answerWell() {

@@ -85,7 +85,7 @@ class RestServerTest {
   }
 
   @Test
-  void namesWhoServedAndByWhichPath() throws Exception {
+  void reportsTheServingNodeAndPath() throws Exception {
     JsonNode answer = RestFixture.json(node.post(INFER, GOOD));
 
     assertThat(answer.at("/outputs/0/data").toString()).isEqualTo("[1.0,2.0,3.0]");
@@ -109,7 +109,7 @@ class RestServerTest {
   }
 
   @Test
-  void everyFailureHasItsStatusAndItsWords() throws Exception {
+  void mapsEveryFailureToAStatusAndMessage() throws Exception {
     assertError(node.post(INFER, "{".getBytes(UTF_8)), 400, "JSON");
     assertError(node.post(INFER, body("[1,2]", 3)), 400, "inputs[0].data");
     assertError(node.post("/v2/models/echo/versions/x/infer", GOOD), 400, "model_version");
@@ -293,7 +293,7 @@ class RestServerTest {
     assertThat(node.post(INFER, GOOD, "Origin", "https://app.example").statusCode()).isEqualTo(200);
     assertThat(node.post(INFER, GOOD, "Origin", "http://localhost:3000").statusCode())
         .isEqualTo(200);
-    // A name of that site may lead here.
+    // DNS rebinding can point a foreign host name at this port.
     assertThat(statusFor("elsewhere.example:8000")).isEqualTo("403");
     for (String host : List.of("localhost", "127.0.0.1:8000", "[::1]:8000", "app.example")) {
       assertThat(statusFor(host)).as(host).isEqualTo("200");
@@ -319,7 +319,7 @@ class RestServerTest {
   }
 
   @Test
-  void packedBodiesAreUnpackedAndLongAnswersPackedWhereTheClientLikes() throws Exception {
+  void decompressesBodiesAndCompressesLargeResponsesIfAccepted() throws Exception {
     byte[] body = body("[" + "1,".repeat(999) + "1]", 1000);
     for (String encoding : List.of("gzip", "deflate")) {
       HttpResponse<byte[]> answer =
@@ -339,7 +339,7 @@ class RestServerTest {
   }
 
   @Test
-  void whatIsNoPredictionIsNeverPacked() throws Exception {
+  void neverCompressesMetadata() throws Exception {
     HttpResponse<byte[]> answer =
         node.send(node.to("/openapi.json").header("Accept-Encoding", "gzip, deflate").build());
 
@@ -349,7 +349,7 @@ class RestServerTest {
   }
 
   @Test
-  void aBodyBeyondTheLimitIsRefusedInWordsPackedOrNotAndChunkedOrNot() throws Exception {
+  void rejectsOversizedBodiesWithAMessageInEveryEncoding() throws Exception {
     byte[] large = new byte[RestFixture.MAX_BYTES + 1];
     assertError(node.post(INFER, large), 413, "request.maxBytes");
     assertError(
@@ -386,7 +386,7 @@ class RestServerTest {
   }
 
   @Test
-  void whatRunsIsAnsweredBeforeThePortIsGone() throws Exception {
+  void completesRunningRequestsBeforeShutdown() throws Exception {
     try (RestFixture leaving = new RestFixture()) {
       leaving.executor.hangs = true;
       CompletableFuture<HttpResponse<byte[]>> answer = leaving.begin(INFER, GOOD);
@@ -433,7 +433,7 @@ class RestServerTest {
     return body("[" + "1,".repeat(49_999) + "1]", 50_000);
   }
 
-  /** Sends so many bytes of a body and then no more. */
+  /** Sends part of a body and then stalls. */
   private static Socket beginBody(int bytes) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
     OutputStream out = socket.getOutputStream();

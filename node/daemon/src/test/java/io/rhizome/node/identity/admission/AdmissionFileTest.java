@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AdmissionFileTest {
   @TempDir Path dir;
 
-  /** The mesh key is in it, and so is all of policy. */
+  /** The directory contains the mesh key and the whole policy. */
   @Test
   void onlyTheNodesUserMayEnterThePolicyDirectory() throws Exception {
     Path policy = Files.createDirectory(dir.resolve("policy"));

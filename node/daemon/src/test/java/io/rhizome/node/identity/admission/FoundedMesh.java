@@ -38,7 +38,7 @@ final class FoundedMesh {
   final Identity operator;
   final Founding founding;
   final PolicyStore store;
-  final JoinHandler desk;
+  final JoinHandler joinHandler;
   private final Path dir;
   private final Random random = new Random(1);
 
@@ -59,7 +59,7 @@ final class FoundedMesh {
     MeshRules rules =
         new MeshRules(founding.mesh(), founding, FoundedMesh::declared, wallMillis::get);
     store = new InMemoryPolicyStore(first.nodeId(), rules, wallMillis::get);
-    desk = new JoinHandler(first.nodeId(), store, nanos::get);
+    joinHandler = new JoinHandler(first.nodeId(), store, nanos::get);
   }
 
   private static void declared(Change change) {}
@@ -147,13 +147,13 @@ final class FoundedMesh {
         .build();
   }
 
-  /** The whole way in; fails as the desk does. */
+  /** Performs a complete join; fails like {@link JoinHandler#join}. */
   void join(TokenKey token, Identity joiner, String name, String... labels) {
-    join(joiner, request(token, joiner, name, labels(labels), desk.challenge()));
+    join(joiner, request(token, joiner, name, labels(labels), joinHandler.challenge()));
   }
 
   void join(Identity joiner, JoinRequest request) {
-    desk.join(joiner.publicKey(), request).toCompletableFuture().join();
+    joinHandler.join(joiner.publicKey(), request).toCompletableFuture().join();
   }
 
   Admissions admissions() {

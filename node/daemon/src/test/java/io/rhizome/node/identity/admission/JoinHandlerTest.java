@@ -40,7 +40,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aTokenLetsAsManyInAsItSays() throws Exception {
+  void aTokenAdmitsOneNodePerUse() throws Exception {
     TokenKey token = mesh.token(2, "region", "eu,us");
     mesh.join(token, joiner, "node-3", "region", "us");
 
@@ -52,7 +52,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void whoDidNotHearTheAnswerIsToldAgainAndTakesNoOtherUse() {
+  void aRetriedJoinSucceedsWithoutConsumingAnotherUse() {
     TokenKey token = mesh.token(2);
     mesh.join(token, joiner, "node-3");
     mesh.join(token, joiner, "node-3");
@@ -61,7 +61,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void anExpiredTokenLetsNobodyIn() {
+  void rejectsAnExpiredToken() {
     TokenKey token = mesh.token(1);
     mesh.wallMillis.addAndGet(61_000);
     assertThatThrownBy(() -> mesh.join(token, joiner, "node-3"))
@@ -69,25 +69,27 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aForgedTokenLetsNobodyIn() {
+  void rejectsAForgedToken() {
     TokenKey unknown = new TokenKey(TokenKey.newSeed());
     assertThatThrownBy(() -> mesh.join(unknown, joiner, "node-3"))
         .hasMessageContaining("no such token");
 
     TokenKey token = mesh.token(1);
     JoinRequest forged =
-        mesh.request(unknown, joiner, "node-3", new TreeMap<>(), mesh.desk.challenge()).toBuilder()
+        mesh
+            .request(unknown, joiner, "node-3", new TreeMap<>(), mesh.joinHandler.challenge())
+            .toBuilder()
             .setTokenId(token.id())
             .build();
     assertThatThrownBy(() -> mesh.join(joiner, forged))
-        .hasMessageContaining("the token did not sign that");
+        .hasMessageContaining("the token did not sign the join statement");
   }
 
   @Test
   void aStatementServesOnceAtTheNodeItIsForWithinAMinute() throws Exception {
     TokenKey token = mesh.token(3);
     JoinRequest request =
-        mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.desk.challenge());
+        mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.joinHandler.challenge());
     mesh.join(joiner, request);
     assertThatThrownBy(() -> mesh.join(joiner, request)).hasMessageContaining("used before");
 
@@ -99,19 +101,20 @@ final class JoinHandlerTest {
             mesh.second.nodeId(),
             "node-4",
             new TreeMap<>(),
-            mesh.desk.challenge());
+            mesh.joinHandler.challenge());
     assertThatThrownBy(() -> mesh.join(other, elsewhere)).hasMessageContaining("another node");
 
-    JoinRequest late = mesh.request(token, other, "node-4", new TreeMap<>(), mesh.desk.challenge());
+    JoinRequest late =
+        mesh.request(token, other, "node-4", new TreeMap<>(), mesh.joinHandler.challenge());
     mesh.nanos.addAndGet(TimeUnit.SECONDS.toNanos(61));
     assertThatThrownBy(() -> mesh.join(other, late)).hasMessageContaining("older than a minute");
   }
 
   @Test
-  void thoseWithoutATokenUseUpNoNonce() {
+  void aRequestWithoutAValidTokenConsumesNoNonce() {
     TokenKey unknown = new TokenKey(TokenKey.newSeed());
     TokenKey token = mesh.token(1);
-    byte[] nonce = mesh.desk.challenge();
+    byte[] nonce = mesh.joinHandler.challenge();
     JoinRequest forged =
         mesh.request(unknown, joiner, "node-3", new TreeMap<>(), nonce).toBuilder()
             .setTokenId(token.id())
@@ -123,25 +126,27 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void theDeskStopsItsWatchOnAnotherThreadThanThatOfTheStore() throws Exception {
+  void stopsItsWatchOutsideTheStoresThread() throws Exception {
     TokenKey token = mesh.token(1);
     CompletableFuture<Thread> stopped = new CompletableFuture<>();
-    JoinHandler desk =
+    JoinHandler joinHandler =
         new JoinHandler(
-            mesh.first.nodeId(), new StopsTold(mesh.store, stopped::complete), mesh.nanos::get);
+            mesh.first.nodeId(),
+            new StopRecordingStore(mesh.store, stopped::complete),
+            mesh.nanos::get);
 
-    desk.join(
+    joinHandler
+        .join(
             joiner.publicKey(),
-            mesh.request(token, joiner, "node-3", new TreeMap<>(), desk.challenge()))
+            mesh.request(token, joiner, "node-3", new TreeMap<>(), joinHandler.challenge()))
         .toCompletableFuture()
         .get(10, TimeUnit.SECONDS);
     assertThat(stopped.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
   }
 
-  /**
-   * Tells on which thread a watch is stopped; the store in memory calls watchers on the caller's.
-   */
-  private record StopsTold(PolicyStore store, Consumer<Thread> told) implements PolicyStore {
+  /** Reports the thread that stops a watch. The in-memory store calls watchers inline. */
+  private record StopRecordingStore(PolicyStore store, Consumer<Thread> onStop)
+      implements PolicyStore {
     @Override
     public CompletionStage<Long> propose(Proposal proposal) {
       return store.propose(proposal);
@@ -156,7 +161,7 @@ final class JoinHandlerTest {
     public Runnable watch(long after, PolicyWatcher watcher) {
       Runnable stop = store.watch(after, watcher);
       return () -> {
-        told.accept(Thread.currentThread());
+        onStop.accept(Thread.currentThread());
         stop.run();
       };
     }
@@ -184,14 +189,14 @@ final class JoinHandlerTest {
   void aStatementIsGoodForNoOtherKey() throws Exception {
     TokenKey token = mesh.token(1);
     JoinRequest overheard =
-        mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.desk.challenge());
+        mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.joinHandler.challenge());
     Identity thief = mesh.identity("thief");
     assertThatThrownBy(() -> mesh.join(thief, overheard))
-        .hasMessageContaining("not what the token's holder said");
+        .hasMessageContaining("does not match the signed join statement");
   }
 
   @Test
-  void nobodyClaimsARegionThatTheTokenDoesNotAllow() {
+  void rejectsARegionThatTheTokenDoesNotAllow() {
     TokenKey token = mesh.token(1, "region", "eu");
     assertThatThrownBy(() -> mesh.join(token, joiner, "node-3", "region", "us"))
         .hasMessageContaining("does not allow region=us, but eu");
@@ -202,23 +207,31 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aSeedCannotAddToWhatTheHolderSaid() {
+  void aSeedCannotAlterTheJoinStatement() {
     TokenKey token = mesh.token(1, "region", "eu,us");
     JoinRequest request =
         mesh.request(
-            token, joiner, "node-3", FoundedMesh.labels("region", "eu"), mesh.desk.challenge());
+            token,
+            joiner,
+            "node-3",
+            FoundedMesh.labels("region", "eu"),
+            mesh.joinHandler.challenge());
     ResourceKey tokenKey = AdmissionKind.TOKEN.key(token.id());
     TokenBody body = TokenBody.parse(tokenKey, mesh.body(tokenKey));
     Change use = Change.put(tokenKey, body.used().text(), mesh.version(tokenKey));
     Change honest = node("node-3", "eu");
 
-    refused(mesh.joinProposal(request, node("node-3", "us"), use), "not what the token's holder");
-    refused(mesh.joinProposal(request, node("node-9", "eu"), use), "not what the token's holder");
+    refused(
+        mesh.joinProposal(request, node("node-3", "us"), use),
+        "does not match the signed join statement");
+    refused(
+        mesh.joinProposal(request, node("node-9", "eu"), use),
+        "does not match the signed join statement");
     refused(mesh.joinProposal(request, honest), "one node at a time");
     refused(
         mesh.joinProposal(
             request, honest, Change.put(tokenKey, body.text(), mesh.version(tokenKey))),
-        "takes one of the token's uses");
+        "must consume one of the token's uses");
     refused(
         mesh.joinProposal(
             request, honest, use, Change.put(new ResourceKey("Site", "x"), "{}", Change.ABSENT)),
@@ -245,8 +258,8 @@ final class JoinHandlerTest {
     for (int i = 0; i < 8; i++) {
       Identity one = mesh.identity("joiner-" + i);
       JoinRequest request =
-          mesh.request(token, one, "many-" + i, new TreeMap<>(), mesh.desk.challenge());
-      joins.add(mesh.desk.join(one.publicKey(), request).toCompletableFuture());
+          mesh.request(token, one, "many-" + i, new TreeMap<>(), mesh.joinHandler.challenge());
+      joins.add(mesh.joinHandler.join(one.publicKey(), request).toCompletableFuture());
     }
     joins.forEach(CompletableFuture::join);
     assertThat(mesh.admissions().nodes()).hasSize(10);
@@ -257,7 +270,7 @@ final class JoinHandlerTest {
     assertThatThrownBy(() -> JoinText.parse("rzt1.c2VjcmV0"))
         .hasMessageContaining("the join token is damaged")
         .hasMessageNotContaining("c2VjcmV0");
-    assertThatThrownBy(() -> JoinText.parse("abc")).hasMessageContaining("no join token");
+    assertThatThrownBy(() -> JoinText.parse("abc")).hasMessageContaining("not a join token");
     assertThat(TokenKey.verify(Bytes.EMPTY.toArray(), new byte[0], new byte[64])).isFalse();
   }
 }

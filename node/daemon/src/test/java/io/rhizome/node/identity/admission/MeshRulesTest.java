@@ -49,7 +49,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void nobodyWritesBeforeTheFounding() {
+  void rejectsWritesBeforeBootstrap() {
     assertThatThrownBy(
             () -> mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.put(SITE, "{}", 0)))
         .hasMessageContaining("being founded");
@@ -107,7 +107,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void whatIsSignedCannotBeChanged() {
+  void rejectsAProposalChangedAfterSigning() {
     mesh.found();
     Proposal signed =
         Proposals.sign(
@@ -153,7 +153,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void whatAnotherReleaseWroteInAnotherFormCountsButIsNotWrittenSo() {
+  void readsNonCanonicalBodiesButRejectsWritingThem() {
     mesh.found();
     ResourceKey key = AdmissionKind.NODE.key(mesh.second.nodeId());
     Resource node = Objects.requireNonNull(mesh.store.snapshot().resources().get(key));
@@ -171,7 +171,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void whoIsRevokedIsOutForEver() {
+  void revocationIsPermanent() {
     mesh.found();
     ResourceKey node = AdmissionKind.NODE.key(mesh.second.nodeId());
     String body = mesh.body(node);
