@@ -67,7 +67,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- The last jar that deploy/bench needs: its age counts as the build's. -->
+          <!-- deploy/bench uses the timestamp of this jar, built last, as the build time. -->
           <forceCreation>true</forceCreation>
         </configuration>
       </plugin>

@@ -17,13 +17,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs one benchmark: {@code NAME [--quick]}. Prints its method, its table and {@code NAME
- * key=value ...}, and writes {@code integration-tests/results/NAME.json}. Exit status 1 if a figure
- * misses its bar, 2 for a wrong call. {@code tables} instead of a name puts the figures of all
- * results into {@code docs/benchmarks.md}.
+ * The entry point of {@code deploy/bench}.
  *
- * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs some rows of a {@link RowBenchmark}
- * alone, prints what they find and writes nothing.
+ * <p>{@code NAME [--quick]} runs a benchmark. The command prints the method, a table and {@code
+ * NAME key=value ...}, and writes {@code integration-tests/results/NAME.json}. The exit status is 1
+ * if a figure misses its threshold and 2 for a usage error.
+ *
+ * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
+ * RowBenchmark}, prints their readings and writes no file.
+ *
+ * <p>{@code tables} copies the figures of all results into {@code docs/benchmarks.md}.
  */
 public final class Bench {
   private static final String PAGE = "docs/benchmarks.md";
@@ -47,7 +50,7 @@ public final class Bench {
         new ServeBench(scale));
   }
 
-  /** See the class. */
+  /** Runs the command and exits with its status. */
   public static void main(String[] args) throws IOException, InterruptedException {
     System.exit(run(args));
   }
@@ -72,7 +75,7 @@ public final class Bench {
         seed = Long.parseLong(value);
         i++;
       } else {
-        return refuse("'" + args[i] + "' is no option, or '" + value + "' no value for it");
+        return usageError("unknown option '" + args[i] + "', or invalid value '" + value + "'");
       }
     }
     List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed));
@@ -80,12 +83,13 @@ public final class Bench {
         benchmarks.stream().filter(one -> one.name().equals(name)).findFirst();
     if (chosen.isEmpty()) {
       List<String> names = benchmarks.stream().map(Benchmark::name).toList();
-      return refuse("'" + name + "' is no benchmark, NAME is one of " + String.join(", ", names));
+      return usageError(
+          "unknown benchmark '" + name + "'; NAME must be one of " + String.join(", ", names));
     }
     return rows.isEmpty() ? run(chosen.get()) : run(chosen.get(), rows);
   }
 
-  private static int refuse(String why) {
+  private static int usageError(String why) {
     System.err.println(why);
     System.err.println("usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N]");
     System.err.println("   or: deploy/bench tables, which puts all results into " + PAGE);
@@ -94,13 +98,14 @@ public final class Bench {
 
   private static int run(Benchmark benchmark, List<String> rows)
       throws IOException, InterruptedException {
-    if (!(benchmark instanceof RowBenchmark of)) {
-      return refuse(benchmark.name() + " has no rows");
+    if (!(benchmark instanceof RowBenchmark withRows)) {
+      return usageError(benchmark.name() + " has no rows; omit --row");
     }
-    if (!of.rows().containsAll(rows)) {
-      return refuse("ROW of " + benchmark.name() + " is one of " + String.join(", ", of.rows()));
+    if (!withRows.rows().containsAll(rows)) {
+      return usageError(
+          "ROW of " + benchmark.name() + " must be one of " + String.join(", ", withRows.rows()));
     }
-    of.run(Checkout.find(), rows, new Findings());
+    withRows.run(Checkout.find(), rows, new Findings());
     return 0;
   }
 
@@ -108,7 +113,7 @@ public final class Bench {
     Checkout checkout = Checkout.find();
     Path page = checkout.root().resolve(PAGE);
     Files.writeString(page, FigureTables.update(Files.readString(page), checkout.results()));
-    System.out.println("the tables in " + PAGE + " are as " + checkout.results() + " has them");
+    System.out.println("updated the tables in " + PAGE + " from " + checkout.results());
   }
 
   private static int run(Benchmark benchmark) throws IOException, InterruptedException {

@@ -9,22 +9,26 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
-/** Netty's threads and addresses, as both the proxy and the load's client use them. */
+/** Netty event loops and addresses for the proxy and the load clients. */
 public final class BenchEventLoops {
   private BenchEventLoops() {}
 
-  /** A group of daemon threads; {@link UnsatisfiedLinkError} where there is no epoll. */
+  /**
+   * Creates a group of daemon threads.
+   *
+   * @throws UnsatisfiedLinkError if epoll is not available
+   */
   public static EventLoopGroup epoll(String name, int threads) {
     return new MultiThreadIoEventLoopGroup(
         threads, new DefaultThreadFactory(name, true), EpollIoHandler.newFactory());
   }
 
-  /** Ends a group's threads; returns when they have ended. Never called on one of them. */
+  /** Shuts the group down and waits for its threads. Must not be called on one of them. */
   public static void stop(EventLoopGroup group) {
     group.shutdownGracefully(0, 5, TimeUnit.SECONDS).syncUninterruptibly();
   }
 
-  /** A port of loopback; 0 for any. */
+  /** Returns a loopback address. Port 0 selects a free port. */
   public static InetSocketAddress loopback(int port) {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }

@@ -5,14 +5,14 @@ import io.rhizome.it.Checkout;
 import java.io.IOException;
 import java.util.List;
 
-/** One thing to measure. */
+/** A benchmark that {@code deploy/bench} can run. */
 public interface Benchmark {
-  /** What {@code deploy/bench} calls it. */
+  /** Returns the name used on the command line. */
   String name();
 
-  /** How it measures, in a few lines, known before it runs. */
+  /** Returns the lines that describe the method. Available before the run. */
   List<String> method();
 
-  /** Measures, printing what it is about and in the end a table. */
+  /** Runs the benchmark, printing its progress and a final table. */
   Result run(Checkout checkout) throws IOException, InterruptedException;
 }

@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
-/** A load's own connections to nodes' public ports on loopback. Any thread. */
+/** Creates the load clients' channels to public ports on loopback. Thread-safe. */
 public final class ClientChannels {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final Duration LIMIT = Duration.ofSeconds(20);
-  private static final Duration LOOK = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private ClientChannels() {}
 
-  /** One to that port, whose calls begin and end on that loop and are never retried. */
+  /** Creates a channel whose calls run on {@code loop} and are never retried. */
   public static ManagedChannel to(int port, EventLoopGroup loop) {
     return NettyChannelBuilder.forAddress(BenchEventLoops.loopback(port))
         .channelType(EpollSocketChannel.class)
@@ -31,18 +31,18 @@ public final class ClientChannels {
         .build();
   }
 
-  /** Returns once all of them stand: no request's time has their making in it. */
+  /** Waits until all channels are ready, so that no latency includes connection setup. */
   public static void awaitStanding(List<ManagedChannel> channels) {
     Awaitility.await("connections to nodes")
         .atMost(LIMIT)
-        .pollInterval(LOOK)
+        .pollInterval(POLL_INTERVAL)
         .until(
             () ->
                 channels.stream()
                     .allMatch(channel -> channel.getState(true) == ConnectivityState.READY));
   }
 
-  /** Returns at that moment, of {@link System#nanoTime}. */
+  /** Waits until {@link System#nanoTime} reaches {@code atNanos}. */
   public static void awaitTime(long atNanos) {
     for (long left = atNanos - System.nanoTime(); left > 0; left = atNanos - System.nanoTime()) {
       LockSupport.parkNanos(left);

@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Which code was measured.
+ * The revision that was measured.
  *
- * @param id of the checkout's commit, {@code unknown} outside of git
- * @param dirty whether tracked files other than results differed from it
+ * @param id the commit id, or {@code unknown} outside a git checkout
+ * @param dirty true if tracked files other than results were modified
  */
 record Commit(String id, boolean dirty) {
   private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Several ways to one holder under the same loads, taking turns: in every round each load runs
- * against each target, the order of the targets rotating from round to round.
+ * Compares several paths to one holder. Each round runs every load against every target. The order
+ * of the targets rotates between rounds.
  */
 final class Comparison {
   /** Duration of one warm-up of a target. */
@@ -22,10 +22,10 @@ final class Comparison {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   /**
-   * One load.
+   * A request size and a concurrency.
    *
-   * @param bytes of raw tensor content in a request, and in its answer
-   * @param concurrency calls in flight
+   * @param bytes the size of the raw tensor content of a request, and of its response
+   * @param concurrency the number of calls in flight
    */
   record Load(int bytes, int concurrency) {
     String label() {
@@ -34,25 +34,24 @@ final class Comparison {
   }
 
   /**
-   * How long things take: the same for every target.
+   * The measurement schedule, which is the same for every target.
    *
-   * @param warmUps how often everything runs for a second at most, until it is compiled
-   * @param leadIn before each window, which does not count
+   * @param warmUps the maximum number of one-second warm-up rounds
+   * @param leadIn the unmeasured time before each window
    */
   record Timing(int rounds, int warmUps, Duration leadIn, Duration window) {
-    /** In words. */
+    /** Describes the schedule for the method text. */
     String method() {
-      return "%d rounds of %d ms windows, medians, after each ran for 1 s at a time until the compilers"
+      return "%d rounds of %d ms windows, medians. Warm-up: 1 s rounds until the JIT compilers"
               .formatted(rounds, window.toMillis())
-          + " of all processes used %.0f%% of a core at most, or %d times"
+          + " of all processes use at most %.0f%% of a core, up to %d rounds"
               .formatted(100 * JitActivity.DONE, warmUps);
     }
   }
 
-  /** What one window saw; latencies in microseconds, CPU of the target's process. */
+  /** The measurements of one window. CPU time is that of the target's process. */
   record Measured(double p50Micros, double p99Micros, double perSecond, double cpuMicros) {}
 
-  /** One column of one load. */
   private record Cell(Load load, Target target) {}
 
   private final Timing timing;
@@ -62,7 +61,9 @@ final class Comparison {
   private final Map<Cell, List<Measured>> measured = new LinkedHashMap<>();
 
   /**
-   * @param connections the most that a client opens; never more than it has calls in flight
+   * Creates a comparison.
+   *
+   * @param connections the maximum number of client connections, further limited by the concurrency
    */
   Comparison(Timing timing, int connections, List<Load> loads, List<Target> targets) {
     this.timing = timing;
@@ -127,7 +128,9 @@ final class Comparison {
     return Median.of(rounds(load, target).stream().mapToDouble(figure).toArray());
   }
 
-  /** Medians, a line for each load and target; what a target adds is against the first target. */
+  /**
+   * Returns the medians for each load and target. Added latency is relative to the first target.
+   */
   ReportTable table() {
     ReportTable table =
         new ReportTable(
@@ -149,7 +152,7 @@ final class Comparison {
     return table;
   }
 
-  /** The same as data, each figure with its rounds. */
+  /** Returns the rows of the result file, including the values of each round. */
   List<Map<String, Object>> rows() {
     List<Map<String, Object>> rows = new ArrayList<>();
     measured.forEach(
@@ -164,7 +167,7 @@ final class Comparison {
     return rows;
   }
 
-  /** Every figure of some rounds: its median, and each. */
+  /** Adds the median and the per-round values of every figure to {@code row}. */
   static void putAll(Map<String, Object> row, List<Measured> rounds) {
     put(row, rounds, "p50_us", Measured::p50Micros);
     put(row, rounds, "p99_us", Measured::p99Micros);

@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What the container image weighs, and how long a container takes until its node is ready. */
+/** Measures the size of the container image and the startup time of a node in a container. */
 final class ContainerBench implements Benchmark {
   private static final String BASE = "rhizome-base";
   private static final String IMAGE = "rhizome-bench";
@@ -42,20 +42,22 @@ final class ContainerBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    return List.of(
-        "The image is built by deploy/image; image_mb is what it adds to its base, in 10^6 bytes, not",
-        "compressed. One node of a mesh of one runs in a container with a read-only root: once to warm",
-        "caches, then "
-            + starts
-            + " times, measured. ready_s: from `docker run` to the node's line",
-        "`ready:`, so Docker's own work included. Medians.");
+    return """
+        deploy/image builds the image. A single-node mesh starts in a container with a read-only
+        root: once to warm the caches, then %d measured times.
+        image_mb: uncompressed size on top of the base image, in 10^6 bytes.
+        ready_s: median time from `docker run` to the `ready:` line, including Docker's overhead.
+        """
+        .formatted(starts)
+        .lines()
+        .toList();
   }
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    if (!isDockerThere()) {
+    if (!isDockerAvailable()) {
       List<Figure> figures = List.of(Figure.skipped("image_mb"), Figure.skipped("ready_s"));
-      Map<String, String> why = Map.of("all", "no Docker daemon answers");
+      Map<String, String> why = Map.of("all", "no Docker daemon is reachable");
       return new Result(name(), method(), quick, 0, figures, List.of(), List.of(), why);
     }
     Command.run(
@@ -79,7 +81,7 @@ final class ContainerBench implements Benchmark {
     }
   }
 
-  private static boolean isDockerThere() throws InterruptedException {
+  private static boolean isDockerAvailable() throws InterruptedException {
     try {
       return Command.run(Path.of("."), LIMIT, List.of("docker", "version")).exit() == 0;
     } catch (IOException e) {
@@ -113,11 +115,11 @@ final class ContainerBench implements Benchmark {
         rows);
   }
 
-  /** Runs one container until its node is ready, and stops it; seconds until ready. */
+  /** Starts and stops a container. Returns the seconds until its node was ready. */
   private static double start(Path home) throws IOException, InterruptedException {
     String name = "rhizome-bench-" + ProcessHandle.current().pid();
     String user = Files.getAttribute(home, "unix:uid") + ":" + Files.getAttribute(home, "unix:gid");
-    List<String> words =
+    List<String> arguments =
         List.of(
             "docker",
             "run",
@@ -134,7 +136,7 @@ final class ContainerBench implements Benchmark {
             IMAGE);
     long begun = System.nanoTime();
     Process container =
-        new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        new ProcessBuilder(arguments).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     try {
       awaitReady(container);
       return (System.nanoTime() - begun) / 1e9;
@@ -165,7 +167,7 @@ final class ContainerBench implements Benchmark {
         command(List.of("docker", "image", "inspect", "--format", "{{.Size}}", image)).strip());
   }
 
-  private static String command(List<String> words) throws IOException, InterruptedException {
-    return Command.run(Path.of("/"), LIMIT, words).orThrow().out();
+  private static String command(List<String> arguments) throws IOException, InterruptedException {
+    return Command.run(Path.of("/"), LIMIT, arguments).orThrow().out();
   }
 }

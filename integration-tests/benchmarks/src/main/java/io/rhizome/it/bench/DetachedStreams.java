@@ -10,8 +10,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 
 /**
- * Messages that stay the transport's own buffers: taken over from the incoming call, handed to the
- * outgoing one, which closes them.
+ * A zero-copy marshaller. Detaches the transport's buffers from the incoming call and passes them
+ * to the outgoing call, which closes them.
  */
 final class DetachedStreams implements MethodDescriptor.Marshaller<InputStream> {
   @Override

@@ -9,13 +9,13 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** The model that answers with its input: x FP32[n] gives y FP32[n]. */
+/** Requests for the echo model, which returns its input x FP32[n] as y FP32[n]. */
 final class Echo {
   static final String MODEL = "echo";
 
   private Echo() {}
 
-  /** A request with so many bytes of raw tensor content, a multiple of 4. */
+  /** Creates a request with {@code bytes} of raw tensor content, a multiple of 4. */
   static ModelInferRequest request(int bytes) {
     int count = bytes / Float.BYTES;
     ByteBuffer raw = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -33,7 +33,7 @@ final class Echo {
         .build();
   }
 
-  /** {@link IllegalStateException} unless the answer's values are the request's. */
+  /** Throws {@link IllegalStateException} unless the response contains the request's values. */
   static void verify(ModelInferRequest request, ModelInferResponse answer) {
     float[] got = InferResponses.floats(answer);
     long sent = request.getInputs(0).getShape(0);

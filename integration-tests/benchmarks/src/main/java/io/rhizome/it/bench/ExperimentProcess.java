@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class ExperimentProcess {
   private static final Path TASKSET = Path.of("/usr/bin/taskset");
 
-  /** A core that is there on every machine. */
+  /** Core 0 exists on every machine. */
   private static final String ONE_CORE = "0";
 
   private static final long LIMIT_MINUTES = 28;
@@ -27,18 +27,18 @@ final class ExperimentProcess {
   private ExperimentProcess() {}
 
   /**
-   * Runs one; its progress goes to this process's standard error.
+   * Runs an experiment and forwards its progress to standard error.
    *
-   * @param benchmark that it belongs to, {@code gossip} or {@code routing}
-   * @param options of its JVM
-   * @param bound to one core, as far as the system can bind it
-   * @return the readings by name; none where it failed or took too long, of which this tells
+   * @param benchmark {@code gossip} or {@code routing}
+   * @param options the JVM options
+   * @param pinned true to pin the JVM to one core, if {@code taskset} is available
+   * @return the readings by name; empty after a failure or timeout, which is printed
    */
   static Map<String, Double> run(
-      String benchmark, String name, Scale scale, List<String> options, boolean bound)
+      String benchmark, String name, Scale scale, List<String> options, boolean pinned)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
-    if (bound && Files.isExecutable(TASKSET)) {
+    if (pinned && Files.isExecutable(TASKSET)) {
       command.addAll(List.of(TASKSET.toString(), "-c", ONE_CORE));
     }
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -55,10 +55,10 @@ final class ExperimentProcess {
             .start();
     try {
       boolean ended = process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES);
-      boolean well = ended && process.exitValue() == 0;
-      String how = well ? "" : ended ? ", with status " + process.exitValue() : ", unfinished";
+      boolean succeeded = ended && process.exitValue() == 0;
+      String how = succeeded ? "" : ended ? ", with status " + process.exitValue() : ", unfinished";
       System.out.printf("%s ended after %.0f s%s%n", name, (System.nanoTime() - began) / 1e9, how);
-      return well ? read(output) : Map.of();
+      return succeeded ? read(output) : Map.of();
     } finally {
       process.destroyForcibly();
       Files.delete(output);
@@ -75,7 +75,8 @@ final class ExperimentProcess {
   }
 
   /**
-   * Runs one in this JVM: {@code BENCHMARK NAME QUICK SEED}. Prints {@code reading value} lines.
+   * Runs an experiment in this JVM: {@code BENCHMARK NAME QUICK SEED}. Prints {@code reading value}
+   * lines.
    */
   public static void main(String[] args) {
     String name = args[1];

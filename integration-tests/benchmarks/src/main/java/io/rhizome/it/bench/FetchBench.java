@@ -29,7 +29,7 @@ import java.util.Random;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** How fast a model gets from one node to another, and how soon it answers there. */
+/** Measures the transfer rate of a model between two nodes and the time to its first response. */
 final class FetchBench implements Benchmark {
   private static final int WARM_UPS = 20;
   private static final double RATE_RATIO_AT_LEAST = 0.4;
@@ -51,7 +51,7 @@ final class FetchBench implements Benchmark {
     this.models = quick ? 3 : 10;
   }
 
-  /** One model on its way to the second node. */
+  /** The measurements of one fetch. */
   private record Fetched(
       long bytes, double seconds, double cpuSeconds, double firstAnswerSeconds) {}
 
@@ -62,22 +62,24 @@ final class FetchBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    return List.of(
-        "Two nodes on loopback. One holds "
-            + models
-            + " models, each a digit classifier in one file",
-        "of 64 MiB, nearly all of it random bytes beside the code. The other fetches and loads them",
-        "in turn, after twenty more that warm both up; a client that is warm too asks for each.",
-        "Before each fetch the same file is copied by a plain TLS socket within one JVM: JDK,",
-        "TLS_AES_128_GCM_SHA256, 64 KiB at a time, from file to file on the same disk, warm, neither",
-        "compared nor, in the time that counts, forced to disk: that is done before the fetch begins,",
-        "which would wait for the copy's bytes as well.",
-        "rate_ratio: bytes per second of all fetches over those of all copies; a fetch lasts from the",
-        "first question to the holder until the file, its digests compared, is forced to disk.",
-        "forced_ratio: the same, where a copy lasts until it too is forced to disk.",
-        "cpu_s_per_gb: CPU of both nodes from the request to the last chunk, per 10^9 bytes.",
-        "first_answer_s: from the first chunk to the first right answer by the node that fetched,",
-        "verifying, loading and warming included; median.");
+    return """
+        Two nodes run on loopback. One holds %d models, each a digit classifier padded to 64 MiB
+        with random bytes. The other fetches and loads them one at a time. Twenty additional
+        models first warm up both nodes and the client.
+        Baseline: before each fetch, a warm JVM copies the same file on the same disk through a
+        JDK TLS socket (TLS_AES_128_GCM_SHA256, 64 KiB writes), without verification. The copy is
+        then forced to disk, so that the fetch does not wait for its data.
+        rate_ratio: throughput of all fetches / throughput of all copies, without their force. A
+        fetch lasts from the first request to the holder until the file is verified and forced to
+        disk.
+        forced_ratio: the same ratio, including the time to force each copy.
+        cpu_s_per_gb: CPU time of both nodes from the request to the last chunk, per 10^9 bytes.
+        first_answer_s: median time from the first chunk to the fetching node's first correct
+        response, including verification, loading and warm-up.
+        """
+        .formatted(models)
+        .lines()
+        .toList();
   }
 
   @Override
@@ -106,9 +108,9 @@ final class FetchBench implements Benchmark {
         mesh.pushDigits(HOLDER, file, model);
         mesh.awaitHolders(model, 1);
         double unused = force(file);
-        Path copyOfIt = mesh.directory().resolve("copy");
-        double copied = copy.copy(file, copyOfIt);
-        double forced = copied + force(copyOfIt);
+        Path destination = mesh.directory().resolve("copy");
+        double copied = copy.copy(file, destination);
+        double forced = copied + force(destination);
         Fetched fetched = fetch(mesh, operator, model, digits);
         double megabytes = fetched.bytes() / 1e6;
         table.row(
@@ -143,7 +145,7 @@ final class FetchBench implements Benchmark {
         rows);
   }
 
-  /** Returns how long that took, in seconds. */
+  /** Forces the file to disk and returns the elapsed seconds. */
   private static double force(Path file) throws IOException {
     long started = System.nanoTime();
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -156,7 +158,7 @@ final class FetchBench implements Benchmark {
     try {
       return new TlsCopy(directory);
     } catch (GeneralSecurityException e) {
-      throw new IOException("the TLS copy did not come about", e);
+      throw new IOException("cannot set up the TLS copy", e);
     }
   }
 
@@ -190,7 +192,7 @@ final class FetchBench implements Benchmark {
     return seconds;
   }
 
-  /** Until the node that fetched the model has answered with it, and rightly. */
+  /** Waits until the fetching node serves a correct response from its own copy of the model. */
   private static void awaitAnswer(LocalMesh mesh, String model, Digits digits) {
     ModelInferRequest request = digits.rawRequest(0).toBuilder().setModelName(model).build();
     String wanted = mesh.node(FETCHER).name();
@@ -198,17 +200,17 @@ final class FetchBench implements Benchmark {
     String servedBy = "";
     while (!servedBy.equals(wanted)) {
       if (System.nanoTime() - end > 0) {
-        throw new IllegalStateException(wanted + " does not answer for " + model);
+        throw new IllegalStateException(wanted + " does not serve " + model);
       }
       ModelInferResponse answer = mesh.client(FETCHER).infer(request, CALL_LIMIT);
       if (!digits.isRight(0, answer)) {
-        throw new IllegalStateException("a wrong answer by " + InferResponses.servedBy(answer));
+        throw new IllegalStateException("wrong response from " + InferResponses.servedBy(answer));
       }
       servedBy = InferResponses.servedBy(answer);
     }
   }
 
-  /** What the node says of the fetch in its log; only it knows when that began and ended. */
+  /** Finds the log line of the fetch. Only the node knows when the fetch started and ended. */
   private static MatchResult logged(NodeProcess node, String model) throws IOException {
     return LOGGED
         .matcher(Files.readString(node.log()))

@@ -8,64 +8,64 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One figure of a benchmark's closing line.
+ * A benchmark figure and its thresholds.
  *
- * @param name of it, its unit last
- * @param value as measured; 1 or 0 for what is true or false
- * @param atMost the most it may be; null where no such bar is set
- * @param atLeast the least it may be; null where no such bar is set
- * @param form how it is written
+ * @param name the name, ending in the unit
+ * @param value the measured value; 1 or 0 for a boolean
+ * @param atMost the upper threshold, or null
+ * @param atLeast the lower threshold, or null
+ * @param form the output format
  */
 public record Figure(
     String name, double value, @Nullable Double atMost, @Nullable Double atLeast, Form form) {
-  /** How a figure is written. */
+  /** The output format of a figure. */
   public enum Form {
-    /** With three decimals below ten, one above. */
+    /** A number with three decimals if below ten, otherwise one. */
     MEASURE,
     /** A whole number. */
     COUNT,
     /** {@code true} or {@code false}. */
     TRUTH,
-    /** {@code skipped}: what it is about cannot run here. */
+    /** {@code skipped}: the measurement did not run. */
     SKIPPED
   }
 
-  /** A figure that is reported, not required. */
+  /** Creates a figure without a threshold. */
   public static Figure reported(String name, double value) {
     return new Figure(name, value, null, null, Form.MEASURE);
   }
 
-  /** A figure that must not exceed a bar. */
+  /** Creates a figure with an upper threshold. */
   public static Figure required(String name, double value, double atMost) {
     return new Figure(name, value, atMost, null, Form.MEASURE);
   }
 
-  /** A figure that must not fall short of a bar. */
+  /** Creates a figure with a lower threshold. */
   public static Figure requiredAtLeast(String name, double value, double atLeast) {
     return new Figure(name, value, null, atLeast, Form.MEASURE);
   }
 
-  /** A number of things, which is reported. */
+  /** Creates a count without a threshold. */
   public static Figure counted(String name, long value) {
     return new Figure(name, value, null, null, Form.COUNT);
   }
 
-  /** Things of which there must be none; how many there are may not be known. */
+  /** Creates a count that must be zero. NaN means that the count is unknown. */
   public static Figure none(String name, double value) {
     return required(name, value, 0).counted();
   }
 
-  /** A figure that cannot be had here. */
+  /** Creates a figure whose measurement did not run. */
   public static Figure skipped(String name) {
     return new Figure(name, Double.NaN, null, null, Form.SKIPPED);
   }
 
-  /** The same as a whole number, where it is known. */
+  /** Returns this figure formatted as an integer, unless its value is NaN. */
   public Figure counted() {
     return Double.isNaN(value) ? this : new Figure(name, value, atMost, atLeast, Form.COUNT);
   }
 
-  /** A table of them. */
+  /** Returns a table of the figures and their thresholds. */
   public static ReportTable table(List<Figure> closing, List<Figure> further) {
     ReportTable table = new ReportTable("figure", "measured", "required");
     for (Figure figure : Stream.concat(closing.stream(), further.stream()).toList()) {
@@ -74,23 +74,22 @@ public record Figure(
     return table;
   }
 
-  /** What must be true. */
+  /** Creates a boolean figure that must be true. */
   public static Figure requiredTrue(String name, boolean value) {
     return new Figure(name, value ? 1 : 0, null, 1.0, Form.TRUTH);
   }
 
-  /** True if the figure keeps its bar, has none, or was skipped. */
+  /** Returns true if the figure meets its thresholds, has none, or was skipped. */
   boolean holds() {
     return form == Form.SKIPPED
         || ((atMost == null || value <= atMost) && (atLeast == null || value >= atLeast));
   }
 
-  /** Its bar in words. */
+  /** Returns the threshold as text. */
   public String bar() {
     return bar(form, atMost, atLeast);
   }
 
-  /** A bar in words. */
   static String bar(Form form, @Nullable Double atMost, @Nullable Double atLeast) {
     if (atLeast != null) {
       return form == Form.TRUTH ? text(form, atLeast) : "at least " + text(form, atLeast);
@@ -98,12 +97,12 @@ public record Figure(
     return atMost == null ? "reported" : "at most " + text(form, atMost);
   }
 
-  /** Its value as it is written. */
+  /** Returns the formatted value. */
   public String text() {
     return form == Form.SKIPPED ? "skipped" : text(form, value);
   }
 
-  /** Its value as JSON has it, rounded as it is written. */
+  /** Returns the JSON value, rounded like {@link #text()}. */
   Object json() {
     return switch (form) {
       case MEASURE -> Double.valueOf(text());
@@ -121,7 +120,7 @@ public record Figure(
     };
   }
 
-  /** A value with three decimals below ten, one above. */
+  /** Formats a value with three decimals if below ten, otherwise one. */
   public static String text(double value) {
     return String.format(Locale.ROOT, Math.abs(value) < 10 ? "%.3f" : "%.1f", value);
   }

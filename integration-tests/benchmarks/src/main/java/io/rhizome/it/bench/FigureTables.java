@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tables of figures in {@code docs/benchmarks.md}, made from the results' files and from
- * nothing else. Each benchmark has one, between two lines that name the benchmark.
+ * Generates the tables in {@code docs/benchmarks.md} from the result files. Each table stands
+ * between two marker lines that name its benchmark.
  */
 final class FigureTables {
   private static final int SHOWN_COMMIT = 10;
@@ -21,8 +21,9 @@ final class FigureTables {
   private FigureTables() {}
 
   /**
-   * The page with its tables as the results' files have them now; {@link IOException} names a
-   * benchmark that has results but no place in the page.
+   * Returns the page with regenerated tables.
+   *
+   * @throws IOException if a benchmark has results but no marker lines in the page
    */
   static String update(String page, Path results) throws IOException {
     ObjectMapper json = new ObjectMapper();
@@ -94,7 +95,7 @@ final class FigureTables {
     return value.isIntegralNumber() ? Figure.Form.COUNT : Figure.Form.MEASURE;
   }
 
-  /** Rounded as measured values are, so that the two compare as they are shown. */
+  /** Returns a threshold rounded like a measured value, so that both compare as displayed. */
   private static @Nullable Double limit(JsonNode result, String kind, String figure) {
     JsonNode limit = result.path(kind).path(figure);
     return limit.isMissingNode() ? null : Double.valueOf(Figure.text(limit.asDouble()));

@@ -12,28 +12,28 @@ import java.util.function.DoubleBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The readings of a benchmark's rows, and the figures made of them. For one thread.
+ * Collects the readings of a benchmark's rows and derives figures from them. Not thread-safe.
  *
- * <p>A figure names its readings {@code ROW.READING}, or {@code READING} alone if no other row has
- * one of that name. Readings of skipped rows are left out; a figure that has no others is skipped.
- * A reading that is missing for any other reason, as its row broke off, makes the figure NaN, which
- * misses every bar.
+ * <p>A reading is addressed as {@code ROW.READING}, or as {@code READING} if the name is unique.
+ * Readings of skipped rows are ignored, and a figure with no other readings is skipped. Any other
+ * missing reading, such as that of an aborted row, makes the figure NaN, which misses every
+ * threshold.
  */
 public final class Findings {
   private final Map<String, Map<String, Double>> readings = new LinkedHashMap<>();
   private final Map<String, String> skipped = new LinkedHashMap<>();
 
-  /** Keeps what a row found: nothing where it broke off. */
+  /** Records the readings of a row, which are empty if the row was aborted. */
   public void add(String row, Map<String, Double> found) {
     readings.put(row, found);
   }
 
-  /** Notes that a row cannot run here. */
+  /** Records that a row was skipped. */
   public void skip(String row, String reason) {
     skipped.put(row, reason);
   }
 
-  /** The reasons of the rows that were skipped. */
+  /** Returns the reason for each skipped row. */
   public Map<String, String> skipped() {
     return Collections.unmodifiableMap(skipped);
   }
@@ -51,24 +51,24 @@ public final class Findings {
     return rows;
   }
 
-  /** A figure without a bar. */
+  /** Returns a figure without a threshold. */
   public Figure reported(String figure, String reading) {
     return figure(figure, Double::sum, null, null, reading);
   }
 
-  /** The largest of these readings, which must not exceed a bar. */
-  public Figure atMost(String figure, double bar, String... of) {
-    return figure(figure, Math::max, bar, null, of);
+  /** Returns the maximum of the readings, with an upper threshold. */
+  public Figure atMost(String figure, double threshold, String... readingNames) {
+    return figure(figure, Math::max, threshold, null, readingNames);
   }
 
-  /** The smallest of these readings, which must not fall short of a bar. */
-  public Figure atLeast(String figure, double bar, String... of) {
-    return figure(figure, Math::min, null, bar, of);
+  /** Returns the minimum of the readings, with a lower threshold. */
+  public Figure atLeast(String figure, double threshold, String... readingNames) {
+    return figure(figure, Math::min, null, threshold, readingNames);
   }
 
-  /** The sum of these readings, of which there must be none. */
-  public Figure none(String figure, String... of) {
-    return figure(figure, Double::sum, 0.0, null, of).counted();
+  /** Returns the sum of the readings, which must be zero. */
+  public Figure none(String figure, String... readingNames) {
+    return figure(figure, Double::sum, 0.0, null, readingNames).counted();
   }
 
   private Figure figure(
@@ -76,9 +76,9 @@ public final class Findings {
       DoubleBinaryOperator join,
       @Nullable Double atMost,
       @Nullable Double atLeast,
-      String... of) {
+      String... readingNames) {
     OptionalDouble value =
-        Arrays.stream(of)
+        Arrays.stream(readingNames)
             .filter(reading -> !skipped.containsKey(reading.replaceFirst("\\..*", "")))
             .mapToDouble(this::value)
             .reduce(join);

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-/** Times without an event. */
+/** Finds intervals without events. */
 public final class Gaps {
   private Gaps() {}
 
   /**
-   * The longest time between two events that follow each other, where any of it lies within a span:
-   * it may begin before the span and end after it. Where nothing happens before, or after, the
-   * span's own end counts.
+   * Returns the longest interval between consecutive events that overlaps the span from {@code
+   * from} to {@code to}. The interval may extend beyond the span. If no event precedes or follows
+   * the span, the boundary of the span counts as one.
    *
-   * @param events when they happened, ascending
+   * @param events the event times, in ascending order
    */
   public static long longest(long[] events, long from, long to) {
     long before = from;

@@ -20,7 +20,7 @@ import java.util.Random;
 import java.util.function.ToDoubleFunction;
 import org.awaitility.Awaitility;
 
-/** What one hop of the mesh costs, against a plain proxy doing the same errand. */
+/** Measures the cost of one mesh hop relative to a plain gRPC proxy. */
 final class HopBench implements Benchmark {
   private static final int SMALL = 1024;
   private static final int LARGE = 600 * 1024;
@@ -63,24 +63,24 @@ final class HopBench implements Benchmark {
   public List<String> method() {
     List<String> lines = new ArrayList<>();
     lines.addAll(
-        List.of(
-            "Two nodes of one mesh; node-1 holds the echo model throughout. One closed-loop client,",
-            "the same for all, 1 KB and 600 KB of FP32, 1, 8 and 64 calls in flight (in a quick run only",
-            "what is required) on at most " + cores + " connections. Targets take turns:",
-            timing.method() + ".",
-            "direct: client -> node-1's public port, plain text.",
-            "proxy: client -> a plain event-loop-affine grpc-java proxy in its own process, "
-                + cores,
-            "  event loops, JVM "
-                + String.join(" ", ProxyProcess.JVM_FLAGS)
-                + ", which calls node-1's"
-                + " public services",
-            "  over TLS 1.3 with the mesh port's provider (BoringSSL) and suite (AES-128-GCM).",
-            "hop: client -> node-2's public port, which hops to node-1, all checks on.",
-            "CPU: user and kernel time of the process behind the port called, over the window.",
-            "p50_added_ratio = (hop - direct) / (proxy - direct) of p50 at 1 KB c=1;",
-            "cpu_ratio, rps_ratio = hop / proxy of CPU per request, requests/s, at 1 KB c=64;",
-            "rps_600k_ratio likewise, at 600 KB c=8."));
+        """
+        The mesh has two nodes; node-1 holds the echo model. One closed-loop client sends 1 KB and
+        600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections. A quick run
+        uses only the loads that have thresholds. The targets alternate:
+        %s.
+        direct: client -> node-1's public port, plaintext.
+        proxy: client -> a plain event-loop-affine grpc-java proxy in its own process (%d event
+        loops, JVM %s) -> node-1's public services, over TLS 1.3 with the mesh port's provider
+        (BoringSSL) and cipher (AES-128-GCM).
+        hop: client -> node-2's public port -> node-1, with all checks enabled.
+        CPU: user and kernel time, during the window, of the process that the client calls.
+        p50_added_ratio: (hop - direct) / (proxy - direct) for p50 at 1 KB c=1.
+        cpu_ratio, rps_ratio: hop / proxy for CPU per request and requests/s at 1 KB c=64.
+        rps_600k_ratio: hop / proxy for requests/s at 600 KB c=8.
+        """
+            .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
+            .lines()
+            .toList());
     lines.addAll(DecisionCosts.method());
     return lines;
   }
@@ -111,7 +111,7 @@ final class HopBench implements Benchmark {
 
   private static void awaitPath(PublicPortClient entry, List<String> path) {
     ModelInferRequest request = Echo.request(SMALL);
-    Awaitility.await("an answer by way of " + path)
+    Awaitility.await("a response via " + path)
         .atMost(SPREAD_LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> InferResponses.nodes(entry.infer(request, CALL_LIMIT)).equals(path));
@@ -126,14 +126,14 @@ final class HopBench implements Benchmark {
     System.out.print(comparison.table());
     double base = comparison.median(ONE_SMALL, direct, Comparison.Measured::p50Micros);
     double added = comparison.median(ONE_SMALL, hop, Comparison.Measured::p50Micros) - base;
-    double bar = comparison.median(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;
+    double proxyAdded = comparison.median(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;
     return new Result(
         name(),
         method(),
         quick,
         0,
         List.of(
-            Figure.required("p50_added_ratio", added / bar, 1.3),
+            Figure.required("p50_added_ratio", added / proxyAdded, 1.3),
             Figure.required(
                 "cpu_ratio",
                 ratio(comparison, MANY_SMALL, hop, proxy, Comparison.Measured::cpuMicros),

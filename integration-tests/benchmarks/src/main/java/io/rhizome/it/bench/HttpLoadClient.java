@@ -15,11 +15,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed loop of one HTTP/1.1 request against one port of loopback: as many connections as calls
- * in flight, each kept alive, a thread each. The request is encoded once; of an answer the status
- * and the length are read, its body is skipped.
+ * A closed-loop HTTP/1.1 client that repeats one pre-encoded request on loopback. Each concurrent
+ * call has its own thread and keep-alive connection. Only the status and length of a response are
+ * checked.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 final class HttpLoadClient {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
@@ -33,9 +33,9 @@ final class HttpLoadClient {
   private volatile @Nullable String failure;
 
   /**
-   * A client of this port.
+   * Creates a client.
    *
-   * @param headers lines without their ends; the body's length is added
+   * @param headers header lines without line terminators; {@code Content-Length} is added
    */
   HttpLoadClient(int port, String path, List<String> headers, byte[] body) {
     this.port = port;
@@ -47,7 +47,11 @@ final class HttpLoadClient {
     System.arraycopy(body, 0, request, start.length, body.length);
   }
 
-  /** One call's body; {@link IOException} unless its status is 200. */
+  /**
+   * Sends one request and returns the response body.
+   *
+   * @throws IOException if the status is not 200
+   */
   byte[] call() throws IOException {
     try (Connection connection = new Connection()) {
       return connection.call();
@@ -55,9 +59,9 @@ final class HttpLoadClient {
   }
 
   /**
-   * Loads the port for a lead-in, which is not counted, and a window, which is.
+   * Applies load for an unmeasured lead-in and then a measured window.
    *
-   * @throws IOException if any call fails: figures with failures in them mean nothing
+   * @throws IOException if any call fails, which invalidates the measurement
    */
   LoadClient.Window run(
       int concurrency, Duration leadIn, Duration window, LoadClient.Counter counter)

@@ -6,46 +6,47 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How busy the compilers of nodes and of this process are: while they are, code is slower than it
- * will be, and they take the cores from it. For one thread.
+ * Tracks the CPU use of the JIT compilers in the nodes and in this process. Active compilers
+ * distort measurements: code is not yet optimized and competes with them for cores. Not
+ * thread-safe.
  */
 public final class JitActivity {
-  /** Where they use no more of a core than this, the code is about as fast as it gets. */
+  /** The compiler load, in cores, at or below which warm-up is complete. */
   public static final double DONE = 0.1;
 
   private final List<Long> pids;
   private double seconds;
   private long nanos;
 
-  /** Those of these processes and this one, from now on. */
+  /** Starts tracking the given processes and the current one. */
   public JitActivity(List<Long> pids) throws IOException {
     this.pids = new ArrayList<>(pids);
     this.pids.add(ProcessHandle.current().pid());
     double unused = coresSinceLast();
   }
 
-  /** What has code compiled. */
+  /** A workload that triggers JIT compilation. */
   public interface Spell {
     /**
-     * Does it.
+     * Runs one warm-up round.
      *
-     * @param number of the spell, from 1
-     * @return what to tell of it
+     * @param number the round number, starting at 1
+     * @return a label for the progress line
      */
     String run(int number) throws IOException, InterruptedException;
   }
 
-  /** Repeats that until the compilers were about done in one spell, so often at most. */
-  public void awaitDone(int most, Spell spell) throws IOException, InterruptedException {
+  /** Repeats the workload until the compilers are nearly idle, at most {@code maxRounds} times. */
+  public void awaitDone(int maxRounds, Spell warmUp) throws IOException, InterruptedException {
     double cores = 1;
-    for (int i = 1; i <= most && cores > DONE; i++) {
-      String told = spell.run(i);
+    for (int i = 1; i <= maxRounds && cores > DONE; i++) {
+      String label = warmUp.run(i);
       cores = coresSinceLast();
-      System.out.printf("  %s: compilers used %.2f cores%n", told, cores);
+      System.out.printf("  %s: compilers used %.2f cores%n", label, cores);
     }
   }
 
-  /** How many cores they used since this was asked last. */
+  /** Returns the mean number of cores that the compilers used since the previous call. */
   private double coresSinceLast() throws IOException {
     double before = seconds;
     long from = nanos;

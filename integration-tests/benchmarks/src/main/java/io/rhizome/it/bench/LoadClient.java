@@ -21,11 +21,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed loop of inference calls against one public port: as many calls in flight as asked for,
- * each followed at once by the next. Plain text, direct executors, encoded once, answers' tensors
- * never parsed, no retries.
+ * A closed-loop gRPC inference client with a fixed number of calls in flight. Uses plaintext,
+ * direct executors and a pre-encoded request. Never parses response tensors and never retries.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 public final class LoadClient implements AutoCloseable {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
@@ -33,7 +32,7 @@ public final class LoadClient implements AutoCloseable {
   private final EventLoopGroup loops;
   private final List<ManagedChannel> channels = new ArrayList<>();
 
-  /** A client with this many connections; calls are dealt out to them in turn. */
+  /** Creates a client that assigns calls to its connections round-robin. */
   public LoadClient(int port, int connections) {
     loops = BenchEventLoops.epoll("load", connections);
     for (int i = 0; i < connections; i++) {
@@ -48,20 +47,20 @@ public final class LoadClient implements AutoCloseable {
   }
 
   /**
-   * The findings of a window.
+   * The measurements of a window.
    *
-   * @param latencies of the calls that ended in it, sorted
-   * @param seconds that it lasted
-   * @param counted by how much the counter grew in it
+   * @param latencies the sorted latencies of the calls that ended in the window
+   * @param seconds the length of the window
+   * @param counted the increase of the counter
    */
   public record Window(Samples latencies, double seconds, double counted) {
-    /** Calls that ended in a second. */
+    /** Returns the completed calls per second. */
     public double perSecond() {
       return latencies.count() / seconds;
     }
   }
 
-  /** One call, parsed in full. */
+  /** Sends one request and returns the parsed response. */
   public ModelInferResponse call(ModelInferRequest request, Duration deadline) {
     return GRPCInferenceServiceGrpc.newBlockingStub(channels.get(0))
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
@@ -69,11 +68,11 @@ public final class LoadClient implements AutoCloseable {
   }
 
   /**
-   * Loads the port for a lead-in, which is not counted, and a window, which is.
+   * Applies load for an unmeasured lead-in and then a measured window.
    *
-   * @param request encoded
-   * @param answerBytes the least that an answer has; a shorter one is a failure
-   * @throws IOException if any call fails: figures with failures in them mean nothing
+   * @param request the encoded request
+   * @param answerBytes the minimum response size; a shorter response is a failure
+   * @throws IOException if any call fails, which invalidates the measurement
    */
   public Window run(
       byte[] request,
@@ -128,7 +127,7 @@ public final class LoadClient implements AutoCloseable {
       slots.forEach(Slot::next);
     }
 
-    /** Stops, waits for the calls in flight and gives what was recorded. */
+    /** Stops, waits for the calls in flight and returns the latencies. */
     Samples end() throws IOException, InterruptedException {
       stopping = true;
       boolean drained = ended.await(DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
@@ -143,7 +142,7 @@ public final class LoadClient implements AutoCloseable {
     }
   }
 
-  /** One of the calls in flight. All but the first start runs on its channel's event loop. */
+  /** Keeps one call in flight. Runs on its channel's event loop, except for the first start. */
   private static final class Slot extends ClientCall.Listener<InputStream> {
     private final Loop loop;
     private final ManagedChannel channel;
@@ -184,7 +183,7 @@ public final class LoadClient implements AutoCloseable {
       if (!status.isOk()) {
         loop.failure = status.toString();
       } else if (received < loop.answerBytes) {
-        loop.failure = "an answer of " + received + " bytes";
+        loop.failure = "the response has only " + received + " bytes";
       }
       if (loop.stopping || loop.failure != null) {
         loop.ended.countDown();

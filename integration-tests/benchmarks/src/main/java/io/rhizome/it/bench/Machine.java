@@ -6,16 +6,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What figures were measured on.
+ * The machine that ran a benchmark.
  *
- * @param cpu the processor's model
- * @param cores that this JVM may use
- * @param memoryMb of the machine, in 2^20 bytes
- * @param java version and vendor of the JVM
- * @param os its name, version and architecture
+ * @param cpu the processor model
+ * @param cores the number of cores available to this JVM
+ * @param memoryMb the total memory, in 2^20 bytes
+ * @param java the version and vendor of the JVM
+ * @param os the name, version and architecture of the operating system
  */
 record Machine(String cpu, int cores, long memoryMb, String java, String os) {
-  /** This machine. */
+  /** Describes the local machine. */
   static Machine read() throws IOException {
     return new Machine(
         field(Path.of("/proc/cpuinfo"), "model name", "unknown"),

@@ -5,7 +5,7 @@ import io.rhizome.simulator.experiment.Meter;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 
-/** This machine. */
+/** Reads the real clock and the heap usage of this JVM. */
 final class MachineMeter implements Meter {
   private final MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
 

@@ -3,13 +3,14 @@ package io.rhizome.it.bench;
 
 import java.util.Arrays;
 
-/** The middle of a few figures. */
+/** Computes medians. */
 public final class Median {
   private Median() {}
 
   /**
-   * The middle value, the mean of the middle two where their number is even; {@link
-   * IllegalArgumentException} for none.
+   * Returns the middle value, or the mean of the middle two for an even count.
+   *
+   * @throws IllegalArgumentException if there are no values
    */
   public static double of(double... values) {
     if (values.length == 0) {

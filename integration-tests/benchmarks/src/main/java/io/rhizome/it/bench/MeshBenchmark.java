@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark {
   private final Map<String, MeshRow<M>> rows = new LinkedHashMap<>();
 
-  /** A benchmark of rows that share a mesh, at a scale. */
+  /** Creates a benchmark that runs the rows in the given order. */
   protected MeshBenchmark(Scale scale, List<? extends MeshRow<M>> rows) {
     super(scale);
     rows.forEach(row -> this.rows.put(row.name(), row));
@@ -43,13 +43,12 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
     return List.copyOf(rows.keySet());
   }
 
-  /** A mesh, and its kind. */
-  private record Founded<M>(M mesh, Object kind) {}
+  private record ActiveMesh<M>(M mesh, Object kind) {}
 
   @Override
   public final void run(Checkout checkout, List<String> names, Findings findings)
       throws IOException, InterruptedException {
-    @Nullable Founded<M> current = null;
+    @Nullable ActiveMesh<M> current = null;
     try {
       for (MeshRow<M> row : rows.values()) {
         if (!names.contains(row.name())) {
@@ -69,13 +68,13 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
           if (current == null || !current.kind().equals(kind)) {
             close(current);
             current = null;
-            current = new Founded<>(row.found(checkout, scale), kind);
+            current = new ActiveMesh<>(row.found(checkout, scale), kind);
           }
           Readings readings = row.run(current.mesh(), scale);
           print(readings.values());
           findings.add(row.name(), readings.values());
         } catch (IOException | RuntimeException e) {
-          System.out.println("  broke off: " + e);
+          System.out.println("  aborted: " + e);
           if (current != null) {
             System.out.println(current.mesh().logTails());
           }
@@ -89,9 +88,9 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
     }
   }
 
-  private static void close(@Nullable Founded<? extends MeshRow.Mesh> founded) {
-    if (founded != null) {
-      founded.mesh().close();
+  private static void close(@Nullable ActiveMesh<? extends MeshRow.Mesh> active) {
+    if (active != null) {
+      active.mesh().close();
     }
   }
 }

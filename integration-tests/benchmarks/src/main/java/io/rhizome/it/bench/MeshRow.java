@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One row of a {@link MeshBenchmark}.
+ * A row of a {@link MeshBenchmark}.
  *
- * @param <M> the mesh that it runs on
+ * @param <M> the type of mesh that the row runs on
  */
 public interface MeshRow<M extends MeshRow.Mesh> {
-  /** Real nodes, and what a row needs to break them. */
+  /** Real nodes and the means to inject faults into them. */
   interface Mesh extends AutoCloseable {
-    /** The ends of the nodes' logs, for a row that broke off. */
+    /** Returns the last lines of the node logs, to diagnose an aborted row. */
     String logTails();
 
     @Override
@@ -27,17 +27,17 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   /** The row's method, in a few lines. */
   List<String> method(Scale scale);
 
-  /** The reason to skip the row here or at that scale; empty if it runs. */
+  /** Returns the reason to skip the row on this machine or at this scale, if any. */
   default Optional<String> missing(Scale scale) throws IOException, InterruptedException {
     return Optional.empty();
   }
 
-  /** The kind of mesh: rows that follow each other share one if they say the same. */
+  /** Returns the kind of mesh. Consecutive rows with equal kinds share a mesh. */
   Object kind(Scale scale);
 
-  /** Makes a mesh of that kind. */
+  /** Creates the mesh for this row. */
   M found(Checkout checkout, Scale scale) throws IOException, InterruptedException;
 
-  /** Measures; leaves the mesh as whole as it was. Prints what the readings do not say. */
+  /** Runs the row and reverts its faults. Prints details that the readings do not contain. */
   Readings run(M mesh, Scale scale) throws IOException, InterruptedException;
 }

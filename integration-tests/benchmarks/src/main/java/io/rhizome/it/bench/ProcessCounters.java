@@ -9,12 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** What Linux counts of a process: see proc(5). */
+/** Reads the Linux counters of a process. See proc(5). */
 public final class ProcessCounters {
   /** Linux reports CPU time in hundredths of a second to user space. */
   private static final double TICKS_PER_SECOND = 100;
 
-  /** Threads are named so by HotSpot. */
+  /** Matches the names of HotSpot's compiler threads. */
   private static final Pattern COMPILER = Pattern.compile("^\\d+ \\(C[12] Compiler");
 
   private static final int USER_TIME = 11;
@@ -44,11 +44,11 @@ public final class ProcessCounters {
       String line = Files.readString(stat);
       return COMPILER.matcher(line).find() ? parseCpuSeconds(line) : 0;
     } catch (NoSuchFileException e) {
-      return 0; // It has ended.
+      return 0; // The thread has exited.
     }
   }
 
-  /** How nice the first thread of a process is whose name begins so. */
+  /** Returns the nice value of the first thread whose name starts with {@code name}. */
   public static int niceness(long pid, String name) throws IOException {
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
@@ -61,7 +61,7 @@ public final class ProcessCounters {
     throw new IllegalArgumentException("no thread of process " + pid + " is called " + name);
   }
 
-  /** The fields of a line of {@code stat} behind the name, which may hold blanks and brackets. */
+  /** Returns the {@code stat} fields after the name, which may contain spaces and parentheses. */
   private static String[] afterName(String stat) {
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
   }

@@ -28,12 +28,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A plain forwarder of unary gRPC calls in grpc-java's fastest form, and nothing else: the bar that
- * one hop of the mesh is measured against. Clients speak plain text to it, it speaks TLS to one
- * upstream.
+ * A minimal, tuned grpc-java proxy for unary calls: the baseline for a mesh hop. Accepts plaintext
+ * and forwards to one upstream over TLS.
  *
- * <p>A call stays on one event loop: each loop that accepts connections has an upstream connection
- * of its own, executors are direct, and messages pass as the buffers they arrived in.
+ * <p>A call stays on one event loop. Each loop has its own upstream connection, executors are
+ * direct, and messages are forwarded in their original buffers.
  */
 final class Proxy implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
@@ -48,11 +47,11 @@ final class Proxy implements AutoCloseable {
   private final Server server;
 
   /**
-   * Listens on a free port of loopback.
+   * Listens on a free loopback port.
    *
-   * @param upstreamPort of loopback, TLS
-   * @param upstreamId the key hash that the upstream must prove
-   * @param threads how many event loops, each with an upstream connection
+   * @param upstreamPort the upstream's TLS port on loopback
+   * @param upstreamId the expected hash of the upstream's key
+   * @param threads the number of event loops
    */
   Proxy(int upstreamPort, NodeId upstreamId, int threads) throws IOException {
     workers = BenchEventLoops.epoll("proxy", threads);
@@ -84,10 +83,10 @@ final class Proxy implements AutoCloseable {
   }
 
   /**
-   * Runs a proxy until standard input ends, so that it outlives nobody: prints {@code port PORT},
-   * then waits.
+   * Starts a proxy and prints {@code port PORT}. Exits when standard input closes, so that it does
+   * not outlive its parent.
    *
-   * @param args the upstream's port, its id, the number of event loops
+   * @param args the upstream's port, the upstream's id and the number of event loops
    */
   public static void main(String[] args) throws IOException {
     int threads = Integer.parseInt(args[2]);
@@ -126,7 +125,7 @@ final class Proxy implements AutoCloseable {
     throw new IllegalStateException("a call outside of the proxy's event loops");
   }
 
-  /** From the client to the upstream. */
+  /** Forwards the request to the upstream. */
   private static final class Forward extends ServerCall.Listener<InputStream> {
     private final ClientCall<InputStream, InputStream> out;
 
@@ -146,11 +145,11 @@ final class Proxy implements AutoCloseable {
 
     @Override
     public void onCancel() {
-      out.cancel("the client went away", null);
+      out.cancel("cancelled by the client", null);
     }
   }
 
-  /** From the upstream to the client. */
+  /** Forwards the response to the client. */
   private static final class Backward extends ClientCall.Listener<InputStream> {
     private final ServerCall<InputStream, InputStream> in;
 

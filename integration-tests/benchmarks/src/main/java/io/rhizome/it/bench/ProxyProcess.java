@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A {@link Proxy} in a process of its own, which ends with this one at the latest. */
+/** A {@link Proxy} in a child process that does not outlive its parent. */
 final class ProxyProcess implements AutoCloseable {
-  /** Said in the benchmark's method. */
+  /** The JVM flags, which the method text also prints. */
   static final List<String> JVM_FLAGS = List.of("-Xms256m", "-Xmx1g");
 
   private static final String PORT = "port ";
@@ -18,16 +18,16 @@ final class ProxyProcess implements AutoCloseable {
   private final Process process;
   private final int port;
 
-  /** Starts it and waits until it listens. */
+  /** Starts the proxy and waits until it listens. */
   ProxyProcess(int upstreamPort, NodeId upstreamId, int threads) throws IOException {
-    List<String> words = new ArrayList<>();
-    words.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
-    words.addAll(JVM_FLAGS);
-    words.addAll(List.of("-cp", System.getProperty("java.class.path", "")));
-    words.add(Proxy.class.getName());
-    words.addAll(List.of(String.valueOf(upstreamPort), upstreamId.toString()));
-    words.add(String.valueOf(threads));
-    process = new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
+    command.addAll(JVM_FLAGS);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path", "")));
+    command.add(Proxy.class.getName());
+    command.addAll(List.of(String.valueOf(upstreamPort), upstreamId.toString()));
+    command.add(String.valueOf(threads));
+    process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     BufferedReader output = process.inputReader();
     String line = output.readLine();
     if (line == null || !line.startsWith(PORT)) {

@@ -4,11 +4,11 @@ package io.rhizome.it.bench;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The readings of one row: values by name, in the order in which they came. For one thread. */
+/** The named values that one row measured, in insertion order. Not thread-safe. */
 public final class Readings {
   private final Map<String, Double> values = new LinkedHashMap<>();
 
-  /** Adds one. */
+  /** Adds or replaces a reading. */
   public Readings with(String name, double value) {
     values.put(name, value);
     return this;
@@ -23,7 +23,7 @@ public final class Readings {
     return value;
   }
 
-  /** All of them. */
+  /** Returns all readings by name. */
   public Map<String, Double> values() {
     return values;
   }

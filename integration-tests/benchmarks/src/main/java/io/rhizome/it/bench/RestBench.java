@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.ToDoubleFunction;
 
-/** What a request costs a node over REST with binary tensors, against the same over gRPC. */
+/** Measures the cost of a REST request with binary tensors relative to gRPC. */
 final class RestBench implements Benchmark {
   private static final int CONCURRENCY = 8;
   private static final double CPU_RATIO_AT_MOST = 2;
@@ -43,9 +43,9 @@ final class RestBench implements Benchmark {
         throws IOException, InterruptedException;
   }
 
-  /** One of the node's doors under the load, and what was measured of it. */
-  private record Door(String name, Load load, List<Comparison.Measured> rounds) {
-    Door(String name, Load load) {
+  /** A protocol, its load generator and its measurements. */
+  private record Protocol(String name, Load load, List<Comparison.Measured> rounds) {
+    Protocol(String name, Load load) {
       this(name, load, new ArrayList<>());
     }
 
@@ -61,14 +61,18 @@ final class RestBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    return List.of(
-        "One node of a mesh of one, which holds digits; one image a request, " + CONCURRENCY,
-        "calls in flight, plain text on loopback, closed loops, doors taking turns:",
-        timing.method() + ".",
-        "rest: HTTP/1.1, " + CONCURRENCY + " connections, tensors in binary both ways, JSON ahead.",
-        "grpc: raw_input_contents, " + cores + " connections, as deploy/bench hop has it.",
-        "CPU: user and kernel time of the node's process over the window, the model's included.",
-        "cpu_ratio = rest / grpc of CPU per request; p50_ratio, rps_ratio likewise.");
+    return """
+        A single node holds the digits model. Closed-loop clients send one image per request with
+        %d calls in flight, in plaintext on loopback. The protocols alternate:
+        %s.
+        rest: HTTP/1.1, %d connections, a JSON header and binary tensors in both directions.
+        grpc: raw_input_contents, %d connections, as in deploy/bench hop.
+        CPU: user and kernel time of the node during the window, including the model.
+        cpu_ratio, p50_ratio, rps_ratio: rest / grpc for CPU per request, p50 and requests/s.
+        """
+        .formatted(CONCURRENCY, timing.method(), CONCURRENCY, cores)
+        .lines()
+        .toList();
   }
 
   @Override
@@ -81,10 +85,11 @@ final class RestBench implements Benchmark {
       try (LoadClient grpc = new LoadClient(mesh.node(1).apiPort(), cores)) {
         requireSameAnswer(http, grpc, request);
         byte[] encoded = request.toByteArray();
-        Door rest =
-            new Door("rest", (leadIn, window, cpu) -> http.run(CONCURRENCY, leadIn, window, cpu));
-        Door plain =
-            new Door(
+        Protocol rest =
+            new Protocol(
+                "rest", (leadIn, window, cpu) -> http.run(CONCURRENCY, leadIn, window, cpu));
+        Protocol plain =
+            new Protocol(
                 "grpc",
                 (leadIn, window, cpu) ->
                     grpc.run(encoded, LOGIT_BYTES, CONCURRENCY, leadIn, window, cpu));
@@ -114,32 +119,35 @@ final class RestBench implements Benchmark {
     ByteString logits = grpc.call(request, CALL_LIMIT).getRawOutputContents(0);
     ByteString body = ByteString.copyFrom(http.call());
     if (logits.size() != LOGIT_BYTES || !body.endsWith(logits)) {
-      throw new IllegalStateException("the doors do not give the same answer");
+      throw new IllegalStateException("the REST and gRPC responses differ");
     }
   }
 
-  private void measure(List<Door> doors, long pid) throws IOException, InterruptedException {
+  private void measure(List<Protocol> protocols, long pid)
+      throws IOException, InterruptedException {
     new JitActivity(List.of(pid))
         .awaitDone(
             timing.warmUps(),
             number -> {
-              for (Door door : doors) {
-                var unused = measure(door, pid, Duration.ZERO, Comparison.WARM_UP);
+              for (Protocol protocol : protocols) {
+                var unused = measure(protocol, pid, Duration.ZERO, Comparison.WARM_UP);
               }
               return "warm-up " + number;
             });
     for (int round = 0; round < timing.rounds(); round++) {
-      for (int i = 0; i < doors.size(); i++) {
-        Door door = doors.get((i + round) % doors.size());
-        door.rounds().add(measure(door, pid, timing.leadIn(), timing.window()));
+      for (int i = 0; i < protocols.size(); i++) {
+        Protocol protocol = protocols.get((i + round) % protocols.size());
+        protocol.rounds().add(measure(protocol, pid, timing.leadIn(), timing.window()));
       }
       System.out.println("round " + (round + 1) + " of " + timing.rounds() + " done");
     }
   }
 
-  private static Comparison.Measured measure(Door door, long pid, Duration leadIn, Duration window)
+  private static Comparison.Measured measure(
+      Protocol protocol, long pid, Duration leadIn, Duration window)
       throws IOException, InterruptedException {
-    LoadClient.Window seen = door.load().run(leadIn, window, () -> ProcessCounters.cpuSeconds(pid));
+    LoadClient.Window seen =
+        protocol.load().run(leadIn, window, () -> ProcessCounters.cpuSeconds(pid));
     return new Comparison.Measured(
         seen.latencies().quantile(0.50) / 1e3,
         seen.latencies().quantile(0.99) / 1e3,
@@ -147,19 +155,19 @@ final class RestBench implements Benchmark {
         seen.counted() * 1e6 / seen.latencies().count());
   }
 
-  private Result result(Door rest, Door grpc) {
+  private Result result(Protocol rest, Protocol grpc) {
     ReportTable table = new ReportTable("door", "p50 us", "p99 us", "requests/s", "CPU us/request");
     List<Map<String, Object>> rows = new ArrayList<>();
-    for (Door door : List.of(grpc, rest)) {
+    for (Protocol protocol : List.of(grpc, rest)) {
       table.row(
-          door.name(),
-          Figure.text(door.median(Comparison.Measured::p50Micros)),
-          Figure.text(door.median(Comparison.Measured::p99Micros)),
-          Math.round(door.median(Comparison.Measured::perSecond)),
-          Figure.text(door.median(Comparison.Measured::cpuMicros)));
+          protocol.name(),
+          Figure.text(protocol.median(Comparison.Measured::p50Micros)),
+          Figure.text(protocol.median(Comparison.Measured::p99Micros)),
+          Math.round(protocol.median(Comparison.Measured::perSecond)),
+          Figure.text(protocol.median(Comparison.Measured::cpuMicros)));
       Map<String, Object> row = new LinkedHashMap<>();
-      row.put("door", door.name());
-      Comparison.putAll(row, door.rounds());
+      row.put("door", protocol.name());
+      Comparison.putAll(row, protocol.rounds());
       rows.add(row);
     }
     System.out.println();
@@ -177,7 +185,8 @@ final class RestBench implements Benchmark {
         rows);
   }
 
-  private static double ratio(Door rest, Door grpc, ToDoubleFunction<Comparison.Measured> figure) {
+  private static double ratio(
+      Protocol rest, Protocol grpc, ToDoubleFunction<Comparison.Measured> figure) {
     return rest.median(figure) / grpc.median(figure);
   }
 }

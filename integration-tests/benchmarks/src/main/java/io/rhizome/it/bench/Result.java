@@ -14,16 +14,16 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What one benchmark found.
+ * The result of a benchmark run.
  *
- * @param name of the benchmark
- * @param method how it measured, line by line
- * @param quick whether windows were cut short: figures for a glance, not for a table
- * @param seed of whatever was random, 0 where nothing was
- * @param figures those of its closing line, in order
- * @param further figures that are no part of that line
- * @param rows all it measured, each value under a name that ends in its unit
- * @param skipped why what could not run here did not, by its name
+ * @param name the benchmark's name
+ * @param method the lines of the method text
+ * @param quick true for a quick run, whose figures are too noisy to publish
+ * @param seed the random seed, or 0 if none was used
+ * @param figures the figures of the closing line, in order
+ * @param further the remaining figures
+ * @param rows all measurements; the name of a value ends in its unit
+ * @param skipped the reason for each skipped part
  */
 public record Result(
     String name,
@@ -34,7 +34,7 @@ public record Result(
     List<Figure> further,
     List<Map<String, Object>> rows,
     Map<String, String> skipped) {
-  /** What a benchmark found whose figures are all in its closing line. */
+  /** Creates a result whose figures are all in the closing line. */
   public Result(
       String name,
       List<String> method,
@@ -77,7 +77,7 @@ public record Result(
     return Stream.concat(figures.stream(), further.stream()).toList();
   }
 
-  /** Whether every figure keeps its bar. */
+  /** Returns true if every figure meets its thresholds. */
   boolean holds() {
     return allFigures().stream().allMatch(Figure::holds);
   }
@@ -101,7 +101,7 @@ public record Result(
     return reasons;
   }
 
-  /** Writes {@code NAME.json} into a directory, which is made if need be, and returns its path. */
+  /** Writes {@code NAME.json}, creating the directory if necessary, and returns the file's path. */
   Path write(Path directory, Commit commit, Machine machine) throws IOException {
     Map<String, Object> values = new LinkedHashMap<>();
     Map<String, Double> required = new LinkedHashMap<>();

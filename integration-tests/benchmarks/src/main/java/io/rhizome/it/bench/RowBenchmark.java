@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** A benchmark that consists of rows, each of which also runs alone. */
+/** A benchmark that consists of rows, which can also run individually. */
 public abstract class RowBenchmark implements Benchmark {
   /** The reason that a quick run gives for skipping a long row. */
   public static final String ONLY_IN_FULL = "only in a full run";
@@ -14,7 +14,7 @@ public abstract class RowBenchmark implements Benchmark {
   /** The scale of this run: full or quick. */
   protected final Scale scale;
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   protected RowBenchmark(Scale scale) {
     this.scale = scale;
   }
@@ -22,14 +22,14 @@ public abstract class RowBenchmark implements Benchmark {
   /** The names of all rows, in the order in which they run. */
   public abstract List<String> rows();
 
-  /** Runs these rows and keeps what they find. */
+  /** Runs the given rows and adds their readings to {@code findings}. */
   public abstract void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException;
 
   /** The figures of the closing line, in its order. */
   public abstract List<Figure> closing(Findings findings);
 
-  /** Figures that must hold too, or are worth a line. */
+  /** Returns the figures outside the closing line. Their thresholds also apply. */
   public abstract List<Figure> further(Findings findings);
 
   @Override

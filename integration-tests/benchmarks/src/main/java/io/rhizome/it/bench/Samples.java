@@ -4,12 +4,12 @@ package io.rhizome.it.bench;
 import java.util.Arrays;
 import java.util.List;
 
-/** Latencies in nanoseconds, every one kept. Not thread-safe. */
+/** Stores every latency of a measurement, in nanoseconds. Not thread-safe. */
 public final class Samples {
   private long[] nanos = new long[1024];
   private int count;
 
-  /** Keeps one more. */
+  /** Adds a sample. */
   public void add(long value) {
     if (count == nanos.length) {
       nanos = Arrays.copyOf(nanos, count * 2);
@@ -17,12 +17,12 @@ public final class Samples {
     nanos[count++] = value;
   }
 
-  /** How many there are. */
+  /** Returns the number of samples. */
   public int count() {
     return count;
   }
 
-  /** All of several, sorted. */
+  /** Returns the samples of all parts, sorted. */
   public static Samples merged(List<Samples> parts) {
     Samples all = new Samples();
     all.nanos = new long[Math.max(1, parts.stream().mapToInt(part -> part.count).sum())];
@@ -35,10 +35,9 @@ public final class Samples {
   }
 
   /**
-   * The smallest value that at least this share of all values does not exceed (nearest rank), of
-   * merged samples.
+   * Returns the nearest-rank quantile. The samples must come from {@link #merged}.
    *
-   * @param share in (0, 1]
+   * @param share the quantile, in (0, 1]
    */
   public long quantile(double share) {
     if (count == 0) {

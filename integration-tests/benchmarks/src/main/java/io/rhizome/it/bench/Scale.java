@@ -4,18 +4,18 @@ package io.rhizome.it.bench;
 import java.time.Duration;
 
 /**
- * How much of a benchmark runs.
+ * The size and seed of a benchmark run.
  *
- * @param quick whether the run is short: fewer and shorter windows, warmed up as well
- * @param seed of whatever is random
+ * @param quick true for fewer and shorter windows, still preceded by a warm-up
+ * @param seed the random seed
  */
 public record Scale(boolean quick, long seed) {
-  /** The first in full, the second in a quick run. */
+  /** Selects the value for a full or a quick run. */
   public int of(int full, int ifQuick) {
     return quick ? ifQuick : full;
   }
 
-  /** The same in seconds. */
+  /** Selects the duration, given in seconds, for a full or a quick run. */
   public Duration seconds(int full, int ifQuick) {
     return Duration.ofSeconds(of(full, ifQuick));
   }

@@ -14,12 +14,12 @@ import java.util.concurrent.Future;
 public abstract class SimulatedBenchmark extends RowBenchmark {
   private static final int AT_A_TIME = 2;
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   protected SimulatedBenchmark(Scale scale) {
     super(scale);
   }
 
-  /** Leaves out the longest row, which a quick run skips. */
+  /** Returns the rows to run. A quick run records {@code longest} as skipped and omits it. */
   protected final List<String> shortened(List<String> rows, String longest, Findings findings) {
     if (!scale.quick() || !rows.contains(longest)) {
       return rows;
@@ -39,7 +39,7 @@ public abstract class SimulatedBenchmark extends RowBenchmark {
             name, workers.submit(() -> ExperimentProcess.run(name(), name, scale, options, false)));
       }
       for (Map.Entry<String, Future<Map<String, Double>>> end : ends.entrySet()) {
-        keep(end.getKey(), end.getValue().get(), findings);
+        recordReadings(end.getKey(), end.getValue().get(), findings);
       }
     } catch (ExecutionException e) {
       throw new IOException("an experiment did not start or end", e.getCause());
@@ -48,13 +48,13 @@ public abstract class SimulatedBenchmark extends RowBenchmark {
     }
   }
 
-  /** Runs one experiment with nothing beside it, on one core. */
+  /** Runs a single experiment, pinned to one core. */
   protected final void runAlone(String name, List<String> options, Findings findings)
       throws IOException, InterruptedException {
-    keep(name, ExperimentProcess.run(name(), name, scale, options, true), findings);
+    recordReadings(name, ExperimentProcess.run(name(), name, scale, options, true), findings);
   }
 
-  private static void keep(String name, Map<String, Double> readings, Findings findings) {
+  private static void recordReadings(String name, Map<String, Double> readings, Findings findings) {
     System.out.println(name + ":");
     print(readings);
     findings.add(name, readings);

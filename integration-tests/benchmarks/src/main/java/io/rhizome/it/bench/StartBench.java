@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** From the start of a node to its readiness, and what it weighs then. */
+/** Measures the startup time of a node and its resident memory when ready. */
 final class StartBench implements Benchmark {
   private static final double READY_SECONDS_AT_MOST = 2.5;
   private static final double RSS_MB_AT_MOST = 300;
@@ -38,11 +38,16 @@ final class StartBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    return List.of(
-        "One node of a mesh of one, without a model, is started by the launcher and stopped again:",
-        "once to warm the caches (engine libraries unpacked), then " + starts + " times, measured.",
-        "ready_s: from starting the process to its line `ready:`, which it prints once its engine",
-        "is initialised and its ports are open; rss_mb: VmRSS right after. Medians.");
+    return """
+        The launcher starts a single node without a model: once to warm the caches and unpack the
+        engine libraries, then %d measured times. The figures are medians.
+        ready_s: time from process start to the `ready:` line, which the node prints when its
+        engine is initialised and its ports are open.
+        rss_mb: VmRSS immediately afterwards.
+        """
+        .formatted(starts)
+        .lines()
+        .toList();
   }
 
   @Override
@@ -80,7 +85,7 @@ final class StartBench implements Benchmark {
         rows);
   }
 
-  /** A start that left the engine for later would be no start. */
+  /** Checks that the measured startup included engine initialization. */
   private static void requireEngine(LocalMesh mesh) {
     List<String> engines =
         mesh.client(1)

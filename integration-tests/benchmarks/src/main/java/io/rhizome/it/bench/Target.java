@@ -2,10 +2,10 @@
 package io.rhizome.it.bench;
 
 /**
- * A way to the holder.
+ * A path to the holder.
  *
- * @param name of the way
- * @param port of loopback that clients call, plain text
- * @param pid of the process behind that port: the holder itself, or who forwards to it
+ * @param name the label in reports
+ * @param port the plaintext loopback port that clients call
+ * @param pid the process that listens on the port: the holder or a forwarder
  */
 record Target(String name, int port, long pid) {}

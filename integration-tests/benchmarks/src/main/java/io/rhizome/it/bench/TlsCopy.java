@@ -23,9 +23,9 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * The plainest way to copy a file safely: one thread reads it and writes it to a TLS socket,
- * another reads that and writes a file. One connection for all copies; nothing is compared or
- * forced to disk. For one thread.
+ * The baseline for model transfers: one thread writes a file to a TLS socket, and another writes
+ * the received bytes to a file. All copies share a connection. Nothing is verified or forced to
+ * disk. Not thread-safe.
  */
 final class TlsCopy implements AutoCloseable {
   private static final Duration KEYTOOL_LIMIT = Duration.ofSeconds(60);
@@ -37,7 +37,7 @@ final class TlsCopy implements AutoCloseable {
   private final SSLSocket receiving;
   private final ExecutorService receiver = Executors.newSingleThreadExecutor();
 
-  /** Connects to itself; the key is made in that directory. */
+  /** Generates a key in {@code directory} and opens the loopback connection. */
   TlsCopy(Path directory) throws IOException, InterruptedException, GeneralSecurityException {
     SSLContext tls = context(directory);
     InetAddress loopback = InetAddress.getLoopbackAddress();
@@ -46,9 +46,9 @@ final class TlsCopy implements AutoCloseable {
     sending.setEnabledProtocols(new String[] {"TLSv1.3"});
     sending.setEnabledCipherSuites(new String[] {"TLS_AES_128_GCM_SHA256"});
     receiving = (SSLSocket) listening.accept();
-    CompletableFuture<Void> shaken = CompletableFuture.runAsync(this::shake, receiver);
+    CompletableFuture<Void> handshake = CompletableFuture.runAsync(this::acceptHandshake, receiver);
     sending.startHandshake();
-    shaken.join();
+    handshake.join();
   }
 
   /** Copies a file and returns how long it took, in seconds. */
@@ -69,7 +69,7 @@ final class TlsCopy implements AutoCloseable {
     return (System.nanoTime() - started) / 1e9;
   }
 
-  private void shake() {
+  private void acceptHandshake() {
     try {
       receiving.startHandshake();
     } catch (IOException e) {

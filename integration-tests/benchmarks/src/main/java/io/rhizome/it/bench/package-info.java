@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Benchmarks: each says its method first, runs against real processes, prints a table and writes
- * its figures to {@code integration-tests/results}.
+ * The benchmarks. Each prints its method, runs on real processes or in the simulator, prints a
+ * table and writes its figures to {@code integration-tests/results}.
  *
- * <p>Start reading at {@link io.rhizome.it.bench.Bench}; {@link io.rhizome.it.bench.Proxy} is the
- * plain forwarder that one hop of the mesh is compared with.
+ * <p>Start reading at {@link io.rhizome.it.bench.Bench}. {@link io.rhizome.it.bench.Proxy} is the
+ * baseline for a mesh hop.
  */
 @NullMarked
 package io.rhizome.it.bench;

@@ -30,7 +30,7 @@ import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** Stands for a holder of the echo model: one port in plain text, one with TLS by its own key. */
+/** A fake holder of the echo model, with a plaintext port and a TLS port that uses its own key. */
 final class EchoServer implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
@@ -61,10 +61,10 @@ final class EchoServer implements AutoCloseable {
         .addService(new Service());
   }
 
-  @SuppressWarnings("JavaUtilDate") // the builder takes no other
+  @SuppressWarnings("JavaUtilDate") // The certificate builder requires Date.
   private static X509Certificate certificate(KeyPair keys) throws Exception {
     X500Name name = new X500Name("CN=echo");
-    // Dates mean nothing between nodes: this one has long expired.
+    // Nodes ignore validity dates, so an expired certificate must work.
     JcaX509v3CertificateBuilder builder =
         new JcaX509v3CertificateBuilder(
             name, BigInteger.ONE, new Date(0), new Date(1), name, keys.getPublic());
@@ -91,7 +91,7 @@ final class EchoServer implements AutoCloseable {
     tls.shutdownNow();
   }
 
-  /** The suite of the last call that came over TLS. */
+  /** Returns the cipher suite of the last TLS call. */
   String suite() {
     return suite;
   }

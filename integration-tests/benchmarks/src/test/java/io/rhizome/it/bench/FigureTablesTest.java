@@ -24,7 +24,7 @@ class FigureTablesTest {
   }
 
   @Test
-  void replacesEachTableByWhatTheResultsSay() throws IOException {
+  void regeneratesEachTableFromItsResult() throws IOException {
     write(
         "hop",
         false,
@@ -79,7 +79,7 @@ class FigureTablesTest {
   }
 
   @Test
-  void aValueThatIsShownAsItsBarKeepsIt() throws IOException {
+  void aValueThatRoundsToItsThresholdMeetsIt() throws IOException {
     write("start", false, "0123456789abcdef", Figure.required("ready_s", 2.49996, 2.49995));
     String page = "<!-- figures of start -->\n<!-- end of start -->\n";
 

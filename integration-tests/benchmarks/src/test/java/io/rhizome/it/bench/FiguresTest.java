@@ -60,7 +60,7 @@ final class FiguresTest {
   }
 
   @Test
-  void aFigureBeyondItsBarDoesNotHold() {
+  void aFigureBeyondItsThresholdFails() {
     assertThat(result(2.0).holds()).isTrue();
     assertThat(result(2.5).holds()).isTrue();
     assertThat(result(2.6).holds()).isFalse();
@@ -72,7 +72,7 @@ final class FiguresTest {
   }
 
   @Test
-  void countsAndTruthsAreWrittenAsSuch() {
+  void formatsCountsAndBooleans() {
     Figure lost = Figure.none("lost", 2);
     assertThat(lost.text()).isEqualTo("2");
     assertThat(lost.holds()).isFalse();
@@ -87,7 +87,7 @@ final class FiguresTest {
   }
 
   @Test
-  void writesFiguresWithTheirBarsCommitAndMachine(@TempDir Path directory) throws IOException {
+  void writesFiguresThresholdsCommitAndMachine(@TempDir Path directory) throws IOException {
     Machine machine = new Machine("a cpu", 2, 24_000, "17", "Linux");
     Path file = result(2.0).write(directory.resolve("results"), new Commit("abc", true), machine);
     assertThat(file).hasFileName("start.json");

@@ -18,18 +18,18 @@ final class FindingsTest {
   }
 
   @Test
-  void aBarIsHeldByTheWorstOfSeveralReadings() {
+  void comparesTheWorstReadingWithTheThreshold() {
     assertThat(findings.atMost("gap", 50, "kill.gap_ms", "hang.gap_ms").value()).isEqualTo(60);
     assertThat(findings.atLeast("gap", 50, "kill.gap_ms", "hang.gap_ms").value()).isEqualTo(40);
   }
 
   @Test
-  void thingsOfWhichThereMustBeNoneAreAddedUp() {
+  void sumsCountsThatMustBeZero() {
     assertThat(findings.none("lost", "kill.lost", "hang.lost").text()).isEqualTo("3");
   }
 
   @Test
-  void aReadingOfOneRowAloneNeedsNoRowsName() {
+  void aUniqueReadingNeedsNoRowPrefix() {
     assertThat(findings.reported("resume", "resume_s").value()).isEqualTo(3);
   }
 
@@ -45,7 +45,7 @@ final class FindingsTest {
   }
 
   @Test
-  void aRowThatBrokeOffMissesItsBars() {
+  void anAbortedRowMissesItsThresholds() {
     Figure broken = findings.none("lost", "kill.lost", "relay.lost");
 
     assertThat(broken.text()).isEqualTo("NaN");
@@ -53,7 +53,7 @@ final class FindingsTest {
   }
 
   @Test
-  void theClosingLineSaysWhyWhatWasSkipped() {
+  void theClosingLineListsSkippedRowsWithReasons() {
     findings.skip("relay", "there is no tc");
     findings.skip("soak", "only in a full run");
     findings.skip("lossy", "there is no tc");

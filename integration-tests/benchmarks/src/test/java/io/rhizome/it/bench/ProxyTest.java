@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 final class ProxyTest {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
-  @SuppressWarnings("NullAway.Init") // made before the tests
+  @SuppressWarnings("NullAway.Init") // Initialized in startHolder().
   private static EchoServer holder;
 
   @BeforeAll

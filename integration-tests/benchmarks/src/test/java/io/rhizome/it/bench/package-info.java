@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Tests of the benchmarks' own parts, the proxy and the load's client against a TLS echo server.
- */
+/** Tests of the benchmark harness. The proxy and the load client run against a TLS echo server. */
 @NullMarked
 package io.rhizome.it.bench;
 

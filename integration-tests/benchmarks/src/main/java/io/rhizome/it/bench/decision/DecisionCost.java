@@ -24,8 +24,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a router costs on one thread, in microseconds. The view is made like the live one: a node is
- * put together when it is looked at. Other routers:
+ * Measures a router on one thread, in microseconds. Like the production view, the cluster view
+ * builds each node view on access. To measure another router:
  *
  * <pre>
  * cd integration-tests/benchmarks/target
@@ -39,17 +39,17 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(2)
 public class DecisionCost {
-  /** The model that all hold. */
+  /** The model that all nodes hold. */
   static final String MODEL = "model";
 
   private static final long MILLI = 1_000_000;
-  private static final int SAID_BEFORE = 32;
+  private static final int INITIAL_REPORTS = 32;
 
-  /** Which. */
+  /** The name of the router. */
   @Param(Routers.DEFAULT)
   public String router = Routers.DEFAULT;
 
-  /** How many nodes hold the model. */
+  /** The number of nodes that hold the model. */
   @Param({"100", "1000"})
   public int holders;
 
@@ -58,39 +58,39 @@ public class DecisionCost {
   private ManyHolders view = new ManyHolders(1);
   private Router chosen = new Routers(List.of()).create(Routers.DEFAULT, new TreeMap<>());
 
-  /** A router that has heard of some of the holders. */
+  /** Creates the router and gives it load reports of some holders. */
   @Setup
   public void prepare() {
     view = new ManyHolders(holders);
     chosen = new Routers(List.of()).create(router, new TreeMap<>());
-    for (int i = 0; i < SAID_BEFORE; i++) {
-      hear();
+    for (int i = 0; i < INITIAL_REPORTS; i++) {
+      reportLoad();
     }
   }
 
-  /** The decision alone. */
+  /** Measures the routing decision alone. */
   @Benchmark
   public RouteDecision route() {
     return chosen.route(request, view, random);
   }
 
-  /** With the news that it was sent, and what two holders said of their load. */
+  /** Measures a decision, its {@code onSent} callback and two load reports. */
   @Benchmark
   public RouteDecision cycle() {
     RouteDecision decision = chosen.route(request, view, random);
     chosen.onSent(view.nowNanos(), request, decision);
-    hear();
-    hear();
+    reportLoad();
+    reportLoad();
     return decision;
   }
 
-  /** What is done once a second while nothing is asked. */
+  /** Measures the once-per-second tick of an idle router. */
   @Benchmark
   public void idle() {
     chosen.onTick(view.nowNanos());
   }
 
-  private void hear() {
+  private void reportLoad() {
     NodeId holder = view.any(random);
     Load load = new Load(random.nextInt(9), 8, random.nextLong(MILLI), MILLI);
     chosen.onLoad(view.nowNanos(), MODEL, holder, load);

@@ -15,21 +15,25 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs {@link DecisionCost} in JVMs of its own and says what came of it. */
+/** Runs {@link DecisionCost} in forked JVMs and converts the results to figures. */
 public final class DecisionCosts {
   private static final double MOST_MICROS = 3;
   private static final String ALLOCATED = "gc.alloc.rate.norm";
 
   private DecisionCosts() {}
 
-  /** How it measures. */
+  /** Returns the lines that describe the method. */
   public static List<String> method() {
     return List.of(
         "decision: hot_cold alone on one thread, JMH, 100 and 1,000 holders; route: the decision;",
-        "  cycle: with what is told of it and of two holders' loads; idle: one tick.");
+        "  cycle: the decision, its onSent callback and two load reports; idle: one tick.");
   }
 
-  /** Measures, for a minute or two; {@link IllegalStateException} where that failed. */
+  /**
+   * Runs JMH, which takes one to two minutes.
+   *
+   * @throws IllegalStateException if the run fails
+   */
   public static List<Figure> measure(boolean quick) {
     ChainedOptionsBuilder options =
         new OptionsBuilder()
@@ -46,18 +50,18 @@ public final class DecisionCosts {
     try {
       return figures(new Runner(options.build()).run());
     } catch (RunnerException e) {
-      throw new IllegalStateException("the decision's cost was not measured: " + e, e);
+      throw new IllegalStateException("the JMH run of DecisionCost failed: " + e, e);
     }
   }
 
   private static List<Figure> figures(Collection<RunResult> results) {
     List<Figure> figures = new ArrayList<>();
     for (RunResult result : results) {
-      String what = result.getPrimaryResult().getLabel();
-      String name = what + "_" + result.getParams().getParam("holders");
+      String label = result.getPrimaryResult().getLabel();
+      String name = label + "_" + result.getParams().getParam("holders");
       double micros = result.getPrimaryResult().getScore();
       figures.add(
-          what.equals("idle")
+          label.equals("idle")
               ? Figure.reported(name + "_us", micros)
               : Figure.required(name + "_us", micros, MOST_MICROS));
       result.getSecondaryResults().values().stream()

@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/** A mesh in which all nodes hold the model, each with another load and distance. */
+/** A cluster view in which all nodes hold the model, with varying loads and distances. */
 final class ManyHolders implements ClusterView {
   private static final long MILLI = 1_000_000;
 
@@ -41,7 +41,7 @@ final class ManyHolders implements ClusterView {
     this.holders = new Holders(new TreeMap<>(Collections.singletonMap(1L, ids)));
   }
 
-  /** One of the holders. */
+  /** Returns a random holder. */
   NodeId any(RandomGenerator random) {
     return ids.get(random.nextInt(ids.size()));
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a routing decision costs in time and allocation, as a part of {@code deploy/bench hop}.
+ * Measures the time and allocation of a routing decision, as part of {@code deploy/bench hop}.
  * Start reading at {@link io.rhizome.it.bench.decision.DecisionCost}.
  */
 @NullMarked

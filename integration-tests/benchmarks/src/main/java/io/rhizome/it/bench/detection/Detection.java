@@ -8,15 +8,15 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * How one outage was noticed by the nodes that ran all the while, and were back from an outage of
- * their own for {@link PlannedOutage#RETURN} when it began; seconds from its begin, {@link
- * PlannedOutage#LENGTH} for what was not noticed before its end.
+ * The detection times of one outage, in seconds from its start. An event that did not occur during
+ * the outage counts as {@link PlannedOutage#LENGTH}. The observers are the nodes that ran
+ * throughout the outage and for {@link PlannedOutage#RETURN} before it.
  *
- * @param firstSuspected by the first of them
- * @param allSuspected by the last of them; whoever saw it dead at once had its suspicion then
- * @param firstDead by the first of them
- * @param allDead by the last of them
- * @param missedBy those of them that did not see it dead
+ * @param firstSuspected the time until the first observer suspected the victim
+ * @param allSuspected the time until every observer suspected the victim or declared it dead
+ * @param firstDead the time until the first observer declared it dead
+ * @param allDead the time until every observer declared it dead
+ * @param missedBy the observers that did not declare it dead
  */
 record Detection(
     double firstSuspected,
@@ -30,17 +30,17 @@ record Detection(
       PlannedOutage outage,
       int nodes,
       List<PlannedOutage> schedule,
-      Collection<StatusObservation> notices) {
+      Collection<StatusObservation> observations) {
     double[] suspected = new double[nodes + 1];
     double[] dead = new double[nodes + 1];
     Arrays.fill(suspected, LIMIT_SECONDS);
     Arrays.fill(dead, LIMIT_SECONDS);
-    for (StatusObservation notice : notices) {
-      double seconds = (notice.atNanos() - outage.atNanos()) / 1e9;
+    for (StatusObservation observation : observations) {
+      double seconds = (observation.atNanos() - outage.atNanos()) / 1e9;
       boolean inTime = seconds >= 0 && seconds < LIMIT_SECONDS;
-      if (inTime && notice.subject() == outage.victim() && notice.kind() != Kind.JOINED) {
-        double[] first = notice.kind() == Kind.DIED ? dead : suspected;
-        first[notice.observer()] = Math.min(first[notice.observer()], seconds);
+      if (inTime && observation.subject() == outage.victim() && observation.kind() != Kind.JOINED) {
+        double[] first = observation.kind() == Kind.DIED ? dead : suspected;
+        first[observation.observer()] = Math.min(first[observation.observer()], seconds);
       }
     }
     List<Integer> survivors = new ArrayList<>();
@@ -69,18 +69,19 @@ record Detection(
                     && other.endNanos() + PlannedOutage.RETURN.toNanos() > during.atNanos());
   }
 
-  /** Deaths of nodes that ran, as some node saw them. */
-  static long falseDeaths(List<PlannedOutage> schedule, Collection<StatusObservation> notices) {
-    return notices.stream()
-        .filter(notice -> notice.kind() == Kind.DIED && notice.atNanos() >= 0)
+  /** Counts the observations that declared a running node dead. */
+  static long falseDeaths(
+      List<PlannedOutage> schedule, Collection<StatusObservation> observations) {
+    return observations.stream()
+        .filter(observation -> observation.kind() == Kind.DIED && observation.atNanos() >= 0)
         .filter(
-            notice ->
+            observation ->
                 schedule.stream()
                     .noneMatch(
                         outage ->
-                            outage.victim() == notice.subject()
-                                && notice.atNanos() >= outage.atNanos()
-                                && notice.atNanos()
+                            outage.victim() == observation.subject()
+                                && observation.atNanos() >= outage.atNanos()
+                                && observation.atNanos()
                                     < outage.endNanos() + PlannedOutage.GAP.toNanos()))
         .count();
   }

@@ -22,26 +22,26 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node that gossips and does nothing else: {@code NUMBER NODES FIRST_PORT BOOT_EPOCH}. Node i,
- * from 1, is on the i-th port of loopback; all have the settings that ship. Prints what it notices,
- * {@code NANOS_SINCE_1970 KIND NUMBER}, and ends when its standard input does. Its signatures are
- * hashes, which is enough among the honest.
+ * A gossip-only node with the default settings: {@code NUMBER NODES FIRST_PORT BOOT_EPOCH}. Nodes
+ * are numbered from 1 and use consecutive loopback ports. Prints membership events as {@code
+ * NANOS_SINCE_1970 KIND NUMBER} and exits when standard input closes. Hashes replace signatures,
+ * because all nodes are trusted.
  */
 final class GossipProcess {
   private static final int SEEDS = 3;
 
   private GossipProcess() {}
 
-  /** What is noticed of another node. */
+  /** An observed status change of another node. */
   public enum Kind {
-    /** It is new, or back. */
+    /** The node joined or rejoined. */
     JOINED,
-    /** It missed its probes. */
+    /** The node missed its probes. */
     SUSPECTED,
-    /** It did not refute. */
+    /** The node did not refute the suspicion. */
     DIED;
 
-    /** What an event says of another node; null where it says none of these. */
+    /** Returns the kind of the event, or null for any other event. */
     public static @Nullable Kind of(SwimEvent event) {
       if (event instanceof SwimEvent.Joined) {
         return JOINED;
@@ -52,7 +52,7 @@ final class GossipProcess {
     }
   }
 
-  /** See the class. */
+  /** Runs the node until standard input closes. */
   public static void main(String[] args) throws IOException {
     int number = Integer.parseInt(args[0]);
     int nodes = Integer.parseInt(args[1]);

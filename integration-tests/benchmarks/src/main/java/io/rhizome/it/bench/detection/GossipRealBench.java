@@ -18,7 +18,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
-/** Whether the simulation of gossip tells the truth: the same outages, real and simulated. */
+/** Validates the gossip simulation by applying the same outages to real and simulated nodes. */
 public final class GossipRealBench implements Benchmark {
   private static final int NODES = 24;
   private static final int FIRST_PORT = 24_100;
@@ -32,10 +32,10 @@ public final class GossipRealBench implements Benchmark {
   private final int kills;
   private final int stops;
 
-  /** One step of the schedule. */
+  /** The start or end of an outage. */
   private record Step(long atNanos, PlannedOutage outage, boolean begins) {}
 
-  /** One of {@link Detection}'s times. */
+  /** A named time of a {@link Detection}. */
   private record Measure(String name, ToDoubleFunction<Detection> value) {}
 
   private static final List<Measure> MEASURES =
@@ -59,15 +59,16 @@ public final class GossipRealBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-    %d processes on loopback that gossip and do nothing else, with the settings that ship
-    (-Xmx64m, C1 only, serial collector). Every %d s one of them, drawn by chance, is gone for
-    %d s: %d times killed and started again with the next boot epoch, %d times stopped by SIGSTOP
-    and continued. Of each outage: seconds until the first and the last of the others see it
-    suspected and dead, by wall time; of those others that run all the while, and were back from
-    an outage of their own for %d s when it began. Detection is that the last of them sees it
-    dead. The simulation runs the same classes, settings and outages, %d times with as many
-    seeds, pooled; its network adds some milliseconds. median_ratio, p90_ratio: detection, real
-    over simulated, all outages together; required within 10%% (not with --quick).\
+    %d gossip-only processes run on loopback with the default settings (-Xmx64m, C1 only,
+    serial collector). Every %d s, a random node fails for %d s: %d times by a kill and a
+    restart with the next boot epoch, %d times by SIGSTOP and SIGCONT.
+    Each outage records the wall-clock time until the first and the last observer suspect the
+    node and declare it dead. Observers are the nodes that run throughout the outage and for
+    %d s before it. Detection is complete when the last observer declares the node dead.
+    The simulation runs the same classes, settings and outages with %d seeds, pooled. Its
+    network adds a few milliseconds.
+    median_ratio, p90_ratio: real / simulated detection time over all outages. Both must be
+    within 10%% of 1, except with --quick.
     """
         .formatted(
             NODES,
@@ -87,12 +88,12 @@ public final class GossipRealBench implements Benchmark {
     List<Detection> simulated = new ArrayList<>();
     long simulatedFalse = 0;
     for (int seed = 1; seed <= SIMULATIONS; seed++) {
-      List<StatusObservation> notices = SimulatedMesh.run(seed, NODES, schedule);
-      simulated.addAll(detections(schedule, notices));
-      simulatedFalse += Detection.falseDeaths(schedule, notices);
+      List<StatusObservation> observations = SimulatedMesh.run(seed, NODES, schedule);
+      simulated.addAll(detections(schedule, observations));
+      simulatedFalse += Detection.falseDeaths(schedule, observations);
     }
-    List<StatusObservation> notices = inReality(schedule);
-    List<Detection> real = detections(schedule, notices);
+    List<StatusObservation> observations = runRealMesh(schedule);
+    List<Detection> real = detections(schedule, observations);
     System.out.print(table(real, simulated));
     List<Figure> figures = new ArrayList<>();
     figures.add(ratio("median_ratio", real, simulated, Detection::allDead, 0.5));
@@ -102,12 +103,12 @@ public final class GossipRealBench implements Benchmark {
     figures.add(Figure.reported("first_s", quantile(real, Detection::firstSuspected, 0.5)));
     figures.add(
         Figure.counted("missed", real.stream().mapToInt(one -> one.missedBy().size()).sum()));
-    figures.add(Figure.counted("false_deaths", Detection.falseDeaths(schedule, notices)));
+    figures.add(Figure.counted("false_deaths", Detection.falseDeaths(schedule, observations)));
     figures.add(Figure.counted("simulated_false_deaths", simulatedFalse));
     return new Result(name(), method(), quick, SEED, figures, rows(schedule, real, simulated));
   }
 
-  private List<StatusObservation> inReality(List<PlannedOutage> schedule)
+  private List<StatusObservation> runRealMesh(List<PlannedOutage> schedule)
       throws IOException, InterruptedException {
     List<Step> steps = new ArrayList<>();
     for (PlannedOutage outage : schedule) {
@@ -137,8 +138,10 @@ public final class GossipRealBench implements Benchmark {
   }
 
   private static List<Detection> detections(
-      List<PlannedOutage> schedule, List<StatusObservation> notices) {
-    return schedule.stream().map(outage -> Detection.of(outage, NODES, schedule, notices)).toList();
+      List<PlannedOutage> schedule, List<StatusObservation> observations) {
+    return schedule.stream()
+        .map(outage -> Detection.of(outage, NODES, schedule, observations))
+        .toList();
   }
 
   private Figure ratio(
@@ -153,7 +156,7 @@ public final class GossipRealBench implements Benchmark {
         : new Figure(name, ratio, RATIO_AT_MOST, RATIO_AT_LEAST, Figure.Form.MEASURE);
   }
 
-  /** The smallest value that at least that share of them does not exceed. */
+  /** Returns the nearest-rank quantile. */
   private static double quantile(
       List<Detection> of, ToDoubleFunction<Detection> value, double share) {
     double[] sorted = of.stream().mapToDouble(value).sorted().toArray();

@@ -8,30 +8,30 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * One node is gone for {@link #LENGTH}.
+ * An outage of one node that lasts {@link #LENGTH}.
  *
- * @param atNanos from the start of the schedule
- * @param victim which node, from 1
- * @param kind how
+ * @param atNanos the start, relative to the start of the schedule
+ * @param victim the node number, starting at 1
+ * @param kind the type of failure
  */
 record PlannedOutage(long atNanos, int victim, Kind kind) {
-  /** Longer than any detection takes. */
+  /** The duration of an outage, chosen to exceed the detection time. */
   static final Duration LENGTH = Duration.ofSeconds(14);
 
-  /** From one outage to the next. */
+  /** The interval between the starts of consecutive outages. */
   static final Duration GAP = Duration.ofSeconds(12);
 
-  /** A process that was started again is taken to have its wits together after so long. */
+  /** The time after an outage until the node counts as an observer again. */
   static final Duration RETURN = Duration.ofSeconds(15);
 
-  /** A node that is back is left in peace for so long. */
-  private static final Duration PEACE = Duration.ofSeconds(20);
+  /** The minimum time between two outages of the same node. */
+  private static final Duration COOLDOWN = Duration.ofSeconds(20);
 
-  /** What happens to the victim. */
+  /** The type of failure. */
   enum Kind {
-    /** Killed, and started again with the next boot epoch. */
+    /** The node is killed and restarted with the next boot epoch. */
     KILL,
-    /** Stopped by a signal, and continued. */
+    /** The node receives SIGSTOP and later SIGCONT. */
     STOP
   }
 
@@ -39,7 +39,7 @@ record PlannedOutage(long atNanos, int victim, Kind kind) {
     return atNanos + LENGTH.toNanos();
   }
 
-  /** That many outages of each kind, in random order, of random nodes. */
+  /** Schedules the outages in random order, with random victims. */
   static List<PlannedOutage> schedule(Random random, int nodes, int kills, int stops) {
     List<Kind> kinds = new ArrayList<>(Collections.nCopies(kills, Kind.KILL));
     kinds.addAll(Collections.nCopies(stops, Kind.STOP));
@@ -53,7 +53,7 @@ record PlannedOutage(long atNanos, int victim, Kind kind) {
         victim = 1 + random.nextInt(nodes);
       }
       PlannedOutage outage = new PlannedOutage(at, victim, kind);
-      freeNanos[victim] = outage.endNanos() + PEACE.toNanos();
+      freeNanos[victim] = outage.endNanos() + COOLDOWN.toNanos();
       outages.add(outage);
     }
     return outages;

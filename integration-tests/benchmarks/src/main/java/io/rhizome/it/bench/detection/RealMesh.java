@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** {@link GossipProcess}es on loopback. For one thread. */
+/** Runs {@link GossipProcess} nodes on loopback. Not thread-safe. */
 final class RealMesh implements AutoCloseable {
-  private static final Duration MEETING_LIMIT = Duration.ofMinutes(3);
+  private static final Duration CONVERGENCE_LIMIT = Duration.ofMinutes(3);
 
   private final int nodes;
   private final int firstPort;
@@ -28,7 +28,7 @@ final class RealMesh implements AutoCloseable {
   private final int[] epochs;
   private final Queue<Seen> seen = new ConcurrentLinkedQueue<>();
 
-  /** Nanoseconds since 1970. */
+  /** An observation with a timestamp in nanoseconds since 1970. */
   private record Seen(long atNanos, int observer, Kind kind, int subject) {}
 
   private RealMesh(int nodes, int firstPort) {
@@ -38,7 +38,7 @@ final class RealMesh implements AutoCloseable {
     this.epochs = new int[nodes + 1];
   }
 
-  /** Starts that many, on as many ports, and returns when all know each other. */
+  /** Starts the nodes on consecutive ports and waits until membership converges. */
   static RealMesh start(int nodes, int firstPort) throws IOException {
     RealMesh mesh = new RealMesh(nodes, firstPort);
     try {
@@ -46,8 +46,8 @@ final class RealMesh implements AutoCloseable {
         mesh.launch(node);
       }
       Awaitility.await("all nodes to know each other")
-          .atMost(MEETING_LIMIT)
-          .until(() -> mesh.meetings() == nodes * (nodes - 1));
+          .atMost(CONVERGENCE_LIMIT)
+          .until(() -> mesh.countJoinedPairs() == nodes * (nodes - 1));
       return mesh;
     } catch (IOException | RuntimeException e) {
       mesh.close();
@@ -55,7 +55,7 @@ final class RealMesh implements AutoCloseable {
     }
   }
 
-  private int meetings() {
+  private int countJoinedPairs() {
     return (int)
         seen.stream()
             .filter(one -> one.kind() == Kind.JOINED)
@@ -98,12 +98,12 @@ final class RealMesh implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // It was killed while it wrote.
+      // The process was killed while writing.
       System.err.println("node " + node + ": " + e.getMessage());
     }
   }
 
-  /** Null for a line that is not a notice, as a log's. */
+  /** Parses an observation. Returns null for other output, such as log lines. */
   private static @Nullable Seen parse(int node, String line) {
     String[] words = line.split(" ", -1);
     if (words.length != 3 || !words[0].chars().allMatch(Character::isDigit)) {
@@ -141,18 +141,18 @@ final class RealMesh implements AutoCloseable {
     }
   }
 
-  /** What was noticed since that moment. */
+  /** Returns the observations made since {@code start}. */
   List<StatusObservation> since(Instant start) {
     long startNanos = start.getEpochSecond() * 1_000_000_000L + start.getNano();
-    List<StatusObservation> notices = new ArrayList<>();
+    List<StatusObservation> observations = new ArrayList<>();
     for (Seen one : seen) {
       if (one.atNanos() >= startNanos) {
-        notices.add(
+        observations.add(
             new StatusObservation(
                 one.atNanos() - startNanos, one.observer(), one.kind(), one.subject()));
       }
     }
-    return notices;
+    return observations;
   }
 
   @Override
@@ -165,7 +165,7 @@ final class RealMesh implements AutoCloseable {
     try {
       for (Process process : processes) {
         if (process != null && !process.waitFor(5, TimeUnit.SECONDS)) {
-          System.err.println("process " + process.pid() + " does not end");
+          System.err.println("process " + process.pid() + " did not exit");
         }
       }
     } catch (InterruptedException e) {

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 
-/** The same nodes, the same settings, the same outages, under virtual time. */
+/** The counterpart of {@link RealMesh} in virtual time. */
 final class SimulatedMesh {
   private static final Duration SETTLING = Duration.ofSeconds(30);
 
   private final Simulation simulation;
   private final Map<Integer, SimNode> nodes = new LinkedHashMap<>();
   private final Map<NodeId, Integer> numbers = new LinkedHashMap<>();
-  private final List<StatusObservation> notices = new ArrayList<>();
+  private final List<StatusObservation> observations = new ArrayList<>();
   private long startNanos;
 
   private record Step(long atNanos, Runnable action) {}
@@ -30,14 +30,14 @@ final class SimulatedMesh {
   private SimulatedMesh(long seed) {
     simulation = new Simulation(seed, GossipConfig.defaults());
     simulation.withoutTrace();
-    simulation.onEvent(this::note);
+    simulation.onEvent(this::recordEvent);
   }
 
-  /** What is noticed while a schedule runs. */
+  /** Runs the schedule and returns the observations. */
   static List<StatusObservation> run(long seed, int nodes, List<PlannedOutage> schedule) {
     SimulatedMesh mesh = new SimulatedMesh(seed);
     mesh.run(nodes, schedule);
-    return mesh.notices;
+    return mesh.observations;
   }
 
   private void run(int count, List<PlannedOutage> schedule) {
@@ -86,13 +86,13 @@ final class SimulatedMesh {
     }
   }
 
-  private void note(SimNode observer, SwimEvent event) {
+  private void recordEvent(SimNode observer, SwimEvent event) {
     Kind kind = Kind.of(event);
     Integer from = numbers.get(observer.id());
     if (kind != null && event instanceof SwimEvent.OfMember about && from != null) {
       Integer of = numbers.get(about.id());
       if (of != null && startNanos > 0) {
-        notices.add(new StatusObservation(simulation.nowNanos() - startNanos, from, kind, of));
+        observations.add(new StatusObservation(simulation.nowNanos() - startNanos, from, kind, of));
       }
     }
   }

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 
 /**
- * When requests of several kinds should be sent: each kind a Poisson process of its own, all
- * together in the order of time. Immutable.
+ * The sorted send times of several kinds of requests. Each kind is an independent Poisson process.
+ * Immutable.
  */
 final class ArrivalSchedule {
   private final long[] nanos;
@@ -18,10 +18,10 @@ final class ArrivalSchedule {
   }
 
   /**
-   * Draws them.
+   * Generates a schedule.
    *
+   * @param lengthNanos the exclusive upper bound of the send times
    * @param perSecond the rate of each kind
-   * @param lengthNanos no request is sent at or after that
    */
   static ArrivalSchedule poisson(RandomGenerator random, long lengthNanos, double... perSecond) {
     double total = Arrays.stream(perSecond).sum();
@@ -42,7 +42,7 @@ final class ArrivalSchedule {
     return new ArrivalSchedule(Arrays.copyOf(nanos, count), Arrays.copyOf(kinds, count));
   }
 
-  /** A sum of Poisson processes is one; each of its events is of a kind by the kind's share. */
+  /** Picks a kind in proportion to its rate. A sum of Poisson processes is a Poisson process. */
   private static int kind(double point, double... perSecond) {
     double below = 0;
     for (int i = 0; i < perSecond.length - 1; i++) {
@@ -62,12 +62,12 @@ final class ArrivalSchedule {
     return nanos.length;
   }
 
-  /** When request {@code i} should be sent, in nanoseconds from the start. */
+  /** Returns the send time of request {@code i}, in nanoseconds from the start. */
   long nanos(int i) {
     return nanos[i];
   }
 
-  /** Of which kind it is, counted from 0. */
+  /** Returns the zero-based kind of request {@code i}. */
   int kind(int i) {
     return kinds[i];
   }

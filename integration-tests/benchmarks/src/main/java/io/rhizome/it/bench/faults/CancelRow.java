@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /**
- * Requests are cancelled in mid-flight, most of them queued and the rest running, for 500 ms each:
- * long enough to tell the two apart. A request leaks if it is still in flight when it should not
- * be: a queued one 100 ms after its cancellation, a running one 100 ms after its run.
+ * Cancels requests in flight, most of them queued and the rest running. An execution takes 500 ms,
+ * which is long enough to distinguish the two. A queued request leaks if it remains 100 ms after
+ * its cancellation. A running request leaks if it remains 100 ms after its execution.
  */
 final class CancelRow implements FaultsRow {
   private static final String MODEL = "timer-cancel";
@@ -32,7 +32,7 @@ final class CancelRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 
@@ -42,14 +42,17 @@ final class CancelRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "%,d requests for a model of %d ms, %d at a time, all cancelled 10 to 200 ms later; leaked:"
-            .formatted(wanted(scale), SERVICE_MILLIS, AT_ONCE),
-        "in flight at a holder beyond its workers %d ms later, or at all %d ms after the runs"
-            .formatted(GRACE_MILLIS, GRACE_MILLIS));
+    return """
+        %,d requests to a %d ms model, %d at a time, are cancelled after 10 to 200 ms.
+        leaked: requests in excess of a holder's workers %d ms after cancellation, plus any still
+        in flight %d ms after the executions end.
+        """
+        .formatted(wanted(scale), SERVICE_MILLIS, AT_ONCE, GRACE_MILLIS, GRACE_MILLIS)
+        .lines()
+        .toList();
   }
 
-  /** What came of one round. */
+  /** The request counts of one round. */
   private record Round(int cancelled, int otherwise, int queuedLeft, int runningLeft) {}
 
   @Override
@@ -60,17 +63,17 @@ final class CancelRow implements FaultsRow {
     int otherwise = 0;
     int queuedLeft = 0;
     int runningLeft = 0;
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     try (Connection connection = Connection.open(mesh.entryPort(), 1).get(0)) {
       for (int i = 0; i < MOST_ROUNDS && cancelled < wanted(scale); i++) {
-        Round round = round(mesh, connection, random.nextLong(10, 200), complaints);
+        Round round = round(mesh, connection, random.nextLong(10, 200), errors);
         cancelled += round.cancelled;
         otherwise += round.otherwise;
         queuedLeft += round.queuedLeft;
         runningLeft += round.runningLeft;
       }
     }
-    complaints.lines().forEach(line -> System.out.println("  not cancelled: " + line));
+    errors.lines().forEach(line -> System.out.println("  not cancelled: " + line));
     return new Readings()
         .with("requests", cancelled + otherwise)
         .with("cancelled", cancelled)
@@ -80,7 +83,7 @@ final class CancelRow implements FaultsRow {
   }
 
   private static Round round(
-      FaultMesh mesh, Connection connection, long afterMillis, ErrorCounts complaints)
+      FaultMesh mesh, Connection connection, long afterMillis, ErrorCounts errors)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(MODEL, REQUEST_BYTES);
     List<PendingRequest> calls = new ArrayList<>();
@@ -96,10 +99,10 @@ final class CancelRow implements FaultsRow {
                     "standard",
                     System.nanoTime(),
                     call -> {
-                      if (call.ending() == RequestOutcome.CANCELLED) {
+                      if (call.outcome() == RequestOutcome.CANCELLED) {
                         cancelled.incrementAndGet();
                       } else {
-                        complaints.add(call.words());
+                        errors.add(call.error());
                       }
                       open.countDown();
                     }));
@@ -108,20 +111,20 @@ final class CancelRow implements FaultsRow {
     Thread.sleep(afterMillis);
     connection.execute(() -> calls.forEach(PendingRequest::cancel));
     if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(open.getCount() + " calls had no end for their client");
+      throw new IllegalStateException(open.getCount() + " calls did not complete");
     }
     Thread.sleep(GRACE_MILLIS);
-    int queued = left(mesh, mesh.stage().workers());
+    int queued = left(mesh, mesh.environment().workers());
     Thread.sleep(SERVICE_MILLIS);
     int running = left(mesh, 0);
     return new Round(cancelled.get(), AT_ONCE - cancelled.get(), queued, running);
   }
 
-  /** How many requests are in flight at the holders beyond so many at each. */
-  private static int left(FaultMesh mesh, int each) {
+  /** Sums the requests in flight in excess of {@code allowed} per holder. */
+  private static int left(FaultMesh mesh, int allowed) {
     int left = 0;
     for (int holder : FaultMesh.HOLDERS) {
-      left += Math.max(0, mesh.inFlight(holder) - each);
+      left += Math.max(0, mesh.inFlight(holder) - allowed);
     }
     return left;
   }

@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients of one node, each with one request under way, which is followed by the next at once: by
- * another request, not by the same one again. After a rejection a client waits for as long as it
- * was told, up to twice that (else all would come back together), after a failure for 10 ms.
+ * Closed-loop clients of one node. Each client keeps one request in flight and never retries. After
+ * a rejection it waits for one to two times the retry hint, so that clients do not return together.
+ * After a failure it waits for 10 ms.
  *
- * <p>A request that has not ended a second after its deadline is given up as failed. Methods are
- * for one thread.
+ * <p>A request that is still pending one second after its deadline counts as failed. Not
+ * thread-safe.
  */
 public final class ClosedLoop implements AutoCloseable {
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -27,7 +27,7 @@ public final class ClosedLoop implements AutoCloseable {
   private final byte[] request;
   private final String priority;
   private final List<String> nodes;
-  private final ErrorCounts complaints;
+  private final ErrorCounts errors;
   private final List<Connection> connections;
   private final List<Client> clients = new ArrayList<>();
   private final CountDownLatch stopped;
@@ -36,12 +36,12 @@ public final class ClosedLoop implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Starts.
+   * Starts the clients.
    *
-   * @param port of the node, on loopback
-   * @param nodes their names, as answers have them
-   * @param request encoded
-   * @param priority its class
+   * @param port the node's loopback port
+   * @param nodes the node names, as they appear in responses
+   * @param request the encoded request
+   * @param priority the priority class
    */
   public ClosedLoop(
       int port,
@@ -49,11 +49,11 @@ public final class ClosedLoop implements AutoCloseable {
       int clients,
       byte[] request,
       String priority,
-      ErrorCounts complaints) {
+      ErrorCounts errors) {
     this.request = request;
     this.priority = priority;
     this.nodes = nodes;
-    this.complaints = complaints;
+    this.errors = errors;
     this.stopped = new CountDownLatch(clients);
     this.answeredBy = new AtomicLongArray(nodes.size() + 1);
     int wanted = Math.max(FEWEST_CONNECTIONS, clients / CLIENTS_PER_CONNECTION);
@@ -64,28 +64,29 @@ public final class ClosedLoop implements AutoCloseable {
       client.connection.execute(client::next);
     }
     for (Connection connection : connections) {
-      List<Client> its = this.clients.stream().filter(c -> c.connection == connection).toList();
-      connection.repeat(() -> its.forEach(Client::abandonIfLate), SWEEP_NANOS);
+      List<Client> assigned =
+          this.clients.stream().filter(c -> c.connection == connection).toList();
+      connection.repeat(() -> assigned.forEach(Client::abandonIfLate), SWEEP_NANOS);
     }
   }
 
-  /** How many answers a node, counted from 1, has given so far. */
+  /** Returns the number of responses served by a node. Nodes are numbered from 1. */
   long answeredBy(int node) {
     return answeredBy.get(node);
   }
 
-  /** How many requests have ended so far. */
+  /** Returns the number of completed requests. */
   long ended() {
     return ended.get();
   }
 
-  /** Lets the requests under way end, and gives all that happened. */
+  /** Waits for the requests in flight and returns all outcomes. */
   public RequestWindow stop() throws InterruptedException {
     stopping = true;
     if (!stopped.await(STOP_MILLIS, TimeUnit.MILLISECONDS)) {
       throw new IllegalStateException(stopped.getCount() + " clients did not stop");
     }
-    return RequestWindow.of(clients.stream().map(client -> client.journal).toList());
+    return RequestWindow.of(clients.stream().map(client -> client.log).toList());
   }
 
   @Override
@@ -96,7 +97,7 @@ public final class ClosedLoop implements AutoCloseable {
 
   private final class Client {
     private final Connection connection;
-    private final RequestLog journal = new RequestLog();
+    private final RequestLog log = new RequestLog();
     private final int number;
     private @Nullable PendingRequest current;
 
@@ -116,23 +117,23 @@ public final class ClosedLoop implements AutoCloseable {
     private void onEnd(PendingRequest call) {
       current = null;
       int server = nodes.indexOf(call.servedBy()) + 1;
-      journal.add(call.startNanos(), System.nanoTime(), call.ending(), server);
+      log.add(call.startNanos(), System.nanoTime(), call.outcome(), server);
       ended.incrementAndGet();
-      if (call.ending() == RequestOutcome.ANSWERED) {
+      if (call.outcome() == RequestOutcome.ANSWERED) {
         answeredBy.incrementAndGet(server);
         next();
-      } else if (call.ending() == RequestOutcome.REJECTED) {
-        connection.schedule(this::next, told(call.hintMillis()));
+      } else if (call.outcome() == RequestOutcome.REJECTED) {
+        connection.schedule(this::next, jitteredNanos(call.hintMillis()));
       } else {
-        complaints.add(call.words());
+        errors.add(call.error());
         connection.schedule(this::next, FAILURE_PAUSE_NANOS);
       }
     }
 
-    /** Once to twice as long: which of that, depends on the client and on how often it was told. */
-    private long told(long millis) {
+    /** Scales the retry hint by 1 to 2, depending on the client number and its request count. */
+    private long jitteredNanos(long millis) {
       long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
-      double turn = (number + journal.count()) * 0.618034;
+      double turn = (number + log.count()) * 0.618034;
       return nanos + (long) (nanos * (turn - Math.floor(turn)));
     }
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A connection to a node's public port on loopback, and the one thread on which all its calls begin
- * and end. Any thread.
+ * A connection to a node's public port on loopback. All its calls run on one event loop.
+ * Thread-safe.
  */
 final class Connection implements AutoCloseable {
 
@@ -22,7 +22,7 @@ final class Connection implements AutoCloseable {
     channel = ClientChannels.to(port, loop);
   }
 
-  /** So many to that port, all of them standing: no request's time has their making in it. */
+  /** Opens connections and waits until they are ready, so that no latency includes setup. */
   static List<Connection> open(int port, int count) {
     List<Connection> connections = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -36,17 +36,17 @@ final class Connection implements AutoCloseable {
     return channel;
   }
 
-  /** Runs it on the connection's thread, soon. */
+  /** Runs the task on the event loop. */
   void execute(Runnable task) {
     loop.execute(task);
   }
 
-  /** Runs it on the connection's thread, later. */
+  /** Runs the task on the event loop after a delay. */
   void schedule(Runnable task, long delayNanos) {
     var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Runs it on the connection's thread again and again, until this is closed. */
+  /** Runs the task periodically on the event loop until the connection is closed. */
   void repeat(Runnable task, long periodNanos) {
     var unused = loop.scheduleAtFixedRate(task, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
   }

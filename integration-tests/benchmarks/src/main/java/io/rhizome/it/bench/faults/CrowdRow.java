@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Far more clients than the healthy holders have room for. */
+/** Loads healthy holders with far more clients than they can admit. */
 final class CrowdRow implements FaultsRow {
   private static final int CLIENTS = 2_048;
   private static final int REQUEST_BYTES = 4;
@@ -18,7 +18,7 @@ final class CrowdRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 
@@ -26,36 +26,39 @@ final class CrowdRow implements FaultsRow {
     return scale.seconds(60, 10);
   }
 
-  private static Duration warming(Scale scale) {
+  private static Duration warmUp(Scale scale) {
     return scale.seconds(10, 5);
   }
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "%d clients for %d s, all nodes well; what the same did in %d s before, while the nodes'"
-            .formatted(CLIENTS, length(scale).toSeconds(), warming(scale).toSeconds()),
-        "code was being compiled, is reported apart (cold)");
+    return """
+        %d clients load healthy nodes for %d s. A preceding run of %d s, during JIT compilation,
+        is reported separately as cold.
+        """
+        .formatted(CLIENTS, length(scale).toSeconds(), warmUp(scale).toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Readings cold = crowd(mesh, warming(scale));
+    Readings cold = crowd(mesh, warmUp(scale));
     Readings warm = crowd(mesh, length(scale));
     return warm.with("cold_failed", cold.of("failed")).with("cold_ejections", cold.of("ejections"));
   }
 
   private static Readings crowd(FaultMesh mesh, Duration length)
       throws IOException, InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     double before = mesh.counters().ejections();
     RequestWindow all;
-    try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, complaints)) {
+    try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, errors)) {
       Thread.sleep(length.toMillis());
       all = load.stop();
     }
     double ejections = mesh.counters().ejections() - before;
-    complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+    errors.lines().forEach(line -> System.out.println("  failed: " + line));
     return all.readings().with("ejections", ejections);
   }
 }

@@ -3,9 +3,9 @@ package io.rhizome.it.bench.faults;
 
 import java.util.concurrent.TimeUnit;
 
-/** When a request counts as one that the mesh did not end. */
+/** The latency above which the mesh has failed to enforce a request's deadline. */
 final class DeadlineOverrun {
-  /** Its deadline and 100 ms more. */
+  /** The deadline plus 100 ms. */
   static final long NANOS = TimeUnit.MILLISECONDS.toNanos(TimerRequest.DEADLINE_MILLIS + 100);
 
   private DeadlineOverrun() {}

@@ -12,14 +12,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A node's counters at one time, as {@code GET /metrics} has them.
+ * A snapshot of a node's counters from {@code GET /metrics}.
  *
- * @param lines of the answer
+ * @param lines the lines of the response
  */
 record EntryCounters(List<String> lines) {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  /** Asks the HTTP port on loopback. */
+  /** Scrapes the HTTP port on loopback. */
   static EntryCounters read(int port) throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
@@ -40,7 +40,11 @@ record EntryCounters(List<String> lines) {
     return sum("rhizome_hops_total");
   }
 
-  /** Over all labels; {@link IllegalStateException} where the node has no such counter. */
+  /**
+   * Sums a counter over all labels.
+   *
+   * @throws IllegalStateException if the node has no such counter
+   */
   private double sum(String name) {
     double[] values =
         lines.stream()

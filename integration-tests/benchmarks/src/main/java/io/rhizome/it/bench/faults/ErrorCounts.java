@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What failures said: how often each, numbers aside. Any thread. */
+/** Counts error messages, ignoring the numbers in them. Thread-safe. */
 public final class ErrorCounts {
   private static final int KEPT = 64;
   private static final int CHARACTERS = 200;
@@ -15,16 +15,16 @@ public final class ErrorCounts {
 
   private final ConcurrentSkipListMap<String, LongAdder> counts = new ConcurrentSkipListMap<>();
 
-  /** One more. */
-  public void add(String words) {
-    String line = words.replaceAll("[0-9]+(\\.[0-9]+)?", "#").replaceAll("\\s+", " ");
+  /** Counts one occurrence of a message. */
+  public void add(String message) {
+    String line = message.replaceAll("[0-9]+(\\.[0-9]+)?", "#").replaceAll("\\s+", " ");
     String key = line.substring(0, Math.min(CHARACTERS, line.length()));
     if (counts.containsKey(key) || counts.size() < KEPT) {
       counts.computeIfAbsent(key, k -> new LongAdder()).increment();
     }
   }
 
-  /** The most frequent ones, a line each. */
+  /** Returns the most frequent messages with their counts. */
   public List<String> lines() {
     return counts.entrySet().stream()
         .sorted(

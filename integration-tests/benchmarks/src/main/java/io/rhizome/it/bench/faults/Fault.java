@@ -3,10 +3,10 @@ package io.rhizome.it.bench.faults;
 
 import java.io.IOException;
 
-/** What befalls one holder, for a while. */
+/** A temporary fault of one holder. */
 enum Fault {
-  /** Gone, and started again. */
-  KILL(MeshEnvironment.PLAIN, "kill -9; then started again") {
+  /** The holder is killed and restarted. */
+  KILL(MeshEnvironment.PLAIN, "kill -9; then a restart") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) {
       mesh.node(holder).kill();
@@ -17,7 +17,7 @@ enum Fault {
       mesh.restart(holder);
     }
   },
-  /** Not running, its connections open. */
+  /** The holder is suspended while its connections stay open. */
   HANG(MeshEnvironment.PLAIN, "SIGSTOP; then SIGCONT") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
@@ -29,24 +29,24 @@ enum Fault {
       mesh.node(holder).resume();
     }
   },
-  /** Accepts and never answers. */
+  /** The holder accepts requests and never responds. */
   SILENT(
       MeshEnvironment.LINKS,
-      "its mesh port accepts and acknowledges, and no data comes from it; its gossip datagrams do") {
+      "its mesh port accepts and acknowledges but sends no data; gossip datagrams still pass") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
-      mesh.links().silence(holder, mesh.meshPort(holder));
+      mesh.network().silence(holder, mesh.meshPort(holder));
     }
 
     @Override
     void end(FaultMesh mesh, int holder) throws IOException, InterruptedException {
-      mesh.links().mend();
+      mesh.network().heal();
     }
   },
-  /** Runs take longer. */
+  /** Model executions take longer. */
   SLOW(
       MeshEnvironment.PLAIN,
-      "its runs take " + SlowRuns.FACTOR + " times as long; nothing else of it is slower") {
+      "its executions take " + SlowRuns.FACTOR + " times as long; nothing else is slowed") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException {
       mesh.slowRuns().orElseThrow().begin(mesh.node(holder));
@@ -60,55 +60,57 @@ enum Fault {
   /** The link from the entry works one way only. */
   ONE_WAY(
       MeshEnvironment.LINKS,
-      "no packet of the entry's reaches it; in every second round, none of its packets the entry") {
+      "packets between it and the entry are dropped in one direction, alternating by round") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
-      boolean there = round % 2 == 0;
-      mesh.links().cutOneWay(there ? FaultMesh.ENTRY : holder, there ? holder : FaultMesh.ENTRY);
+      boolean towardsHolder = round % 2 == 0;
+      mesh.network()
+          .cutOneWay(
+              towardsHolder ? FaultMesh.ENTRY : holder, towardsHolder ? holder : FaultMesh.ENTRY);
     }
 
     @Override
     void end(FaultMesh mesh, int holder) throws IOException, InterruptedException {
-      mesh.links().mend();
+      mesh.network().heal();
     }
   },
-  /** The link from the entry does not work; by way of the other holder it can be reached. */
+  /** The link from the entry node is cut. The other holder can act as a relay. */
   RELAY(
       MeshEnvironment.LINKS,
-      "no packet gets from it to the entry or back; the other holder reaches both") {
+      "all packets between it and the entry are dropped; the other holder reaches both") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
-      mesh.links().cut(FaultMesh.ENTRY, holder);
+      mesh.network().cut(FaultMesh.ENTRY, holder);
     }
 
     @Override
     void end(FaultMesh mesh, int holder) throws IOException, InterruptedException {
-      mesh.links().mend();
+      mesh.network().heal();
     }
   };
 
-  private final MeshEnvironment stage;
-  private final String what;
+  private final MeshEnvironment environment;
+  private final String description;
 
-  Fault(MeshEnvironment stage, String what) {
-    this.stage = stage;
-    this.what = what;
+  Fault(MeshEnvironment environment, String description) {
+    this.environment = environment;
+    this.description = description;
   }
 
-  /** What a mesh must run on for it. */
-  MeshEnvironment stage() {
-    return stage;
+  /** Returns the environment that this fault requires. */
+  MeshEnvironment environment() {
+    return environment;
   }
 
-  /** In a few words. */
-  String what() {
-    return what;
+  /** Returns a short description for the method text. */
+  String description() {
+    return description;
   }
 
-  /** It is there when this returns; how it sets in may depend on how often it was there before. */
+  /** Injects the fault, which is in effect on return. The variant may depend on the round. */
   abstract void begin(FaultMesh mesh, int holder, int round)
       throws IOException, InterruptedException;
 
-  /** It is over when this returns. */
+  /** Removes the fault before returning. */
   abstract void end(FaultMesh mesh, int holder) throws IOException, InterruptedException;
 }

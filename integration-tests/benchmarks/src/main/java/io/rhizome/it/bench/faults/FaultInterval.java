@@ -2,9 +2,9 @@
 package io.rhizome.it.bench.faults;
 
 /**
- * A time of trouble, on the {@link System#nanoTime()} scale.
+ * The interval affected by a fault, in {@link System#nanoTime()} values.
  *
- * @param from just before the fault was set off
- * @param to when it was over, and the mesh as it was before
+ * @param from the time just before the fault was injected
+ * @param to the time at which the mesh had recovered
  */
 record FaultInterval(long from, long to) {}

@@ -23,14 +23,13 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes: 1, the entry, which holds nothing, and 2 and 3, which hold a timer model. For one
- * thread.
+ * A mesh of three nodes. Node 1 is the entry node and holds no model. Nodes 2 and 3 hold a timer
+ * model. Not thread-safe.
  */
 final class FaultMesh implements MeshRow.Mesh {
   static final int ENTRY = 1;
   static final List<Integer> HOLDERS = List.of(2, 3);
 
-  /** The model's name. */
   static final String MODEL = "timer";
 
   private static final int NODES = 3;
@@ -40,41 +39,42 @@ final class FaultMesh implements MeshRow.Mesh {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
   private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(2);
-  private static final Duration LOOK = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final double FAIR_SHARE = 0.1;
 
-  private final MeshEnvironment stage;
+  private final MeshEnvironment environment;
   private final LocalMesh mesh;
   private final PortPlan ports;
-  private final @Nullable NamespaceNetwork links;
+  private final @Nullable NamespaceNetwork network;
   private final @Nullable SlowRuns slowRuns;
 
   private FaultMesh(
-      MeshEnvironment stage,
+      MeshEnvironment environment,
       LocalMesh mesh,
       PortPlan ports,
-      @Nullable NamespaceNetwork links,
+      @Nullable NamespaceNetwork network,
       @Nullable SlowRuns slowRuns) {
-    this.stage = stage;
+    this.environment = environment;
     this.mesh = mesh;
     this.ports = ports;
-    this.links = links;
+    this.network = network;
     this.slowRuns = slowRuns;
   }
 
-  /** Starts it; returns when the entry knows both holders. */
-  static FaultMesh found(Checkout checkout, MeshEnvironment stage)
+  /** Starts the mesh and waits until the entry node knows both holders. */
+  static FaultMesh found(Checkout checkout, MeshEnvironment environment)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
-    NamespaceNetwork links = stage == MeshEnvironment.LINKS ? NamespaceNetwork.open(NODES) : null;
+    NamespaceNetwork network =
+        environment == MeshEnvironment.LINKS ? NamespaceNetwork.open(NODES) : null;
     try {
       LocalMesh mesh = LocalMesh.found(checkout, NODES, List.of(), ports);
       try {
         SlowRuns slowRuns =
-            stage == MeshEnvironment.PLAIN && NativeLibrary.possible()
+            environment == MeshEnvironment.PLAIN && NativeLibrary.possible()
                 ? SlowRuns.build(checkout, mesh.directory())
                 : null;
-        FaultMesh made = new FaultMesh(stage, mesh, ports, links, slowRuns);
+        FaultMesh made = new FaultMesh(environment, mesh, ports, network, slowRuns);
         made.start();
         return made;
       } catch (Throwable e) {
@@ -83,8 +83,8 @@ final class FaultMesh implements MeshRow.Mesh {
         throw e;
       }
     } catch (Throwable e) {
-      if (links != null) {
-        links.close();
+      if (network != null) {
+        network.close();
       }
       throw e;
     }
@@ -92,8 +92,8 @@ final class FaultMesh implements MeshRow.Mesh {
 
   private void start() throws IOException, InterruptedException {
     for (int i = 1; i <= NODES; i++) {
-      if (links != null) {
-        mesh.node(i).runWithin(links.at(i));
+      if (network != null) {
+        mesh.node(i).runWithin(network.at(i));
       }
       if (slowRuns != null && i != ENTRY) {
         slowRuns.prepare(mesh.node(i));
@@ -102,23 +102,24 @@ final class FaultMesh implements MeshRow.Mesh {
     }
     mesh.awaitReady();
     awaitEntry("the members", () -> members() == NODES);
-    hold(MODEL, stage.serviceMillis());
+    hold(MODEL, environment.serviceMillis());
   }
 
   private void launch(int i) throws IOException {
-    List<String> words = new ArrayList<>(List.of("--set", "executor.workers=" + stage.workers()));
-    if (links != null) {
+    List<String> arguments =
+        new ArrayList<>(List.of("--set", "executor.workers=" + environment.workers()));
+    if (network != null) {
       List<String> seeds = new ArrayList<>();
       for (int j = 1; j <= NODES; j++) {
-        seeds.add(links.address(j) + ":" + ports.mesh(j));
+        seeds.add(network.address(j) + ":" + ports.mesh(j));
       }
-      words.addAll(List.of("--set", "mesh.bind=" + links.address(i)));
-      words.addAll(List.of("--set", "seeds=" + String.join(",", seeds)));
+      arguments.addAll(List.of("--set", "mesh.bind=" + network.address(i)));
+      arguments.addAll(List.of("--set", "seeds=" + String.join(",", seeds)));
     }
-    mesh.node(i).start(words.toArray(String[]::new));
+    mesh.node(i).start(arguments.toArray(String[]::new));
   }
 
-  /** Gives both holders one more timer model. */
+  /** Loads an additional timer model on both holders. */
   void hold(String model, int serviceMillis) throws IOException, InterruptedException {
     mesh.pushBuiltInAs(HOLDERS.get(0), model, "timer", "service_millis=" + serviceMillis);
     awaitEntry("the first holder of " + model, () -> holders(model) == 1);
@@ -145,7 +146,6 @@ final class FaultMesh implements MeshRow.Mesh {
         .sum();
   }
 
-  /** Something that may be so at last. */
   private interface Condition {
     boolean holds() throws IOException, InterruptedException;
   }
@@ -157,9 +157,8 @@ final class FaultMesh implements MeshRow.Mesh {
         .until(condition::holds);
   }
 
-  /** What a row of this mesh's stage is about. */
-  MeshEnvironment stage() {
-    return stage;
+  MeshEnvironment environment() {
+    return environment;
   }
 
   /** The entry's public port. */
@@ -182,59 +181,55 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** The network that the nodes are on. */
-  NamespaceNetwork links() {
-    if (links == null) {
-      throw new IllegalStateException("the stage " + stage + " has no network of its own");
+  NamespaceNetwork network() {
+    if (network == null) {
+      throw new IllegalStateException(
+          "the environment " + environment + " has no network namespaces");
     }
-    return links;
+    return network;
   }
 
-  /** Slows runs; empty where that cannot be done. */
+  /** Returns the slowdown injector, or empty if this mesh does not support one. */
   Optional<SlowRuns> slowRuns() {
     return Optional.ofNullable(slowRuns);
   }
 
-  /** Eight clients of the entry, with small requests of the standard class. */
-  ClosedLoop load(ErrorCounts complaints) {
-    return load(CLIENTS, SMALL_BYTES, complaints);
+  /** Starts eight clients that send small standard-class requests to the entry node. */
+  ClosedLoop load(ErrorCounts errors) {
+    return load(CLIENTS, SMALL_BYTES, errors);
   }
 
-  /** Clients of the entry, of the standard class. */
-  ClosedLoop load(int clients, int requestBytes, ErrorCounts complaints) {
+  /** Starts clients that send standard-class requests to the entry node. */
+  ClosedLoop load(int clients, int requestBytes, ErrorCounts errors) {
     byte[] request = TimerRequest.encode(MODEL, requestBytes);
-    return new ClosedLoop(entryPort(), names(), clients, request, "standard", complaints);
+    return new ClosedLoop(entryPort(), names(), clients, request, "standard", errors);
   }
 
-  /**
-   * Of the two holders, the one that answers more, over so long.
-   *
-   * @param load which runs
-   */
-  int busier(ClosedLoop load, Duration over) throws InterruptedException {
+  /** Returns the holder that serves more of the running load during the next {@code period}. */
+  int busier(ClosedLoop load, Duration period) throws InterruptedException {
     long[] before = HOLDERS.stream().mapToLong(load::answeredBy).toArray();
-    Thread.sleep(over.toMillis());
+    Thread.sleep(period.toMillis());
     long first = load.answeredBy(HOLDERS.get(0)) - before[0];
     long second = load.answeredBy(HOLDERS.get(1)) - before[1];
     return first >= second ? HOLDERS.get(0) : HOLDERS.get(1);
   }
 
   /**
-   * Waits until the entry uses all nodes again and both holders answer at least a tenth of what is
-   * answered, or for 30 s, of which this then tells.
-   *
-   * @param load which runs
+   * Waits until the entry node uses all nodes and each holder serves over a tenth of the running
+   * load. Prints diagnostics and returns after 30 s otherwise.
    */
   void settle(ClosedLoop load) throws IOException, InterruptedException {
     long[] before = HOLDERS.stream().mapToLong(load::answeredBy).toArray();
     try {
       Awaitility.await()
           .atMost(SETTLE_LIMIT)
-          .pollDelay(LOOK)
-          .pollInterval(LOOK)
+          .pollDelay(POLL_INTERVAL)
+          .pollInterval(POLL_INTERVAL)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
           .until(() -> bothAnswer(load, before) && members() == NODES);
     } catch (ConditionTimeoutException e) {
-      System.out.println("  (after " + SETTLE_LIMIT.toSeconds() + " s, not both holders answer)");
+      System.out.println(
+          "  (after " + SETTLE_LIMIT.toSeconds() + " s, the mesh has not recovered)");
       System.out.println(
           mesh.rhizome("explain", MODEL, "--node", mesh.node(ENTRY).address()).out());
     }
@@ -257,20 +252,20 @@ final class FaultMesh implements MeshRow.Mesh {
     return true;
   }
 
-  /** Starts a node again that does not run, and returns when it is ready. */
+  /** Restarts a stopped node and waits until it is ready. */
   void restart(int i) throws IOException, InterruptedException {
     launch(i);
     mesh.node(i).awaitReady(START_LIMIT);
     mesh.client(i).channel().resetConnectBackoff();
   }
 
-  /** SIGTERM: the node drains and ends, in a bounded time. */
+  /** Sends SIGTERM and waits a bounded time for the node to drain and exit. */
   void drain(int i) throws InterruptedException {
     mesh.node(i).terminate();
     mesh.node(i).awaitExit(STOP_LIMIT);
   }
 
-  /** How many requests a node says that it has in work or waiting. */
+  /** Returns the number of running and queued requests that a node reports. */
   int inFlight(int i) {
     return mesh.client(i)
         .admin(CALL_LIMIT)
@@ -278,12 +273,12 @@ final class FaultMesh implements MeshRow.Mesh {
         .getInFlight();
   }
 
-  /** What the entry's counters say. */
+  /** Reads the counters of the entry node. */
   EntryCounters counters() throws IOException, InterruptedException {
     return EntryCounters.read(mesh.node(ENTRY).httpPort());
   }
 
-  /** The compilers of all nodes, and of this process. */
+  /** Starts tracking the JIT compilers of all nodes and of this process. */
   JitActivity compilers() throws IOException {
     return new JitActivity(mesh.nodes().stream().map(NodeProcess::pid).toList());
   }
@@ -298,8 +293,8 @@ final class FaultMesh implements MeshRow.Mesh {
     try {
       mesh.close();
     } finally {
-      if (links != null) {
-        links.close();
+      if (network != null) {
+        network.close();
       }
     }
   }

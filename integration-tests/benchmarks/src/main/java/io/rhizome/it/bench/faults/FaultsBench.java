@@ -9,9 +9,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Whether every request ends well, whatever befalls the nodes that could answer it. */
+/** Measures errors and delays at clients while holders fail or are overloaded. */
 public final class FaultsBench extends MeshBenchmark<FaultMesh> {
-  /** In the order in which they run: rows of one stage after each other. */
+  /** The rows in execution order, grouped by environment. */
   private static final List<FaultsRow> ROWS =
       List.of(
           new OutageRow(Fault.KILL),
@@ -27,12 +27,12 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
           new SoakRow(),
           new OverloadRow());
 
-  /** Rows in which no client may see an error of any kind, and none may wait for long. */
+  /** The rows that allow no client errors and no long waits. */
   private static final String[] OUTAGES = {
     "kill", "hang", "silent", "slow", "one_way", "relay", "roll"
   };
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public FaultsBench(Scale scale) {
     super(scale, ROWS);
   }
@@ -44,57 +44,62 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
 
   @Override
   protected List<String> introduction() {
-    return List.of(
-        "Three nodes, each a process; node-1 is the entry and holds nothing, node-2 and node-3",
-        "hold a model of the engine timer: 10 ms, 4 workers each, unless said otherwise. Eight",
-        "closed-loop gRPC clients of the entry, requests of 4 bytes of tensor; the deadline of",
-        "2 s travels, but no client keeps it: a request that ends 100 ms later counts as endless.",
-        "No client retries; after an error it waits (10 ms, or as long as a rejection said) and",
-        "sends its next request. failed: errors of any kind, all rows with no other rule.",
-        "gap: the longest time between two answers that follow each other, over all clients,",
-        "from just before the fault until it is over and both holders answer again; the worst of",
-        "all rounds. slowest: of all requests under way in that time. silent, one_way, relay,",
-        "lossy and soak run in network namespaces around a router that drops packets. Rows:");
+    return """
+        Three nodes run as processes. node-1 is the entry and holds no model. node-2 and node-3
+        hold a timer model (10 ms, 4 workers each, unless stated otherwise). Eight closed-loop
+        gRPC clients send 4-byte tensors to the entry. They propagate a 2 s deadline but do not
+        enforce it, and never retry. After an error, a client waits 10 ms, or for the retry hint
+        of a rejection, and sends its next request.
+        endless: requests that end more than 100 ms after their deadline.
+        failed: errors of any kind, in all rows without a rule of their own.
+        gap: the longest time between consecutive responses across all clients, from just before
+        the fault until both holders respond again; maximum of all rounds.
+        slowest: the highest latency of the requests in flight during that time.
+        silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
+        that drops packets. Rows:
+        """
+        .lines()
+        .toList();
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closing(Findings findings) {
     return List.of(
-        found.none("failed", failures()),
-        found.atMost("gap_kill_ms", 250, "kill.gap_ms"),
-        found.atMost("gap_hang_ms", 500, "hang.gap_ms"),
-        found.atMost("gap_silent_ms", 500, "silent.gap_ms"),
-        found.atMost("gap_slow_ms", 500, "slow.gap_ms"),
-        found.atMost("gap_relay_ms", 500, "relay.gap_ms"),
-        found.atMost("gap_roll_ms", 250, "roll.gap_ms"),
-        found.atMost("lossy_share", 0.05, "lossy.share"),
-        found.none("ejected_healthy", "crowd.ejections", "overload.ejections"),
-        found.none("endless", endless()),
-        found.atMost("slowest_ms", 1_000, each("slowest_ms", OUTAGES).toArray(String[]::new)),
-        found.none("leaked", "cancel.leaked"),
-        found.atLeast("goodput", 0.95, "overload.goodput"),
-        found.atMost("p99_ratio", 1.5, "overload.p99_ratio"));
+        findings.none("failed", failures()),
+        findings.atMost("gap_kill_ms", 250, "kill.gap_ms"),
+        findings.atMost("gap_hang_ms", 500, "hang.gap_ms"),
+        findings.atMost("gap_silent_ms", 500, "silent.gap_ms"),
+        findings.atMost("gap_slow_ms", 500, "slow.gap_ms"),
+        findings.atMost("gap_relay_ms", 500, "relay.gap_ms"),
+        findings.atMost("gap_roll_ms", 250, "roll.gap_ms"),
+        findings.atMost("lossy_share", 0.05, "lossy.share"),
+        findings.none("ejected_healthy", "crowd.ejections", "overload.ejections"),
+        findings.none("endless", endless()),
+        findings.atMost("slowest_ms", 1_000, each("slowest_ms", OUTAGES).toArray(String[]::new)),
+        findings.none("leaked", "cancel.leaked"),
+        findings.atLeast("goodput", 0.95, "overload.goodput"),
+        findings.atMost("p99_ratio", 1.5, "overload.p99_ratio"));
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> further(Findings findings) {
     return List.of(
-        found.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
-        found.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),
-        found.atMost("reject_p99_ms", 20, "overload.reject_p99_ms"),
-        found.reported("reject_max_ms", "overload.reject_max_ms"),
-        found.reported("interactive_p99_ms", "overload.interactive_p99_ms"),
-        found.reported("interactive_shed", "overload.interactive_shed"),
-        found.reported("batch_p99_ms", "overload.batch_p99_ms"),
-        found.reported("batch_shed", "overload.batch_shed"),
-        found.reported("crowd_cold_failed", "crowd.cold_failed"),
-        found.reported("crowd_cold_ejections", "crowd.cold_ejections"),
-        found.reported("soak_requests", "soak.requests"),
-        found.reported("soak_failed", "soak.failed"),
-        found.reported("cancelled", "cancel.cancelled"));
+        findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
+        findings.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),
+        findings.atMost("reject_p99_ms", 20, "overload.reject_p99_ms"),
+        findings.reported("reject_max_ms", "overload.reject_max_ms"),
+        findings.reported("interactive_p99_ms", "overload.interactive_p99_ms"),
+        findings.reported("interactive_shed", "overload.interactive_shed"),
+        findings.reported("batch_p99_ms", "overload.batch_p99_ms"),
+        findings.reported("batch_shed", "overload.batch_shed"),
+        findings.reported("crowd_cold_failed", "crowd.cold_failed"),
+        findings.reported("crowd_cold_ejections", "crowd.cold_ejections"),
+        findings.reported("soak_requests", "soak.requests"),
+        findings.reported("soak_failed", "soak.failed"),
+        findings.reported("cancelled", "cancel.cancelled"));
   }
 
-  /** Names the readings that count failures. Requests rejected with a hint are none. */
+  /** Returns the readings that count as failures. Rejections under overload do not count. */
   private static String[] failures() {
     return Stream.of(
             each("failed", OUTAGES),

@@ -7,23 +7,23 @@ import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.Optional;
 
-/** One row of {@code deploy/bench faults}. Rows of one stage share a mesh. */
+/** A row of {@code deploy/bench faults}. Rows with the same environment share a mesh. */
 interface FaultsRow extends MeshRow<FaultMesh> {
-  /** The mesh that the row runs on. */
-  MeshEnvironment stage();
+  /** Returns the environment that the row requires. */
+  MeshEnvironment environment();
 
   @Override
   default Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return stage() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
+    return environment() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
   }
 
   @Override
   default MeshEnvironment kind(Scale scale) {
-    return stage();
+    return environment();
   }
 
   @Override
   default FaultMesh found(Checkout checkout, Scale scale) throws IOException, InterruptedException {
-    return FaultMesh.found(checkout, stage());
+    return FaultMesh.found(checkout, environment());
   }
 }

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The link to one holder loses packets and is slow, while requests are of 10 KB. What is sent to it
- * is what the entry sends to its peers, less what the other holder answers.
+ * Sends 10 KB requests while the link to one holder is lossy and slow. The attempts sent to that
+ * holder are computed as all attempts of the entry node minus the responses of the other holder.
  */
 final class LossyRow implements FaultsRow {
   private static final int LOSSY = 2;
@@ -18,7 +18,7 @@ final class LossyRow implements FaultsRow {
   private static final int REQUEST_BYTES = 10 * 1024;
   private static final double LOSS = 0.05;
   private static final String RATE = "2mbit";
-  private static final Duration TO_LEARN = Duration.ofSeconds(5);
+  private static final Duration ADAPTATION = Duration.ofSeconds(5);
 
   @Override
   public String name() {
@@ -26,7 +26,7 @@ final class LossyRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.LINKS;
   }
 
@@ -40,27 +40,30 @@ final class LossyRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "10 KB requests for %d s; then 5%% of the packets to and from one holder are lost and its"
-            .formatted(clean(scale).toSeconds()),
-        "link has 2 Mbit/s each way, for %d s to learn and %d s that count for its share"
-            .formatted(TO_LEARN.toSeconds(), lossy(scale).toSeconds()));
+    return """
+        Clients send 10 KB requests for %d s. Then one holder's link gets 5%% packet loss and 2
+        Mbit/s in each direction. After %d s to adapt, that holder's share of the attempts is
+        measured for %d s.
+        """
+        .formatted(clean(scale).toSeconds(), ADAPTATION.toSeconds(), lossy(scale).toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
-    try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, complaints)) {
+    ErrorCounts errors = new ErrorCounts();
+    try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, errors)) {
       mesh.settle(load);
       long start = System.nanoTime();
       Thread.sleep(clean(scale).toMillis());
       long from = System.nanoTime();
-      mesh.links().degrade(LOSSY, LOSS, RATE);
+      mesh.network().degrade(LOSSY, LOSS, RATE);
       double sent;
       double answered;
       long to;
       try {
-        Thread.sleep(TO_LEARN.toMillis());
+        Thread.sleep(ADAPTATION.toMillis());
         double hopsBefore = mesh.counters().hops();
         long cleanBefore = load.answeredBy(CLEAN);
         Thread.sleep(lossy(scale).toMillis());
@@ -68,15 +71,15 @@ final class LossyRow implements FaultsRow {
         answered = load.answeredBy(CLEAN) - cleanBefore;
         to = System.nanoTime();
       } finally {
-        mesh.links().mend();
+        mesh.network().heal();
       }
       RequestWindow all = load.stop();
-      complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+      errors.lines().forEach(line -> System.out.println("  failed: " + line));
       RequestWindow clean = all.span(start, from);
       RequestWindow lossy = all.span(from, to);
       System.out.printf(
           "  after %d s: %.0f attempts sent, %.0f answered by the clean holder%n",
-          TO_LEARN.toSeconds(), sent, answered);
+          ADAPTATION.toSeconds(), sent, answered);
       double cleanP99 = clean.quantileMillis(RequestOutcome.ANSWERED, 0.99);
       return lossy
           .readings()

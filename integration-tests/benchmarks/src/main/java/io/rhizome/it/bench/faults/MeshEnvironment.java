@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
-/** What a row's three nodes run on. Rows of one stage share the mesh, while it is well. */
+/**
+ * The network and capacity of a row's three nodes. Rows with the same environment share a mesh
+ * until one is aborted.
+ */
 enum MeshEnvironment {
-  /** Loopback; 4 workers a holder, 10 ms a run. */
+  /** Loopback, 4 workers per holder, 10 ms per execution. */
   PLAIN(4, 10),
-  /** A network of our own, which needs root; 4 workers a holder, 10 ms a run. */
+  /** Network namespaces (requires root), 4 workers per holder, 10 ms per execution. */
   LINKS(4, 10),
-  /** Loopback; 16 workers a holder, 20 ms a run. */
+  /** Loopback, 16 workers per holder, 20 ms per execution. */
   WIDE(16, 20);
 
   private final int workers;
@@ -18,17 +21,17 @@ enum MeshEnvironment {
     this.serviceMillis = serviceMillis;
   }
 
-  /** Of each node. */
+  /** Returns the number of workers per node. */
   int workers() {
     return workers;
   }
 
-  /** How long the model runs. */
+  /** Returns the execution time of the model. */
   int serviceMillis() {
     return serviceMillis;
   }
 
-  /** Requests a second that all holders together can answer. */
+  /** Returns the total capacity of the holders, in requests per second. */
   double capacity() {
     return FaultMesh.HOLDERS.size() * workers * 1e3 / serviceMillis;
   }

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A network of our own: host 1 is this machine's, the others are namespaces, each on a link of its
- * own to a router, which is a namespace too. All faults are the router's, so that no host sees more
- * of them than packets that do not come, or come late.
+ * A private network for fault injection. Host 1 is the current network namespace. Every other host
+ * and the router have their own namespaces, and each host has a link to the router. The router
+ * injects the faults, so hosts observe only lost or delayed packets.
  */
 public final class NamespaceNetwork implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -22,10 +22,10 @@ public final class NamespaceNetwork implements AutoCloseable {
   private static final List<String> TOOL_DIRECTORIES =
       List.of("/usr/sbin", "/sbin", "/usr/bin", "/bin");
 
-  /** Longer than an acknowledgement without data can be: 20 bytes of IP, 60 of TCP. */
+  /** Matches packets longer than the largest empty ACK: 20 bytes of IP and 60 of TCP header. */
   private static final String WITH_DATA = "81:";
 
-  /** A block of its own for each process (RFC 2544). */
+  /** The number of address blocks (RFC 2544). The process id selects one. */
   private static final int BLOCKS = 200;
 
   private final String prefix;
@@ -40,28 +40,28 @@ public final class NamespaceNetwork implements AutoCloseable {
     this.hosts = hosts;
   }
 
-  /** Why there can be none here; empty where there can. */
+  /** Returns the missing prerequisite, if any. */
   public static Optional<String> missing() throws IOException, InterruptedException {
     if (!Command.run(HERE, LIMIT, List.of("id", "-u")).out().strip().equals("0")) {
-      return Optional.of("networks of our own need root");
+      return Optional.of("network namespaces require root");
     }
     for (String tool : TOOLS) {
       if (TOOL_DIRECTORIES.stream().noneMatch(at -> Files.isExecutable(Path.of(at, tool)))) {
-        return Optional.of("there is no " + tool);
+        return Optional.of(tool + " is not installed");
       }
     }
     return Optional.empty();
   }
 
-  /** Makes it. */
+  /** Creates the namespaces and links. */
   public static NamespaceNetwork open(int hosts) throws IOException, InterruptedException {
-    NamespaceNetwork links = new NamespaceNetwork(hosts);
-    Runtime.getRuntime().addShutdownHook(links.atExit);
+    NamespaceNetwork network = new NamespaceNetwork(hosts);
+    Runtime.getRuntime().addShutdownHook(network.atExit);
     try {
-      links.build();
-      return links;
+      network.build();
+      return network;
     } catch (Throwable e) {
-      links.close();
+      network.close();
       throw e;
     }
   }
@@ -83,7 +83,7 @@ public final class NamespaceNetwork implements AutoCloseable {
           "%s link add %s type veth peer name %s netns %s".formatted(own, device, port, router()));
       script.add("%s addr add %s/30 dev %s".formatted(own, address(i), device));
       script.add("%s addr add %s/30 dev %s".formatted(router, gateway(i), port));
-      // Packets are lost and counted one by one, not in the batches that the kernel makes of them.
+      // Disable segmentation offload, so that packets are dropped and counted individually.
       script.add("%s link set %s up gso_max_segs 1".formatted(own, device));
       script.add("%s link set %s up gso_max_segs 1".formatted(router, port));
       script.add("%s route add %s0/24 via %s".formatted(own, block, gateway(i)));
@@ -108,28 +108,28 @@ public final class NamespaceNetwork implements AutoCloseable {
     return block + (4 * host + 2);
   }
 
-  /** The start of a command that shall run at that host; empty for host 1. */
+  /** Returns the prefix that runs a command on the host, which is empty for host 1. */
   public List<String> at(int host) {
     return host == 1 ? List.of() : List.of("ip", "netns", "exec", name(host));
   }
 
-  /** The host's TCP port goes on to accept connections and data, and no data comes from it. */
+  /** Drops the data that a TCP port sends. The port still accepts connections and data. */
   void silence(int host, int port) throws IOException, InterruptedException {
     drop("-p tcp -s %s --sport %d -m length --length %s".formatted(address(host), port, WITH_DATA));
   }
 
-  /** Nothing from one host gets to the other. */
+  /** Drops all packets in one direction. */
   void cutOneWay(int from, int to) throws IOException, InterruptedException {
     drop("-s %s -d %s".formatted(address(from), address(to)));
   }
 
-  /** Nothing gets from either host to the other. */
+  /** Drops all packets between two hosts. */
   public void cut(int a, int b) throws IOException, InterruptedException {
     cutOneWay(a, b);
     cutOneWay(b, a);
   }
 
-  /** Each packet to and from a host is lost with that chance, and the rest is slow, both ways. */
+  /** Applies a loss probability and a rate limit to a host's link, in both directions. */
   void degrade(int host, double loss, String rate) throws IOException, InterruptedException {
     String queue = " root tbf rate " + rate + " burst 8kb latency 300ms";
     shell(
@@ -141,12 +141,12 @@ public final class NamespaceNetwork implements AutoCloseable {
     drop("-s " + address(host) + chance);
   }
 
-  private void drop(String what) throws IOException, InterruptedException {
-    shell(List.of("ip netns exec %s iptables -A FORWARD %s -j DROP".formatted(router(), what)));
+  private void drop(String match) throws IOException, InterruptedException {
+    shell(List.of("ip netns exec %s iptables -A FORWARD %s -j DROP".formatted(router(), match)));
   }
 
   /** Undoes all faults. */
-  public void mend() throws IOException, InterruptedException {
+  public void heal() throws IOException, InterruptedException {
     List<String> script = new ArrayList<>();
     script.add("ip netns exec " + router() + " iptables -F FORWARD");
     for (int i = 2; i <= hosts; i++) {
@@ -167,7 +167,7 @@ public final class NamespaceNetwork implements AutoCloseable {
     remove();
   }
 
-  /** The far end of a link goes with its namespace, but only when the kernel comes to that. */
+  /** Deletes the local link explicitly, because the kernel cleans up namespaces asynchronously. */
   private void remove() {
     List<String> script = new ArrayList<>();
     script.add("ip link del " + prefix + " 2>/dev/null || true");
@@ -178,7 +178,7 @@ public final class NamespaceNetwork implements AutoCloseable {
     try {
       shell(script);
     } catch (IOException | IllegalStateException e) {
-      System.err.println("the network " + prefix + " is left: " + e.getMessage());
+      System.err.println("cannot remove the network " + prefix + ": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -10,10 +10,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Requests to one node that are sent when it is time for them, however the ones before fare. Their
- * latency counts from the time at which each should have been sent: a sender that is late, or a
- * connection that is stuck, does not hide it. One that has not ended a second after its deadline is
- * given up as failed.
+ * Sends requests to one node on a schedule, regardless of earlier outcomes. Latency counts from the
+ * scheduled send time, which avoids coordinated omission. A request that is still pending one
+ * second after its deadline counts as failed.
  */
 final class OpenLoop implements AutoCloseable {
   private static final int CONNECTIONS = 4;
@@ -23,21 +22,21 @@ final class OpenLoop implements AutoCloseable {
   private final List<Connection> connections;
   private final byte[] request;
   private final List<String> kinds;
-  private final ErrorCounts complaints;
+  private final ErrorCounts errors;
 
   /**
-   * Sends nothing yet.
+   * Connects to the node.
    *
-   * @param kinds the class of each kind of request
+   * @param kinds the priority class of each kind of request
    */
-  OpenLoop(int port, byte[] request, List<String> kinds, ErrorCounts complaints) {
+  OpenLoop(int port, byte[] request, List<String> kinds, ErrorCounts errors) {
     this.connections = Connection.open(port, CONNECTIONS);
     this.request = request;
     this.kinds = kinds;
-    this.complaints = complaints;
+    this.errors = errors;
   }
 
-  /** Sends them all, waits until they have ended, and gives what happened to each kind. */
+  /** Sends all requests, waits for them and returns the outcomes for each kind. */
   List<RequestWindow> run(ArrivalSchedule arrivals) throws InterruptedException {
     CountDownLatch open = new CountDownLatch(arrivals.count());
     List<Sender> senders = connections.stream().map(c -> new Sender(c, open)).toList();
@@ -50,22 +49,22 @@ final class OpenLoop implements AutoCloseable {
       sender.connection.execute(() -> sender.send(kind, at));
     }
     if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(open.getCount() + " requests had no end for their client");
+      throw new IllegalStateException(open.getCount() + " requests did not complete");
     }
-    List<RequestWindow> recordings = new ArrayList<>();
+    List<RequestWindow> windows = new ArrayList<>();
     for (int i = 0; i < kinds.size(); i++) {
       int kind = i;
-      recordings.add(RequestWindow.of(senders.stream().map(s -> s.journals.get(kind)).toList()));
+      windows.add(RequestWindow.of(senders.stream().map(s -> s.logs.get(kind)).toList()));
     }
-    return recordings;
+    return windows;
   }
 
-  /** What goes over one connection; all but the making, on its thread. */
+  /** Sends on one connection. Confined to its event loop after construction. */
   private final class Sender {
     private final Connection connection;
     private final CountDownLatch open;
-    private final List<RequestLog> journals = kinds.stream().map(kind -> new RequestLog()).toList();
-    private final Set<PendingRequest> underWay = new LinkedHashSet<>();
+    private final List<RequestLog> logs = kinds.stream().map(kind -> new RequestLog()).toList();
+    private final Set<PendingRequest> inFlight = new LinkedHashSet<>();
 
     Sender(Connection connection, CountDownLatch open) {
       this.connection = connection;
@@ -74,24 +73,24 @@ final class OpenLoop implements AutoCloseable {
     }
 
     void send(int kind, long at) {
-      underWay.add(
+      inFlight.add(
           PendingRequest.start(
-              connection, request, kinds.get(kind), at, call -> onEnd(call, journals.get(kind))));
+              connection, request, kinds.get(kind), at, call -> onEnd(call, logs.get(kind))));
     }
 
-    private void onEnd(PendingRequest call, RequestLog journal) {
-      underWay.remove(call);
-      journal.add(call.startNanos(), System.nanoTime(), call.ending(), 0);
-      if (call.ending() == RequestOutcome.FAILED) {
-        complaints.add(call.words());
+    private void onEnd(PendingRequest call, RequestLog log) {
+      inFlight.remove(call);
+      log.add(call.startNanos(), System.nanoTime(), call.outcome(), 0);
+      if (call.outcome() == RequestOutcome.FAILED) {
+        errors.add(call.error());
       }
       open.countDown();
     }
 
-    /** The oldest come first. */
+    /** Requests are ordered oldest first, so the scan stops at the first that is not late. */
     private void abandonLate() {
       long now = System.nanoTime();
-      for (PendingRequest call : List.copyOf(underWay)) {
+      for (PendingRequest call : List.copyOf(inFlight)) {
         if (!call.abandonIfLate(now)) {
           return;
         }

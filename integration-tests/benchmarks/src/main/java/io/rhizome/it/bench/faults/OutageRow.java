@@ -12,14 +12,14 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * One fault befalls the busier holder, again and again, under the load of eight clients.
+ * Repeatedly injects a fault into the busier holder, under the load of eight clients.
  *
- * <p>What counts is from just before the fault is set off until it is over and both holders answer
- * again. The gap is the longest time between two answers that follow each other, over all clients:
- * the first of them may lie before the fault. A request that was under way when it began, counts.
+ * <p>The measured interval starts just before the fault and ends when both holders respond again.
+ * It includes requests that were already in flight. The gap is the longest time between consecutive
+ * responses across all clients, and may start before the fault.
  */
 final class OutageRow implements FaultsRow {
-  private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration SAMPLE_PERIOD = Duration.ofMillis(500);
 
   private final Fault fault;
 
@@ -33,8 +33,8 @@ final class OutageRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
-    return fault.stage();
+  public MeshEnvironment environment() {
+    return fault.environment();
   }
 
   @Override
@@ -55,18 +55,18 @@ final class OutageRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return List.of(
-        "%d times, the busier holder: %s; for %d s"
-            .formatted(rounds(scale), fault.what(), length(scale).toSeconds()));
+        "%d faults of the busier holder (%s), %d s each"
+            .formatted(rounds(scale), fault.description(), length(scale).toSeconds()));
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
-    List<FaultInterval> spells = new ArrayList<>();
-    try (ClosedLoop load = mesh.load(complaints)) {
+    ErrorCounts errors = new ErrorCounts();
+    List<FaultInterval> intervals = new ArrayList<>();
+    try (ClosedLoop load = mesh.load(errors)) {
       mesh.settle(load);
       for (int round = 0; round < rounds(scale); round++) {
-        int victim = mesh.busier(load, LOOK);
+        int victim = mesh.busier(load, SAMPLE_PERIOD);
         long from = System.nanoTime();
         fault.begin(mesh, victim, round);
         try {
@@ -75,30 +75,30 @@ final class OutageRow implements FaultsRow {
           fault.end(mesh, victim);
         }
         mesh.settle(load);
-        spells.add(new FaultInterval(from, System.nanoTime()));
+        intervals.add(new FaultInterval(from, System.nanoTime()));
       }
-      return readings(load.stop(), spells, complaints);
+      return readings(load.stop(), intervals, errors);
     }
   }
 
   private static Readings readings(
-      RequestWindow all, List<FaultInterval> spells, ErrorCounts complaints) {
+      RequestWindow all, List<FaultInterval> intervals, ErrorCounts errors) {
     double gap = 0;
     double slowest = 0;
-    for (int round = 0; round < spells.size(); round++) {
-      RequestWindow spell = all.span(spells.get(round).from(), spells.get(round).to());
+    for (int round = 0; round < intervals.size(); round++) {
+      RequestWindow window = all.span(intervals.get(round).from(), intervals.get(round).to());
       System.out.printf(
           "  round %d, %.1f s: %d requests, %d failed, gap %.0f ms, slowest %.0f ms%n",
           round + 1,
-          (spells.get(round).to() - spells.get(round).from()) / 1e9,
-          spell.count(),
-          spell.count(RequestOutcome.FAILED) + spell.count(RequestOutcome.REJECTED),
-          spell.longestGapMillis(),
-          spell.slowestMillis());
-      gap = Math.max(gap, spell.longestGapMillis());
-      slowest = Math.max(slowest, spell.slowestMillis());
+          (intervals.get(round).to() - intervals.get(round).from()) / 1e9,
+          window.count(),
+          window.count(RequestOutcome.FAILED) + window.count(RequestOutcome.REJECTED),
+          window.longestGapMillis(),
+          window.slowestMillis());
+      gap = Math.max(gap, window.longestGapMillis());
+      slowest = Math.max(slowest, window.slowestMillis());
     }
-    complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+    errors.lines().forEach(line -> System.out.println("  failed: " + line));
     return all.readings().with("gap_ms", gap).with("slowest_ms", slowest);
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Twice what the holders can do arrives, a quarter of it interactive, the rest batch. */
+/** Offers twice the holders' capacity: one quarter interactive requests, the rest batch. */
 final class OverloadRow implements FaultsRow {
   private static final int REQUEST_BYTES = 4;
   private static final double INTERACTIVE_SHARE = 0.5;
@@ -28,7 +28,7 @@ final class OverloadRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.WIDE;
   }
 
@@ -36,11 +36,11 @@ final class OverloadRow implements FaultsRow {
     return scale.seconds(15, 10);
   }
 
-  private static Duration warming(Scale scale) {
+  private static Duration warmUp(Scale scale) {
     return scale.seconds(10, 5);
   }
 
-  private static int mostSpells(Scale scale) {
+  private static int maxWarmUps(Scale scale) {
     return scale.of(12, 10);
   }
 
@@ -50,32 +50,38 @@ final class OverloadRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    double capacity = stage().capacity();
-    return List.of(
-        "capacity %.0f requests/s; spells of %d s of the same arrivals, which do not count, until the"
-            .formatted(capacity, warming(scale).toSeconds()),
-        "compilers of all processes use %.0f%% of a core at most in one, %d times at most; one"
-            .formatted(100 * JitActivity.DONE, mostSpells(scale)),
-        "interactive client for %d s; then arrivals drawn with seed"
-            .formatted(alone(scale).toSeconds()),
-        "%d (Poisson), %.0f/s interactive and %.0f/s batch, for %d s; latency from when a request"
-            .formatted(
-                scale.seed(),
-                INTERACTIVE_SHARE * capacity,
-                BATCH_SHARE * capacity,
-                length(scale).toSeconds()),
-        "should have been sent; goodput: answered in deadline, over capacity x time");
+    double capacity = environment().capacity();
+    return """
+        The capacity is %.0f requests/s. Warm-up: %d s rounds of the same load until the JIT
+        compilers of all processes use at most %.0f%% of a core, up to %d rounds.
+        Baseline: one interactive client for %d s.
+        Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
+        counts from the scheduled send time.
+        goodput: responses within the deadline / (capacity x time).
+        """
+        .formatted(
+            capacity,
+            warmUp(scale).toSeconds(),
+            100 * JitActivity.DONE,
+            maxWarmUps(scale),
+            alone(scale).toSeconds(),
+            scale.seed(),
+            INTERACTIVE_SHARE * capacity,
+            BATCH_SHARE * capacity,
+            length(scale).toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     double before = mesh.counters().ejections();
     warm(mesh, scale);
-    RequestWindow alone = alone(mesh, scale, complaints);
-    double capacity = stage().capacity();
-    List<RequestWindow> found = arrive(mesh, scale.seed(), length(scale), complaints);
-    complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+    RequestWindow alone = alone(mesh, scale, errors);
+    double capacity = environment().capacity();
+    List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), length(scale), errors);
+    errors.lines().forEach(line -> System.out.println("  failed: " + line));
     Readings readings = readings(alone, found.get(0), found.get(1));
     double good = 0;
     for (RequestWindow ofKind : found) {
@@ -93,18 +99,18 @@ final class OverloadRow implements FaultsRow {
     }
     mesh.compilers()
         .awaitDone(
-            mostSpells(scale),
+            maxWarmUps(scale),
             number -> {
-              var unused = arrive(mesh, scale.seed() + number, warming(scale), new ErrorCounts());
-              return "spell " + number;
+              var unused =
+                  runOpenLoop(mesh, scale.seed() + number, warmUp(scale), new ErrorCounts());
+              return "warm-up " + number;
             });
   }
 
-  /** Sends it what arrives in that time, and gives what happened to each kind. */
-  private List<RequestWindow> arrive(
-      FaultMesh mesh, long seed, Duration length, ErrorCounts complaints)
-      throws InterruptedException {
-    double capacity = stage().capacity();
+  /** Applies the open-loop load and returns the outcomes for each priority class. */
+  private List<RequestWindow> runOpenLoop(
+      FaultMesh mesh, long seed, Duration length, ErrorCounts errors) throws InterruptedException {
+    double capacity = environment().capacity();
     ArrivalSchedule arrivals =
         ArrivalSchedule.poisson(
             new Random(seed),
@@ -112,16 +118,16 @@ final class OverloadRow implements FaultsRow {
             INTERACTIVE_SHARE * capacity,
             BATCH_SHARE * capacity);
     byte[] request = TimerRequest.encode(FaultMesh.MODEL, REQUEST_BYTES);
-    try (OpenLoop load = new OpenLoop(mesh.entryPort(), request, KINDS, complaints)) {
+    try (OpenLoop load = new OpenLoop(mesh.entryPort(), request, KINDS, errors)) {
       return load.run(arrivals);
     }
   }
 
-  private static RequestWindow alone(FaultMesh mesh, Scale scale, ErrorCounts complaints)
+  private static RequestWindow alone(FaultMesh mesh, Scale scale, ErrorCounts errors)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(FaultMesh.MODEL, REQUEST_BYTES);
     try (ClosedLoop load =
-        new ClosedLoop(mesh.entryPort(), mesh.names(), 1, request, KINDS.get(0), complaints)) {
+        new ClosedLoop(mesh.entryPort(), mesh.names(), 1, request, KINDS.get(0), errors)) {
       Thread.sleep(alone(scale).toMillis());
       return load.stop();
     }
@@ -166,19 +172,19 @@ final class OverloadRow implements FaultsRow {
         .with("p99_ratio", interactive.quantileMillis(RequestOutcome.ANSWERED, 0.99) / alone99);
   }
 
-  private static double share(RequestWindow recording) {
-    return (double) recording.count(RequestOutcome.REJECTED) / Math.max(1, recording.count());
+  private static double share(RequestWindow window) {
+    return (double) window.count(RequestOutcome.REJECTED) / Math.max(1, window.count());
   }
 
-  private static void row(ReportTable table, String name, RequestWindow recording) {
+  private static void row(ReportTable table, String name, RequestWindow window) {
     table.row(
         name,
-        recording.count(),
-        recording.count(RequestOutcome.ANSWERED),
-        "%.1f%%".formatted(100 * share(recording)),
-        recording.count(RequestOutcome.FAILED),
-        "%.1f".formatted(recording.quantileMillis(RequestOutcome.ANSWERED, 0.5)),
-        "%.1f".formatted(recording.quantileMillis(RequestOutcome.ANSWERED, 0.99)),
-        "%.1f".formatted(recording.quantileMillis(RequestOutcome.REJECTED, 0.99)));
+        window.count(),
+        window.count(RequestOutcome.ANSWERED),
+        "%.1f%%".formatted(100 * share(window)),
+        window.count(RequestOutcome.FAILED),
+        "%.1f".formatted(window.quantileMillis(RequestOutcome.ANSWERED, 0.5)),
+        "%.1f".formatted(window.quantileMillis(RequestOutcome.ANSWERED, 0.99)),
+        "%.1f".formatted(window.quantileMillis(RequestOutcome.REJECTED, 0.99)));
   }
 }

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One request under way. Everything happens on its connection's thread. */
+/** A request in flight. Confined to its connection's event loop. */
 final class PendingRequest extends ClientCall.Listener<InputStream> {
-  private static final String GIVEN_UP = "given up by the client";
+  private static final String CANCEL_MESSAGE = "cancelled by the client";
   private static final long ABANDON_NANOS =
       TimeUnit.MILLISECONDS.toNanos(TimerRequest.DEADLINE_MILLIS + 1_000);
 
@@ -25,9 +25,9 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
   private final long startNanos;
   private final Consumer<PendingRequest> onEnd;
   private boolean wanted = true;
-  private RequestOutcome ending = RequestOutcome.FAILED;
+  private RequestOutcome outcome = RequestOutcome.FAILED;
   private String servedBy = "";
-  private String words = "";
+  private String error = "";
   private long hintMillis;
 
   private PendingRequest(
@@ -40,10 +40,10 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
   /**
    * Sends a request.
    *
-   * @param request encoded
-   * @param priority its class
-   * @param startNanos from when on its time counts
-   * @param onEnd hears, once, that it has ended
+   * @param request the encoded request
+   * @param priority the priority class
+   * @param startNanos the time from which latency is measured
+   * @param onEnd called once, when the request completes
    */
   static PendingRequest start(
       Connection connection,
@@ -61,17 +61,17 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
     return started;
   }
 
-  /** Gives it up on purpose. */
+  /** Cancels the request without counting it as failed. */
   void cancel() {
     wanted = false;
-    call.cancel(GIVEN_UP, null);
+    call.cancel(CANCEL_MESSAGE, null);
   }
 
-  /** Gives it up as failed, if its deadline is a second ago; returns whether that is so. */
+  /** Fails the request and returns true if its deadline passed more than a second ago. */
   boolean abandonIfLate(long nowNanos) {
     boolean late = nowNanos - startNanos > ABANDON_NANOS;
     if (late) {
-      call.cancel(GIVEN_UP, null);
+      call.cancel(CANCEL_MESSAGE, null);
     }
     return late;
   }
@@ -81,7 +81,7 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
     try (message) {
       servedBy = InferResponses.servedBy(parse(message));
     } catch (IOException e) {
-      words = "an answer that cannot be read: " + e.getMessage();
+      error = "cannot parse the response: " + e.getMessage();
     }
   }
 
@@ -92,16 +92,16 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
   @Override
   public void onClose(Status status, Metadata trailers) {
     String hint = trailers.get(InferResponses.RETRY_HINT);
-    if (status.isOk() && words.isEmpty()) {
-      ending = RequestOutcome.ANSWERED;
+    if (status.isOk() && error.isEmpty()) {
+      outcome = RequestOutcome.ANSWERED;
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED && hint != null) {
-      ending = RequestOutcome.REJECTED;
+      outcome = RequestOutcome.REJECTED;
       hintMillis = Long.parseLong(hint);
     } else if (status.getCode() == Status.Code.CANCELLED && !wanted) {
-      ending = RequestOutcome.CANCELLED;
+      outcome = RequestOutcome.CANCELLED;
     }
     if (!status.isOk()) {
-      words = status.getCode() + ": " + describe(status);
+      error = status.getCode() + ": " + describe(status);
     }
     onEnd.accept(this);
   }
@@ -115,9 +115,8 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
     return startNanos;
   }
 
-  /** How it ended. */
-  RequestOutcome ending() {
-    return ending;
+  RequestOutcome outcome() {
+    return outcome;
   }
 
   /** The name of the node that answered; empty for none. */
@@ -125,12 +124,12 @@ final class PendingRequest extends ClientCall.Listener<InputStream> {
     return servedBy;
   }
 
-  /** What was said of its failure; empty for an answer. */
-  String words() {
-    return words;
+  /** Returns the error message, which is empty after a success. */
+  String error() {
+    return error;
   }
 
-  /** How long to wait, as it was told with a rejection; else 0. */
+  /** Returns the retry hint of a rejection, otherwise 0. */
   long hintMillis() {
     return hintMillis;
   }

@@ -4,35 +4,35 @@ package io.rhizome.it.bench.faults;
 import java.util.Arrays;
 
 /**
- * What became of requests, every one kept, in room that is there before the first. One thread
- * writes; others read when it has stopped.
+ * Records every request in preallocated arrays that grow on demand. A single thread writes. Other
+ * threads may read after it has stopped.
  */
 final class RequestLog {
-  private static final int ROOM = 1 << 14;
+  private static final int INITIAL_CAPACITY = 1 << 14;
 
-  private long[] starts = new long[ROOM];
-  private long[] ends = new long[ROOM];
-  private RequestOutcome[] endings = new RequestOutcome[ROOM];
-  private byte[] servers = new byte[ROOM];
+  private long[] starts = new long[INITIAL_CAPACITY];
+  private long[] ends = new long[INITIAL_CAPACITY];
+  private RequestOutcome[] outcomes = new RequestOutcome[INITIAL_CAPACITY];
+  private byte[] servers = new byte[INITIAL_CAPACITY];
   private int count;
 
   /**
-   * Keeps one more.
+   * Records a request.
    *
-   * @param start when it was sent, or should have been, on the {@link System#nanoTime()} scale
-   * @param end when it ended, on the same scale
-   * @param server the node that answered, counted from 1; 0 for none
+   * @param start the actual or scheduled send time, from {@link System#nanoTime()}
+   * @param end the completion time
+   * @param server the number of the serving node, starting at 1, or 0 for none
    */
-  void add(long start, long end, RequestOutcome ending, int server) {
+  void add(long start, long end, RequestOutcome outcome, int server) {
     if (count == starts.length) {
       starts = Arrays.copyOf(starts, 2 * count);
       ends = Arrays.copyOf(ends, 2 * count);
-      endings = Arrays.copyOf(endings, 2 * count);
+      outcomes = Arrays.copyOf(outcomes, 2 * count);
       servers = Arrays.copyOf(servers, 2 * count);
     }
     starts[count] = start;
     ends[count] = end;
-    endings[count] = ending;
+    outcomes[count] = outcome;
     servers[count] = (byte) server;
     count++;
   }
@@ -49,8 +49,8 @@ final class RequestLog {
     return ends[i];
   }
 
-  boolean is(int i, RequestOutcome ending) {
-    return endings[i] == ending;
+  boolean is(int i, RequestOutcome outcome) {
+    return outcomes[i] == outcome;
   }
 
   int server(int i) {

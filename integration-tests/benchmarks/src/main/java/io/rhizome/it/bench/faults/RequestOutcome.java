@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
-/** How a request ended for its client. */
+/** The outcome of a request at its client. */
 public enum RequestOutcome {
-  /** With an answer. */
+  /** The request succeeded. */
   ANSWERED,
-  /** Refused for lack of room, with a hint when to try again. */
+  /** The request was rejected because of overload, with a retry hint. */
   REJECTED,
-  /** Given up by its client on purpose. */
+  /** The client cancelled the request deliberately. */
   CANCELLED,
-  /** With any other error, or given up because nothing came. */
+  /** The request failed with another error or never completed. */
   FAILED
 }

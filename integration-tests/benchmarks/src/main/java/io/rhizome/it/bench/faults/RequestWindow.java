@@ -8,34 +8,34 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What became of the requests of a span of time: those that were under way in any part of it. Times
- * are on the {@link System#nanoTime()} scale.
+ * Statistics of the requests that were in flight during any part of an interval. Times are {@link
+ * System#nanoTime()} values.
  */
 public final class RequestWindow {
-  private final List<RequestLog> journals;
+  private final List<RequestLog> logs;
   private final long from;
   private final long to;
 
-  private RequestWindow(List<RequestLog> journals, long from, long to) {
-    this.journals = journals;
+  private RequestWindow(List<RequestLog> logs, long from, long to) {
+    this.logs = logs;
     this.from = from;
     this.to = to;
   }
 
-  /** All that these journals have, from the first request's start to the last one's end. */
-  static RequestWindow of(List<RequestLog> journals) {
+  /** Creates a window that covers all requests in the logs. */
+  static RequestWindow of(List<RequestLog> logs) {
     long first = Long.MAX_VALUE;
     long last = Long.MIN_VALUE;
-    for (RequestLog journal : journals) {
-      for (int i = 0; i < journal.count(); i++) {
-        first = Math.min(first, journal.start(i));
-        last = Math.max(last, journal.end(i));
+    for (RequestLog log : logs) {
+      for (int i = 0; i < log.count(); i++) {
+        first = Math.min(first, log.start(i));
+        last = Math.max(last, log.end(i));
       }
     }
-    return new RequestWindow(List.copyOf(journals), first, last);
+    return new RequestWindow(List.copyOf(logs), first, last);
   }
 
-  /** The readings that every row has of its requests. */
+  /** Returns the readings common to all rows. */
   Readings readings() {
     return new Readings()
         .with("requests", count())
@@ -48,88 +48,78 @@ public final class RequestWindow {
         .with("slowest_ms", slowestMillis());
   }
 
-  /** Those of a part of it. */
+  /** Returns a window over the given interval. */
   RequestWindow span(long begin, long end) {
-    return new RequestWindow(journals, begin, end);
+    return new RequestWindow(logs, begin, end);
   }
 
-  /** What may be asked of one request. */
-  private interface Test {
-    boolean holds(RequestLog journal, int i);
+  private interface RequestFilter {
+    boolean matches(RequestLog log, int i);
   }
 
-  private Samples latencies(Test test) {
+  private Samples latencies(RequestFilter filter) {
     Samples found = new Samples();
-    for (RequestLog journal : journals) {
-      for (int i = 0; i < journal.count(); i++) {
-        if (journal.end(i) - from >= 0 && journal.start(i) - to < 0 && test.holds(journal, i)) {
-          found.add(journal.end(i) - journal.start(i));
+    for (RequestLog log : logs) {
+      for (int i = 0; i < log.count(); i++) {
+        if (log.end(i) - from >= 0 && log.start(i) - to < 0 && filter.matches(log, i)) {
+          found.add(log.end(i) - log.start(i));
         }
       }
     }
     return Samples.merged(List.of(found));
   }
 
-  /** How many requests. */
+  /** Returns the number of requests. */
   public int count() {
-    return latencies((journal, i) -> true).count();
+    return latencies((log, i) -> true).count();
   }
 
-  /** How many ended like that. */
-  public int count(RequestOutcome ending) {
-    return latencies((journal, i) -> journal.is(i, ending)).count();
+  /** Returns the number of requests with the given outcome. */
+  public int count(RequestOutcome outcome) {
+    return latencies((log, i) -> log.is(i, outcome)).count();
   }
 
-  /** How many a node answered, counted from 1. */
+  /** Returns the number of responses served by a node. Nodes are numbered from 1. */
   int answeredBy(int node) {
-    return latencies(
-            (journal, i) -> journal.is(i, RequestOutcome.ANSWERED) && journal.server(i) == node)
+    return latencies((log, i) -> log.is(i, RequestOutcome.ANSWERED) && log.server(i) == node)
         .count();
   }
 
-  /** How many answers took no longer than that. */
+  /** Returns the number of successful requests that took at most {@code nanos}. */
   int answeredWithin(long nanos) {
     return latencies(
-            (journal, i) ->
-                journal.is(i, RequestOutcome.ANSWERED)
-                    && journal.end(i) - journal.start(i) <= nanos)
+            (log, i) -> log.is(i, RequestOutcome.ANSWERED) && log.end(i) - log.start(i) <= nanos)
         .count();
   }
 
-  /** How many took longer than that, however they ended. */
+  /** Returns the number of requests, of any outcome, that took longer than {@code nanos}. */
   int longerThan(long nanos) {
-    return latencies((journal, i) -> journal.end(i) - journal.start(i) > nanos).count();
+    return latencies((log, i) -> log.end(i) - log.start(i) > nanos).count();
   }
 
-  /** How long the slowest took, however it ended, in milliseconds; 0 where there was none. */
+  /** Returns the maximum latency of any outcome, or 0 if there are no requests. */
   double slowestMillis() {
-    return quantileMillis(latencies((journal, i) -> true), 1);
+    return quantileMillis(latencies((log, i) -> true), 1);
   }
 
-  /**
-   * The latency that such a share of those that ended like that did not exceed, in milliseconds; 0
-   * where there was none.
-   */
-  public double quantileMillis(RequestOutcome ending, double share) {
-    return quantileMillis(latencies((journal, i) -> journal.is(i, ending)), share);
+  /** Returns a latency quantile of the requests with the given outcome, or 0 if there are none. */
+  public double quantileMillis(RequestOutcome outcome, double share) {
+    return quantileMillis(latencies((log, i) -> log.is(i, outcome)), share);
   }
 
   private static double quantileMillis(Samples samples, double share) {
     return samples.count() == 0 ? 0 : samples.quantile(share) / 1e6;
   }
 
-  /**
-   * The longest time between two answers that follow each other, over all clients, that touches the
-   * span, in milliseconds: {@link Gaps#longest}.
-   */
+  /** Returns the longest gap between responses, across all clients. See {@link Gaps#longest}. */
   double longestGapMillis() {
-    int size = journals.stream().mapToInt(RequestLog::count).sum();
+    int size = logs.stream().mapToInt(RequestLog::count).sum();
     long[] ends = new long[size];
     int count = 0;
-    for (RequestLog journal : journals) {
-      for (int i = 0; i < journal.count(); i++) {
-        if (journal.is(i, RequestOutcome.ANSWERED)) {
-          ends[count++] = journal.end(i);
+    for (RequestLog log : logs) {
+      for (int i = 0; i < log.count(); i++) {
+        if (log.is(i, RequestOutcome.ANSWERED)) {
+          ends[count++] = log.end(i);
         }
       }
     }

@@ -6,7 +6,7 @@ import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.List;
 
-/** The holders are restarted one after the other, each with time to drain, under load. */
+/** Performs a graceful rolling restart of the holders under load. */
 final class RollRow implements FaultsRow {
   @Override
   public String name() {
@@ -14,7 +14,7 @@ final class RollRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 
@@ -25,13 +25,14 @@ final class RollRow implements FaultsRow {
   @Override
   public List<String> method(Scale scale) {
     return List.of(
-        rounds(scale) + " times, one holder after the other: SIGTERM, start, both answer again");
+        rounds(scale)
+            + " rolling restarts. Per holder: SIGTERM, restart, wait until both respond.");
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
-    try (ClosedLoop load = mesh.load(complaints)) {
+    ErrorCounts errors = new ErrorCounts();
+    try (ClosedLoop load = mesh.load(errors)) {
       mesh.settle(load);
       long from = System.nanoTime();
       for (int round = 0; round < rounds(scale); round++) {
@@ -43,7 +44,7 @@ final class RollRow implements FaultsRow {
       }
       long to = System.nanoTime();
       RequestWindow all = load.stop();
-      complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+      errors.lines().forEach(line -> System.out.println("  failed: " + line));
       RequestWindow rolling = all.span(from, to);
       return rolling.readings().with("gap_ms", rolling.longestGapMillis());
     }

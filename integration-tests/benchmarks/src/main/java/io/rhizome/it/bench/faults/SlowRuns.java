@@ -9,14 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Makes a node's runs take 50 times as long, at a moment of our choice, and nothing else of it
- * slower: gossip, connections and what it says of its load are as prompt as ever. A library in C
- * stretches the waits of the executor's threads, which is all that a timer model does.
+ * Slows a node's model executions by a factor of 50 on demand. Gossip, connections and load reports
+ * are unaffected. A preloaded C library extends the waits of the executor threads, and a timer
+ * model does nothing but wait.
  */
 final class SlowRuns {
   static final int FACTOR = 50;
 
-  /** The start of the threads' names, as long as Linux keeps them. */
+  /** The thread name prefix, truncated to the 15 characters that Linux stores. */
   private static final String THREADS = "rhizome-executo";
 
   private final Path library;
@@ -25,13 +25,13 @@ final class SlowRuns {
     this.library = library;
   }
 
-  /** Builds the library in a directory; there must be a C compiler. */
+  /** Builds the library in a directory. Requires a C compiler. */
   static SlowRuns build(Checkout checkout, Path directory)
       throws IOException, InterruptedException {
     return new SlowRuns(NativeLibrary.build(checkout, "slowruns", directory));
   }
 
-  /** From its next start on, a node can be slowed. */
+  /** Preloads the library at the node's next start. */
   void prepare(NodeProcess node) {
     node.setEnvironment("LD_PRELOAD", library.toString());
     node.setEnvironment("SLOW_RUNS_FILE", mark(node).toString());
@@ -43,12 +43,12 @@ final class SlowRuns {
     return library.resolveSibling("slow-" + node.name());
   }
 
-  /** Its runs are slow from now on. */
+  /** Starts slowing the node's executions. */
   void begin(NodeProcess node) throws IOException {
     Files.createFile(mark(node));
   }
 
-  /** Its runs are as they were. */
+  /** Restores normal execution times. */
   void end(NodeProcess node) throws IOException {
     Files.deleteIfExists(mark(node));
   }

@@ -11,7 +11,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Random kills, hangs and cuts of one holder at a time, until so many requests have ended. */
+/** Randomly kills, suspends or cuts off one holder at a time during 100,000 requests. */
 final class SoakRow implements FaultsRow {
   private static final List<Fault> FAULTS = List.of(Fault.KILL, Fault.HANG, Fault.RELAY);
   private static final int REQUESTS = 100_000;
@@ -25,7 +25,7 @@ final class SoakRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment stage() {
+  public MeshEnvironment environment() {
     return MeshEnvironment.LINKS;
   }
 
@@ -36,23 +36,25 @@ final class SoakRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "%,d requests while one holder at a time is killed, hung or cut off from the entry for"
-            .formatted(REQUESTS),
-        "%d to %d ms, then both answer again; seed %d"
-            .formatted(LEAST_MILLIS, MOST_MILLIS, scale.seed()));
+    return """
+        During %,d requests, one holder at a time is killed, suspended or cut off from the entry
+        for %d to %d ms. Both holders recover between faults. The seed is %d.
+        """
+        .formatted(REQUESTS, LEAST_MILLIS, MOST_MILLIS, scale.seed())
+        .lines()
+        .toList();
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     RandomGenerator random = new Random(scale.seed());
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     long began = System.nanoTime();
-    try (ClosedLoop load = mesh.load(complaints)) {
+    try (ClosedLoop load = mesh.load(errors)) {
       mesh.settle(load);
       int faults = 0;
       while (load.ended() < REQUESTS && System.nanoTime() - began < LIMIT_NANOS) {
-        befall(mesh, random);
+        injectFault(mesh, random);
         mesh.settle(load);
         faults++;
         Thread.sleep(random.nextLong(LEAST_MILLIS, MOST_MILLIS));
@@ -61,12 +63,12 @@ final class SoakRow implements FaultsRow {
       System.out.printf(
           "  %d faults in %.0f s; gap %.0f ms%n",
           faults, (System.nanoTime() - began) / 1e9, all.longestGapMillis());
-      complaints.lines().forEach(line -> System.out.println("  failed: " + line));
+      errors.lines().forEach(line -> System.out.println("  failed: " + line));
       return all.readings().with("faults", faults);
     }
   }
 
-  private static void befall(FaultMesh mesh, RandomGenerator random)
+  private static void injectFault(FaultMesh mesh, RandomGenerator random)
       throws IOException, InterruptedException {
     Fault fault = FAULTS.get(random.nextInt(FAULTS.size()));
     int holder = FaultMesh.HOLDERS.get(random.nextInt(FaultMesh.HOLDERS.size()));

@@ -11,8 +11,8 @@ public final class TimerRequest {
   static final long DEADLINE_MILLIS = 2_000;
 
   /**
-   * The deadline travels, but the client does not keep it: so it shows whether the mesh does. That
-   * is why this is set here, not as a deadline of the call.
+   * The deadline is set as a raw header, so that the client does not enforce it. The benchmark can
+   * then check that the mesh does.
    */
   private static final Metadata.Key<String> TIMEOUT =
       Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
@@ -22,12 +22,12 @@ public final class TimerRequest {
 
   private TimerRequest() {}
 
-  /** One with so many bytes of tensor content, a multiple of 4, encoded. */
+  /** Returns the encoded form of {@link #of}. */
   public static byte[] encode(String model, int bytes) {
     return of(model, bytes).toByteArray();
   }
 
-  /** The same, not encoded. */
+  /** Creates a request with {@code bytes} of tensor content, a multiple of 4. */
   public static ModelInferRequest of(String model, int bytes) {
     return ModelInferRequest.newBuilder()
         .setModelName(model)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code deploy/bench faults}: what clients of one node see while the two nodes that hold the model
- * are killed, hung, cut off, restarted or overloaded.
+ * {@code deploy/bench faults} measures requests to an entry node while the two holders are killed,
+ * suspended, cut off, restarted or overloaded.
  *
- * <p>Real processes, spoken to as any client would; faults come from outside of them: signals, a
- * network of our own, a library that slows the executor's threads. Start reading at {@link
- * io.rhizome.it.bench.faults.FaultsBench}, then {@link io.rhizome.it.bench.faults.OutageRow}.
+ * <p>The nodes are real processes, called through the public API. Faults are injected externally
+ * with signals, network namespaces and a library that slows the executor threads. Start reading at
+ * {@link io.rhizome.it.bench.faults.FaultsBench}, then {@link
+ * io.rhizome.it.bench.faults.OutageRow}.
  */
 @NullMarked
 package io.rhizome.it.bench.faults;

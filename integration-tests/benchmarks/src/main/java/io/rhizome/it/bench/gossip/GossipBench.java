@@ -14,31 +14,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * What the membership protocol does in bad weather, under virtual time, with the shipped classes.
- */
+/** Measures the production membership protocol under faults, in virtual time. */
 public final class GossipBench extends SimulatedBenchmark {
-  /** On one core, and with nothing else running. */
+  /** The row that runs alone, pinned to one core. */
   private static final String ALONE = "speed";
 
   /** The row that a quick run skips: it would take a third of the time. */
   private static final String LONGEST = "rapid";
 
   /**
-   * A thousand nodes are half a gigabyte that is touched all over: without large pages a third of
-   * the time goes into translating addresses, and a small nursery is collected again and again. A
-   * virtual machine may take long for the first touch of a page, so that comes before.
+   * A thousand nodes take half a gigabyte with poor locality. Without huge pages, address
+   * translation takes a third of the time, and a small young generation is collected too often.
+   * Pages are pre-touched because the first access can be slow on a virtual machine.
    */
   private static final List<String> MEMORY =
       List.of("-Xms6g", "-Xmx6g", "-Xmn4g", "-XX:+AlwaysPreTouch", "-XX:+UseTransparentHugePages");
 
   private static final List<String> SERIAL = List.of("-XX:+UseSerialGC");
 
-  /** Lays a node's objects side by side, where the serial one does not. */
+  /** Unlike the serial collector, the parallel collector keeps a node's objects adjacent. */
   private static final List<String> ONE_THREAD =
       List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=1");
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public GossipBench(Scale scale) {
     super(scale);
   }
@@ -57,53 +55,44 @@ public final class GossipBench extends SimulatedBenchmark {
   public List<String> method() {
     List<String> lines = new ArrayList<>();
     lines.addAll(
-        List.of(
-            "The classes that ship, under virtual time, each packet through the real format. One"
-                + " seed ("
-                + scale.seed()
-                + "), one",
-            "configuration for all; each experiment in a JVM of its own, two at a time, speed alone"
-                + " on one core.",
-            "Latencies 0.1 to 1 ms by link, 20% jitter. In use: alive or suspect. Bytes: sent and"
-                + " received, IP,",
-            "UDP or TCP, and seal included.",
-            "starved: 128 nodes; all that 1 to 32 of them send and get waits for 0.128 to 32 s every"
-                + " 0.064 to 16 s,",
-            "while their timers go on; false deaths of never starved nodes seen by never starved"
-                + " ones, over all",
-            "cells; plain SWIM over Lifeguard.",
-            "detect: crashes, one at a time; median over crashes and observers until declared"
-                + " dead.",
-            "hour: 1,000 nodes, 1% loss, each loads its model once a minute, or unloads it; a crash is"
-                + " avoided where it",
-            "is not reached, suspect or dead; medians over crashes. Nodes are down for 60 s.",
-            "churn: 1,000 nodes, 30% loss, 5% crash each minute and start again a minute later; the"
-                + " share of all",
-            "pairs of running nodes, from the moment they start, in which each holds the other in"
-                + " use, lowest of",
-            "all seconds after the first minute.",
-            "rapid: 1,000 nodes, 10 of them with 80% loss both ways, or deaf 20 s in 40, or not"
-                + " heard; flaps:",
-            "changes of state (alive, suspect, dead) a minute, of the faulty node and the healthy"
-                + " observer with",
-            "the most.",
-            "join: 2,000 nodes start at once, through one seed.",
-            "day: 32 nodes, three replaced by new identities each hour; last quarter over the"
-                + " second.",
-            "partition: 90 nodes in three parts for 10 minutes; in each, one crashes and one starts"
-                + " again.",
-            "links: 20 nodes; one link fails one way, or both: from the first ping that fails until"
-                + " the node that",
-            "pinged knows a relay, slowest of all; link_deaths_all_but_one, where one node alone"
-                + " still reaches",
-            "another, is in the rows.",
-            "restart: 128 nodes; all or half crash at once and start again 0.5 to 60 s later; after"
-                + " 10 s more.",
-            "speed: the load of hour, all packets sealed; records that are equal are one object to"
-                + " all nodes; median of",
-            "windows of a virtual minute.",
-            "vivaldi: 1,000 nodes on a clustered latency matrix with triangle violations, 10%"
-                + " jitter."));
+        """
+        The production classes run in virtual time, with the real packet format. All experiments
+        use seed %d and one configuration. Each has its own JVM. Two run at a time, except speed,
+        which runs alone on one core. Link latencies are 0.1 to 1 ms with 20%% jitter. A member is
+        usable if alive or suspect. Byte counts cover both directions, including IP, UDP or TCP,
+        and encryption overhead.
+        starved: 1 to 32 of 128 nodes have all their packets delayed for 0.128 to 32 s, every
+        0.064 to 16 s, while their timers keep running. Counts false deaths among the other nodes,
+        summed over all combinations. The ratio is plain SWIM / Lifeguard.
+        detect: nodes crash one at a time. Reports the median time until declared dead, over all
+        crashes and observers.
+        hour: 1,000 nodes, 1%% loss. Each loads or unloads its model once a minute. A crashed node
+        is down for 60 s and counts as avoided once unreachable, suspect or dead. Reports medians
+        over the crashes.
+        churn: 1,000 nodes, 30%% loss. Each minute 5%% crash, and restart a minute later. Reports
+        the share of pairs of running nodes, counted from their start, that consider each other
+        usable: the minimum over all seconds after the first minute.
+        rapid: 10 of 1,000 nodes have 80%% loss in both directions, receive nothing for 20 s in
+        every 40, or cannot send. flaps: state changes (alive, suspect, dead) per minute, for the
+        worst pair of faulty node and healthy observer.
+        join: 2,000 nodes start at once, through one seed.
+        day: 32 nodes; new identities replace three each hour. Ratios are last quarter / second
+        quarter.
+        partition: 90 nodes are split three ways for 10 minutes. In each partition, one node
+        crashes and one restarts.
+        links: 20 nodes; one link fails in one or both directions. Reports the longest time from
+        the first failed ping until its sender knows a relay. The reading link_deaths_all_but_one
+        covers a node that only one peer can reach.
+        restart: all or half of 128 nodes crash at once and restart after 0.5 to 60 s. Views are
+        checked 10 s later.
+        speed: the workload of hour, with all packets encrypted. Nodes share equal records as one
+        object. Reports the median over windows of one virtual minute.
+        vivaldi: 1,000 nodes on a clustered latency matrix with triangle inequality violations and
+        10%% jitter.
+        """
+            .formatted(scale.seed())
+            .lines()
+            .toList());
     lines.add("Configuration: " + GossipConfig.defaults());
     lines.add("Plain SWIM: " + PlainConfig.baseline());
     return lines;
@@ -124,47 +113,47 @@ public final class GossipBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closing(Findings findings) {
     return List.of(
-        found.atLeast("fp_ratio", 50, "fp_ratio"),
-        found.atMost("detect_ratio", 1.1, "detect_ratio"),
-        found.atMost("avoid_first_s", 2, "avoid_first_s"),
-        found.atMost("avoid_all_s", 4, "avoid_all_s"),
-        found.atMost("dead_all_s", 20, "dead_all_s"),
-        found.none("false_deaths", "false_deaths"),
-        found.atMost("bytes_per_s", 8_000, "bytes_per_s"),
-        found.atMost("heal_s", 15, "heal_s"),
-        found.atMost("relay_s", 2, "relay_s"),
-        found.atMost("vivaldi_p50", 0.11, "vivaldi_p50"),
-        found.atMost("flaps", 1, "rapid.flaps"),
-        found.atMost("join_2000_s", 40, "join_s"),
-        found.none("ghosts", "ghosts"),
-        found.atLeast("speed_1000", 10, "speed_1000"));
+        findings.atLeast("fp_ratio", 50, "fp_ratio"),
+        findings.atMost("detect_ratio", 1.1, "detect_ratio"),
+        findings.atMost("avoid_first_s", 2, "avoid_first_s"),
+        findings.atMost("avoid_all_s", 4, "avoid_all_s"),
+        findings.atMost("dead_all_s", 20, "dead_all_s"),
+        findings.none("false_deaths", "false_deaths"),
+        findings.atMost("bytes_per_s", 8_000, "bytes_per_s"),
+        findings.atMost("heal_s", 15, "heal_s"),
+        findings.atMost("relay_s", 2, "relay_s"),
+        findings.atMost("vivaldi_p50", 0.11, "vivaldi_p50"),
+        findings.atMost("flaps", 1, "rapid.flaps"),
+        findings.atMost("join_2000_s", 40, "join_s"),
+        findings.none("ghosts", "ghosts"),
+        findings.atLeast("speed_1000", 10, "speed_1000"));
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> further(Findings findings) {
     return List.of(
-        found.reported("fp_lifeguard", "fp_lifeguard"),
-        found.atLeast("fp_baseline", 100, "fp_baseline"),
-        found.reported("avoid_first_p95_s", "avoid_first_p95_s"),
-        found.reported("avoid_all_p95_s", "avoid_all_p95_s"),
-        found.reported("dead_all_p95_s", "dead_all_p95_s"),
-        found.reported("worst_bytes_per_s", "worst_bytes_per_s"),
-        found.atLeast("seen_share_min", 0.99, "seen_share_min"),
-        found.reported("churn_false_deaths", "churn_false_deaths"),
-        found.atMost("refuted_max_s", 10, "refuted_max_s"),
-        found.none("permanent_deaths", "permanent_deaths"),
-        found.none("healthy_lost", "rapid.healthy_lost"),
-        found.none("resurrections", "resurrections"),
-        found.atMost("day_heap_ratio", 1.05, "day_heap_ratio"),
-        found.atMost("day_bytes_ratio", 1.05, "day_bytes_ratio"),
-        found.atMost("heal_after_contact_s", 5, "heal_after_contact_s"),
-        found.reported("heal_peak_bytes_per_s", "heal_peak_bytes_per_s"),
-        found.none("link_deaths", "link_deaths"),
-        found.none("stale_deaths", "stale_deaths"),
-        found.none("restart_ghosts", "restart_ghosts"),
-        found.reported("events_per_s", "events_per_s"),
-        found.reported("heap_bytes_per_node", "heap_bytes_per_node"));
+        findings.reported("fp_lifeguard", "fp_lifeguard"),
+        findings.atLeast("fp_baseline", 100, "fp_baseline"),
+        findings.reported("avoid_first_p95_s", "avoid_first_p95_s"),
+        findings.reported("avoid_all_p95_s", "avoid_all_p95_s"),
+        findings.reported("dead_all_p95_s", "dead_all_p95_s"),
+        findings.reported("worst_bytes_per_s", "worst_bytes_per_s"),
+        findings.atLeast("seen_share_min", 0.99, "seen_share_min"),
+        findings.reported("churn_false_deaths", "churn_false_deaths"),
+        findings.atMost("refuted_max_s", 10, "refuted_max_s"),
+        findings.none("permanent_deaths", "permanent_deaths"),
+        findings.none("healthy_lost", "rapid.healthy_lost"),
+        findings.none("resurrections", "resurrections"),
+        findings.atMost("day_heap_ratio", 1.05, "day_heap_ratio"),
+        findings.atMost("day_bytes_ratio", 1.05, "day_bytes_ratio"),
+        findings.atMost("heal_after_contact_s", 5, "heal_after_contact_s"),
+        findings.reported("heal_peak_bytes_per_s", "heal_peak_bytes_per_s"),
+        findings.none("link_deaths", "link_deaths"),
+        findings.none("stale_deaths", "stale_deaths"),
+        findings.none("restart_ghosts", "restart_ghosts"),
+        findings.reported("events_per_s", "events_per_s"),
+        findings.reported("heap_bytes_per_node", "heap_bytes_per_node"));
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code deploy/bench gossip}: the simulated experiments on gossip, each in a JVM of its own, their
- * figures and bars.
+ * {@code deploy/bench gossip} runs each simulated gossip experiment in its own JVM and checks the
+ * figures against their thresholds.
  *
  * <p>Start reading at {@link io.rhizome.it.bench.gossip.GossipBench}.
  */

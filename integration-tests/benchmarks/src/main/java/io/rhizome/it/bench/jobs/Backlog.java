@@ -10,22 +10,22 @@ import java.util.List;
 import org.awaitility.Awaitility;
 
 /**
- * Keeps a site at work: submits another job through one node whenever less than a job is left. What
- * is refused is submitted again, under the same id.
+ * Keeps a site busy by submitting a job whenever less than one job's worth of items remains. A
+ * rejected job is resubmitted with the same id.
  */
 final class Backlog implements AutoCloseable {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(2);
   private static final Duration END_LIMIT = Duration.ofMinutes(5);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(90);
-  private static final Duration LOOK = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final JobClient client;
   private final String prefix;
   private final int items;
-  private final ErrorCounts complaints = new ErrorCounts();
+  private final ErrorCounts errors = new ErrorCounts();
   private final List<String> accepted = new ArrayList<>();
-  private final Thread thread = new Thread(this::feed, "jobs-backlog");
+  private final Thread thread = new Thread(this::submitJobs, "jobs-backlog");
   private volatile boolean stopping;
 
   private Backlog(JobClient client, String prefix, int items) {
@@ -35,10 +35,10 @@ final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Begins.
+   * Starts submitting.
    *
-   * @param prefix of the jobs' ids
-   * @param items of each job
+   * @param prefix the prefix of the job ids
+   * @param items the number of items per job
    */
   static Backlog of(JobClient client, String prefix, int items) {
     Backlog backlog = new Backlog(client, prefix, items);
@@ -47,19 +47,19 @@ final class Backlog implements AutoCloseable {
     return backlog;
   }
 
-  private void feed() {
+  private void submitJobs() {
     try {
       while (!stopping) {
         try {
-          if (left() < items) {
+          if (remainingItems() < items) {
             String id = prefix + "-" + (accepted.size() + 1);
             var unused = client.submit(id, items);
             accepted.add(id);
           } else {
-            Thread.sleep(LOOK.toMillis());
+            Thread.sleep(POLL_INTERVAL.toMillis());
           }
         } catch (StatusRuntimeException e) {
-          complaints.add(String.valueOf(e.getMessage()));
+          errors.add(String.valueOf(e.getMessage()));
           Thread.sleep(PAUSE.toMillis());
         }
       }
@@ -68,27 +68,27 @@ final class Backlog implements AutoCloseable {
     }
   }
 
-  private long left() {
+  private long remainingItems() {
     return client.list(CALL_LIMIT).stream().mapToLong(job -> job.getItems() - job.getDone()).sum();
   }
 
-  /** Submits nothing more, and returns the ids of what was accepted when all that is done. */
+  /** Stops submitting, waits for all jobs and returns the ids of the accepted ones. */
   List<String> finish() throws InterruptedException {
     stopping = true;
     thread.join(STOP_LIMIT.toMillis());
     if (thread.isAlive()) {
-      throw new IllegalStateException("a submission has no end");
+      throw new IllegalStateException("a submission did not complete within " + STOP_LIMIT);
     }
-    complaints.lines().forEach(line -> System.out.println("  not accepted: " + line));
+    errors.lines().forEach(line -> System.out.println("  not accepted: " + line));
     Awaitility.await("the end of all jobs")
         .atMost(END_LIMIT)
-        .pollInterval(LOOK)
+        .pollInterval(POLL_INTERVAL)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(() -> left() == 0);
+        .until(() -> remainingItems() == 0);
     return List.copyOf(accepted);
   }
 
-  /** How often items of these jobs were begun again, as a share of the items. */
+  /** Returns the number of item reruns divided by the number of items. */
   double reruns() {
     long reruns =
         client.list(CALL_LIMIT).stream()

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The disks that all nodes keep jobs on fill up in mid-job, and later cannot be written. */
+/** Fills the job disks of all nodes during a job, and later makes them read-only. */
 final class DiskRow implements JobsRow {
   private static final String DIRECTORY = "jobs";
   private static final String SIZE_OPTION = "size=192m";
@@ -29,17 +29,25 @@ final class DiskRow implements JobsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "each node's jobs lie on a tmpfs (%s); a job of %,d items, and when 30%% are done, a file of"
-            .formatted(SIZE_OPTION, JobSizes.items(scale)),
-        "ours fills all three for %d s, then is deleted; another job, and when 30%% are done, kill -9"
-            .formatted(length(scale).toSeconds()),
-        "of all, which start on read-only disks (no disk becomes read-only whose files are being",
-        "written), writable again after %d s. Meanwhile a job of %d items is submitted to each node"
-            .formatted(length(scale).toSeconds(), JobSizes.SMALL),
-        "in turn, five times a second; reasoned: refusals that name the reason; accepted_last: of",
-        "the last %d, those that were accepted; recover: until each node accepts one again"
-            .formatted(JobSizes.NODES));
+    return """
+        Each node stores its jobs on a tmpfs (%s). At 30%% of a job of %,d items, a file fills
+        each disk for %d s. At 30%% of a second job, all nodes are killed and restarted on
+        read-only disks (a disk with files open for writing cannot be remounted). The disks become
+        writable after %d s. During both faults, five jobs of %d items per second are submitted
+        round-robin.
+        reasoned: rejections that name the cause.
+        accepted_last: accepted jobs among the last %d submissions.
+        recover: time until every node accepts a job again.
+        """
+        .formatted(
+            SIZE_OPTION,
+            JobSizes.items(scale),
+            length(scale).toSeconds(),
+            length(scale).toSeconds(),
+            JobSizes.SMALL,
+            JobSizes.NODES)
+        .lines()
+        .toList();
   }
 
   @Override
@@ -69,15 +77,15 @@ final class DiskRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<SmallDisk> disks = new ArrayList<>();
     try {
-      // What another row left here is out of sight from here on.
+      // The mounts hide the job data of earlier rows.
       mesh.killAll();
       for (int i = 1; i <= mesh.size(); i++) {
         disks.add(SmallDisk.mount(mesh.node(i).directory().resolve(DIRECTORY), SIZE_OPTION));
       }
       mesh.start();
       Readings readings = new Readings();
-      ResultCounts full = befall(mesh, scale, new Full(disks), readings);
-      ResultCounts readOnly = befall(mesh, scale, new ReadOnly(mesh, disks), readings);
+      ResultCounts full = runWithFault(mesh, scale, new Full(disks), readings);
+      ResultCounts readOnly = runWithFault(mesh, scale, new ReadOnly(mesh, disks), readings);
       full.plus(readOnly).readings().values().forEach(readings::with);
       return readings;
     } finally {
@@ -88,7 +96,8 @@ final class DiskRow implements JobsRow {
     }
   }
 
-  private static ResultCounts befall(JobsMesh mesh, Scale scale, DiskFault fault, Readings readings)
+  private static ResultCounts runWithFault(
+      JobsMesh mesh, Scale scale, DiskFault fault, Readings readings)
       throws IOException, InterruptedException {
     int items = JobSizes.items(scale);
     String job = fault.name();
@@ -113,12 +122,12 @@ final class DiskRow implements JobsRow {
     return mesh.client(1).check(job, items).plus(small);
   }
 
-  /** What befalls all disks. */
+  /** A fault of all disks. */
   private interface DiskFault {
-    /** What its job and readings are called. */
+    /** Returns the job id, which is also the prefix of the readings. */
     String name();
 
-    /** What a refusal must speak of. */
+    /** Returns a regular expression for a rejection that names this fault. */
     String reason();
 
     void begin() throws IOException, InterruptedException;

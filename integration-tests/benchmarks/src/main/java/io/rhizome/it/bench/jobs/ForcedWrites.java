@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** How long the disk itself takes to keep a page for good. For one thread. */
+/** Measures the time to write a page and force it to disk. Not thread-safe. */
 final class ForcedWrites implements AutoCloseable {
   private static final int PAGE_BYTES = 4096;
 
@@ -22,7 +22,7 @@ final class ForcedWrites implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Writes to a file of that directory, which is deleted in the end. */
+  /** Creates a file in the directory. {@link #close} deletes it. */
   static ForcedWrites in(Path directory) throws IOException {
     Path file = directory.resolve("forced-writes");
     return new ForcedWrites(
@@ -40,7 +40,7 @@ final class ForcedWrites implements AutoCloseable {
     samples.add(System.nanoTime() - from);
   }
 
-  /** What each took. */
+  /** Returns the duration of each write. */
   Samples samples() {
     return samples;
   }

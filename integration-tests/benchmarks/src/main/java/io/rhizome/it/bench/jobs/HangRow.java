@@ -8,9 +8,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** One node stops in mid-job, as by a long pause of its machine, and goes on. */
+/** Suspends and resumes a node during a job, which imitates a long machine pause. */
 final class HangRow implements JobsRow {
-  private static final int ASKED = 2;
+  private static final int ENTRY = 2;
 
   @Override
   public String name() {
@@ -21,22 +21,25 @@ final class HangRow implements JobsRow {
     return scale.seconds(30, 15);
   }
 
-  /** The first node may have a part of its own in the store: it was there first. */
+  /** Always includes node 1, because the oldest node may have a special role in the store. */
   private static List<Integer> victims(Scale scale) {
     return scale.quick() ? List.of(1) : List.of(1, 3);
   }
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "jobs of %,d items one after the other, so that there is always work; SIGSTOP of node"
-            .formatted(JobSizes.items(scale)),
-        "%s for %d s, then SIGCONT; resume: the longest time between two growths of what is done,"
-            .formatted(
-                String.join(", then ", victims(scale).stream().map(String::valueOf).toList()),
-                length(scale).toSeconds()),
-        "as node 2 says ten times a second, from SIGSTOP until the node is back; back: from SIGCONT",
-        "until it says itself that at least as much is done as node 2 said at SIGCONT");
+    return """
+        Consecutive jobs of %,d items keep the site busy. SIGSTOP suspends node %s for %d s.
+        Progress is polled at node 2 ten times per second.
+        resume: the longest time without progress, from SIGSTOP until the node has caught up.
+        back: time from SIGCONT until the node reports the progress that node 2 had at SIGCONT.
+        """
+        .formatted(
+            JobSizes.items(scale),
+            String.join(", then ", victims(scale).stream().map(String::valueOf).toList()),
+            length(scale).toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
@@ -53,13 +56,13 @@ final class HangRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
     int items = JobSizes.items(scale);
-    JobClient asked = mesh.client(ASKED);
-    try (ProgressPoller watch = ProgressPoller.at(asked);
-        Backlog backlog = Backlog.of(asked, "hang", items)) {
+    JobClient client = mesh.client(ENTRY);
+    try (ProgressPoller poller = ProgressPoller.at(client);
+        Backlog backlog = Backlog.of(client, "hang", items)) {
       double resume = 0;
       double back = 0;
       for (int victim : victims(scale)) {
-        mesh.awaitMore(watch.growths(), items / 4);
+        mesh.awaitMore(poller.progress(), items / 4);
         long from = System.nanoTime();
         mesh.node(victim).suspend();
         try {
@@ -67,12 +70,12 @@ final class HangRow implements JobsRow {
         } finally {
           mesh.node(victim).resume();
         }
-        // Math.max keeps a NaN.
-        back = Math.max(back, mesh.secondsUntilBack(victim, watch.growths().last()));
-        resume = Math.max(resume, watch.growths().longestGapSeconds(from, System.nanoTime()));
+        // Math.max propagates NaN.
+        back = Math.max(back, mesh.secondsUntilBack(victim, poller.progress().last()));
+        resume = Math.max(resume, poller.progress().longestGapSeconds(from, System.nanoTime()));
       }
       List<String> jobs = backlog.finish();
-      return asked
+      return client
           .check(jobs, items)
           .readings()
           .with("jobs", jobs.size())

@@ -14,21 +14,21 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import org.awaitility.Awaitility;
 
-/** What jobs cost a node that has none to do. */
+/** Measures the overhead of the jobs subsystem on an idle node. */
 final class IdleRow implements JobsRow {
   private static final Duration READY_LIMIT = Duration.ofMinutes(1);
   private static final Duration STORE_LIMIT = Duration.ofMinutes(1);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
-  private static final Duration LOOK = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   @Override
   public String name() {
     return "idle";
   }
 
-  /** A glance comes after rows that warmed the machine up. */
-  private static int warmings(Scale scale) {
+  /** A quick run relies on the earlier rows for warm-up. */
+  private static int warmUps(Scale scale) {
     return scale.of(1, 0);
   }
 
@@ -36,20 +36,23 @@ final class IdleRow implements JobsRow {
     return scale.of(3, 1);
   }
 
-  /** When memory is read, counted from the start. */
+  /** Returns the time from process start to the memory measurement. */
   private static Duration wait(Scale scale) {
     return scale.seconds(20, 5);
   }
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "a mesh of one node without a model, started with jobs and without in turn: %d times to warm"
-            .formatted(warmings(scale)),
-        "up, then %d times, measured, medians; rss_mb: VmRSS with jobs minus without, %d s after the"
-            .formatted(rounds(scale), wait(scale).toSeconds()),
-        "start; ready_delay_s: from the start to the line `ready:`, with jobs minus without; store_s:",
-        "from that line until the node says what jobs there are");
+    return """
+        A single node without a model starts alternately with jobs enabled and disabled: %d
+        warm-up and %d measured rounds. The figures are medians.
+        rss_mb: additional VmRSS with jobs, %d s after the start.
+        ready_delay_s: additional time to the `ready:` line with jobs.
+        store_s: time from that line until the node can list jobs.
+        """
+        .formatted(warmUps(scale), rounds(scale), wait(scale).toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
@@ -58,11 +61,12 @@ final class IdleRow implements JobsRow {
   }
 
   /**
-   * One start.
+   * The measurements of one start.
    *
-   * @param readySeconds from the start of the process until it is ready
-   * @param storeSeconds from then until it says what jobs there are; 0 without jobs
-   * @param residentMb what it takes after a while
+   * @param readySeconds the time from process start to readiness
+   * @param storeSeconds the time from readiness until the node can list jobs; 0 if jobs are
+   *     disabled
+   * @param residentMb the resident memory after the wait
    */
   private record Start(double readySeconds, double storeSeconds, double residentMb) {}
 
@@ -71,7 +75,7 @@ final class IdleRow implements JobsRow {
     int rounds = rounds(scale);
     Start[] with = new Start[rounds];
     Start[] without = new Start[rounds];
-    for (int i = -warmings(scale); i < rounds; i++) {
+    for (int i = -warmUps(scale); i < rounds; i++) {
       Duration wait = i < 0 ? Duration.ZERO : wait(scale);
       Start one = start(mesh, true, wait);
       Start other = start(mesh, false, wait);
@@ -109,7 +113,7 @@ final class IdleRow implements JobsRow {
       mesh.client(1).reconnect();
       Awaitility.await("the node's jobs")
           .atMost(STORE_LIMIT)
-          .pollInterval(LOOK)
+          .pollInterval(POLL_INTERVAL)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
           .until(() -> mesh.client(1).done(CALL_LIMIT) >= 0);
       store = (System.nanoTime() - readied) / 1e9;

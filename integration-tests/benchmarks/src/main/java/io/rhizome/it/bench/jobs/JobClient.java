@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Asks one node about jobs, as any client would, and never retries. Any thread. */
+/** A client of one node's public job API. Never retries. Thread-safe. */
 final class JobClient implements AutoCloseable {
   private static final Duration SUBMIT_LIMIT = Duration.ofSeconds(25);
   private static final Duration ITEM_LIMIT = Duration.ofMillis(2);
@@ -31,7 +31,7 @@ final class JobClient implements AutoCloseable {
     this.node = new PublicPortClient(host, port);
   }
 
-  /** Admin calls of the same node. */
+  /** Returns a stub for the node's admin service. */
   AdminServiceBlockingStub admin(Duration limit) {
     return node.admin(limit);
   }
@@ -42,8 +42,9 @@ final class JobClient implements AutoCloseable {
   }
 
   /**
-   * Submits a job of so many items; returns when it is accepted. {@link
-   * io.grpc.StatusRuntimeException} where it is not.
+   * Submits a job and waits until it is accepted.
+   *
+   * @throws io.grpc.StatusRuntimeException if the submission fails
    */
   JobInfo submit(String id, int items) throws InterruptedException {
     try {
@@ -53,7 +54,7 @@ final class JobClient implements AutoCloseable {
     }
   }
 
-  /** Submits a job of so many items, to be accepted within that; what is accepted, later. */
+  /** Submits a job asynchronously, with {@code limit} as the deadline for acceptance. */
   CompletableFuture<JobInfo> submitting(String id, int items, Duration limit) {
     CompletableFuture<JobInfo> accepted = new CompletableFuture<>();
     StreamObserver<SubmitJobRequest> call =
@@ -69,7 +70,7 @@ final class JobClient implements AutoCloseable {
     return accepted;
   }
 
-  /** The answer to a submission. */
+  /** Completes the future with the response to a submission. */
   private record Acceptance(CompletableFuture<JobInfo> accepted)
       implements StreamObserver<JobInfo> {
     @Override
@@ -85,7 +86,7 @@ final class JobClient implements AutoCloseable {
     @Override
     public void onCompleted() {
       accepted.completeExceptionally(
-          Status.INTERNAL.withDescription("a submission without an answer").asException());
+          Status.INTERNAL.withDescription("the submission ended without a response").asException());
     }
   }
 
@@ -93,12 +94,12 @@ final class JobClient implements AutoCloseable {
     return jobs(limit).getJob(JobRequest.newBuilder().setId(id).build());
   }
 
-  /** All jobs that the node's site has. */
+  /** Lists the jobs of the node's site. */
   List<JobInfo> list(Duration limit) {
     return jobs(limit).listJobs(ListJobsRequest.getDefaultInstance()).getJobsList();
   }
 
-  /** How many items of all jobs of the node's site have a result. */
+  /** Returns the number of finished items across all jobs of the node's site. */
   long done(Duration limit) {
     return list(limit).stream().mapToLong(JobInfo::getDone).sum();
   }
@@ -109,18 +110,18 @@ final class JobClient implements AutoCloseable {
     jobs(READ_LIMIT)
         .readResults(ReadResultsRequest.newBuilder().setId(id).build())
         .forEachRemaining(check::add);
-    if (check.tally().lost() > 0) {
-      System.out.println("  lost of " + id + ": items " + check.lost());
+    if (check.counts().lost() > 0) {
+      System.out.println("  lost in job " + id + ": items " + check.lost());
     }
-    return check.tally();
+    return check.counts();
   }
 
-  /** The same for several jobs of so many items each. */
+  /** Checks several jobs of equal size and sums the counts. */
   ResultCounts check(List<String> ids, int items) {
     return ids.stream().map(id -> check(id, items)).reduce(ResultCounts.NONE, ResultCounts::plus);
   }
 
-  /** Has it connect again at once, where its node was away. */
+  /** Resets the connection backoff after a node restart. */
   void reconnect() {
     node.channel().resetConnectBackoff();
   }

@@ -11,13 +11,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** How fast jobs are accepted and done, and what that does to interactive requests. */
+/** Measures job throughput, submission latency and the effect on interactive requests. */
 final class JobRateRow implements JobsRow {
-  private static final int ASKED = 1;
+  private static final int ENTRY = 1;
   private static final double SHARE = 0.5;
   private static final int ROUNDS = 3;
 
-  /** Items per second that are required. */
+  /** The required throughput, in items per second. */
   private static final double REQUIRED = 1_000;
 
   @Override
@@ -25,15 +25,15 @@ final class JobRateRow implements JobsRow {
     return "rate";
   }
 
-  private static int mostWarmings(Scale scale) {
+  private static int maxWarmUps(Scale scale) {
     return scale.of(24, 4);
   }
 
-  private static int mostPacedWarmings(Scale scale) {
+  private static int maxPacedWarmUps(Scale scale) {
     return scale.of(72, 6);
   }
 
-  private static Duration warming(Scale scale) {
+  private static Duration warmUpLength(Scale scale) {
     return scale.seconds(5, 2);
   }
 
@@ -43,27 +43,36 @@ final class JobRateRow implements JobsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "to warm up, all that is measured, at once: jobs of %,d items, one after the other, small ones"
-            .formatted(JobSizes.items(scale)),
-        "and an interactive client, until the compilers of all processes use %.0f%% of a core at most"
-            .formatted(100 * JitActivity.DONE),
-        "during one, %d times at most; one more such job alone, from when it is accepted"
-            .formatted(mostWarmings(scale)),
-        "until all are done (items_per_s), the write-ahead log as by default: written, not forced,",
-        "before an answer. Then jobs of %d items, submitted to the nodes in turn, at half that rate"
-            .formatted(JobSizes.PACED),
-        "until the compilers use no more than that during %d s of it, %d times at most. Then rounds, %d,"
-            .formatted(warming(scale).toSeconds(), mostPacedWarmings(scale), ROUNDS),
-        "each of five parts of %d s: one interactive client without jobs; the same client beside such"
-            .formatted(length(scale).toSeconds()),
-        "jobs at half the rate that was reached; these jobs alone, and how long each takes from when",
-        "it should have been sent until it is accepted, while every 10 ms 4 KiB are written and forced",
-        "to the disk that the three nodes share (forced); the same two parts at the required rate,",
-        "%.0f items/s, and half of it beside the client. interactive_ratio: the 99th percentile of the"
-            .formatted(REQUIRED),
-        "client's latency beside jobs over that without them in the same round, median of the rounds;",
-        "submit and forced: 99th percentiles over all rounds");
+    return """
+        Warm-up: consecutive jobs of %,d items, small jobs and an interactive client run together
+        until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
+        items_per_s: one more large job alone, from acceptance to its last result. The write-ahead
+        log has its default mode: written, but not forced, before a response.
+        Second warm-up: jobs of %d items are submitted round-robin at half that rate, in rounds of
+        %d s until the compilers are equally idle, up to %d rounds.
+        Then follow %d rounds of five phases, %d s each:
+        1. One interactive client, without jobs.
+        2. The same client, with small jobs at half the measured rate.
+        3. These jobs alone, timed from scheduled send to acceptance (submit). Every 10 ms, 4 KiB
+        are written and forced to the disk that the three nodes share (forced).
+        4. Like 2, at half the required rate of %.0f items/s.
+        5. Like 3, at the required rate.
+        interactive_ratio: the client's p99 with jobs / without jobs in the same round; median of
+        the rounds.
+        submit, forced: p99 over all rounds.
+        """
+        .formatted(
+            JobSizes.items(scale),
+            100 * JitActivity.DONE,
+            maxWarmUps(scale),
+            JobSizes.PACED,
+            warmUpLength(scale).toSeconds(),
+            maxPacedWarmUps(scale),
+            ROUNDS,
+            length(scale).toSeconds(),
+            REQUIRED)
+        .lines()
+        .toList();
   }
 
   @Override
@@ -94,32 +103,32 @@ final class JobRateRow implements JobsRow {
     }
     Readings readings =
         new Readings().with("items_per_s", rate).with("idle_p99_ms", Median.of(idles));
-    half.tell(readings);
-    required.tell(readings);
+    half.addTo(readings);
+    required.addTo(readings);
     return readings;
   }
 
   private static double perSecond(JobsMesh mesh, String job, int items)
       throws InterruptedException {
-    var unused = mesh.client(ASKED).submit(job, items);
+    var unused = mesh.client(ENTRY).submit(job, items);
     long from = System.nanoTime();
-    mesh.awaitDone(ASKED, job, items);
+    mesh.awaitDone(ENTRY, job, items);
     return items / ((System.nanoTime() - from) / 1e9);
   }
 
-  /** With all that is measured at once. */
+  /** Warms up with all measured workloads running concurrently. */
   private static void warm(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     warm(
         mesh,
         "beside",
         REQUIRED * SHARE,
-        mostWarmings(scale),
+        maxWarmUps(scale),
         number -> {
           String job = "warm-" + number;
-          var unused = mesh.client(ASKED).submit(job, JobSizes.items(scale));
-          var unusedToo = InteractiveClient.during(mesh, warming(scale));
-          mesh.awaitDone(ASKED, job, JobSizes.items(scale));
-          return "warming " + number;
+          var unused = mesh.client(ENTRY).submit(job, JobSizes.items(scale));
+          var unusedToo = InteractiveClient.during(mesh, warmUpLength(scale));
+          mesh.awaitDone(ENTRY, job, JobSizes.items(scale));
+          return "warm-up " + number;
         });
   }
 
@@ -129,23 +138,23 @@ final class JobRateRow implements JobsRow {
         mesh,
         "paced",
         itemsPerSecond,
-        mostPacedWarmings(scale),
+        maxPacedWarmUps(scale),
         number -> {
-          var unused = InteractiveClient.during(mesh, warming(scale));
-          return "warming %d at that pace".formatted(number);
+          var unused = InteractiveClient.during(mesh, warmUpLength(scale));
+          return "paced warm-up %d".formatted(number);
         });
   }
 
-  /** Repeats a spell beside small jobs until the compilers are about done. */
+  /** Repeats a workload alongside small jobs until the JIT compilers are nearly idle. */
   private static void warm(
-      JobsMesh mesh, String prefix, double itemsPerSecond, int most, JitActivity.Spell spell)
+      JobsMesh mesh, String prefix, double itemsPerSecond, int maxRounds, JitActivity.Spell warmUp)
       throws IOException, InterruptedException {
     double jobsPerSecond = itemsPerSecond / JobSizes.PACED;
-    try (PacedSubmitter pace =
+    try (PacedSubmitter submitter =
         PacedSubmitter.of(mesh.clients(), prefix, JobSizes.PACED, jobsPerSecond)) {
-      new JitActivity(mesh.pids()).awaitDone(most, spell);
-      pace.stop();
+      new JitActivity(mesh.pids()).awaitDone(maxRounds, warmUp);
+      submitter.stop();
     }
-    mesh.awaitAllDone(ASKED);
+    mesh.awaitAllDone(ENTRY);
   }
 }

@@ -4,23 +4,23 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.bench.Scale;
 import java.time.Duration;
 
-/** What several rows have alike. */
+/** Sizes and durations shared by several rows. */
 final class JobSizes {
-  /** Nodes of one site that agree on its jobs. */
+  /** The number of nodes in a site. */
   static final int NODES = 3;
 
-  /** Of a small job. */
+  /** The number of items in a small job. */
   static final int SMALL = 16;
 
-  /** Of a job of those that keep a rate: few enough jobs that it is items that are counted. */
+  /** The number of items in a paced job, large enough that per-item costs dominate. */
   static final int PACED = 160;
 
-  /** How long nodes may take to notice what befell the others. */
+  /** The time allowed for nodes to detect a fault. */
   static final Duration NOTICE = Duration.ofSeconds(10);
 
   private JobSizes() {}
 
-  /** Of a large job. */
+  /** Returns the number of items in a large job. */
   static int items(Scale scale) {
     return scale.of(20_000, 5_000);
   }

@@ -8,9 +8,9 @@ import io.rhizome.it.bench.Scale;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whether jobs are done once each, whatever befalls the nodes, and what they cost. */
+/** Checks that each item gets exactly one result despite faults, and measures the cost of jobs. */
 public final class JobsBench extends MeshBenchmark<JobsMesh> {
-  /** In the order in which they run; that of the disks leaves nothing to share. */
+  /** The rows in execution order. The mesh cannot be reused after the disk row. */
   private static final List<JobsRow> ROWS =
       List.of(
           new NodeKillRow(),
@@ -24,10 +24,10 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   private static final double SUBMIT_MILLIS = 50;
   private static final double BACK_SECONDS = 60;
 
-  /** Noise between two starts of the same node. */
+  /** The tolerance for noise between two starts of the same node. */
   private static final double READY_SECONDS = 0.25;
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public JobsBench(Scale scale) {
     super(scale, ROWS);
   }
@@ -41,72 +41,74 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   protected List<String> introduction() {
     List<String> lines = new ArrayList<>();
     if (scale.quick()) {
-      lines.add("A quick run: nodes compile with C1 alone, which is fast from the start on; kill,");
-      lines.add("hang, rate and disk run one after the other on one mesh, others on their own;");
+      lines.add("Quick run: nodes use only the C1 compiler, which warms up faster.");
+      lines.add("kill, hang, rate and disk share a mesh; every other row has its own.");
     } else {
-      lines.add("Each row on a mesh of its own;");
+      lines.add("Each row has its own mesh.");
     }
     lines.addAll(
-        List.of(
-            "three nodes of one site unless said otherwise, each a",
-            "process that holds a model of the engine timer: 1 ms, "
-                + JobsMesh.WORKERS
-                + " workers."
-                + " Jobs over gRPC; item i",
-            "has 1 + i mod 8 values, so that an answer that is another item's shows. Results are read",
-            "from the first item to the last. lost: items without a result, or with an error or a",
-            "wrong answer; duplicates: results beyond the first of their item; both over all rows",
-            "that read results. partition and sites run in network namespaces around a router that",
-            "drops packets, the clients in one of their own. Rows:"));
+        """
+        Unless stated otherwise, three node processes form one site. Each holds a timer model (1
+        ms, %d workers). Jobs are submitted over gRPC. Item i has 1 + i mod 8 values, which
+        exposes misassigned results. Results are read from the first item to the last.
+        lost: items whose result is missing, an error or wrong.
+        duplicates: results after the first for an item.
+        Both are summed over all rows that read results. partition and sites run in network
+        namespaces, connected by a router that drops packets. The clients use a separate
+        namespace. Rows:
+        """
+            .formatted(JobsMesh.WORKERS)
+            .lines()
+            .toList());
     return lines;
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closing(Findings findings) {
     return List.of(
-        found.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
-        found.none("duplicates", ofAllChecked("duplicates")),
-        found.none("lost", ofAllChecked("lost")),
-        found.atMost("reruns", 0.01, "kill.reruns"),
-        found.atMost("hang_resume_s", 6, "hang.resume_s"),
-        found.none("partition_dup", "partition.duplicates"),
-        found.atLeast("items_per_s", 1_000, "rate.items_per_s"),
-        submit(found, "submit_p99_ms", "half"),
-        found.atMost("interactive_ratio", 1.5, "rate.half_interactive_ratio"),
-        found.atMost("rss_mb", 120, "idle.rss_mb"));
+        findings.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
+        findings.none("duplicates", ofAllChecked("duplicates")),
+        findings.none("lost", ofAllChecked("lost")),
+        findings.atMost("reruns", 0.01, "kill.reruns"),
+        findings.atMost("hang_resume_s", 6, "hang.resume_s"),
+        findings.none("partition_dup", "partition.duplicates"),
+        findings.atLeast("items_per_s", 1_000, "rate.items_per_s"),
+        submit(findings, "submit_p99_ms", "half"),
+        findings.atMost("interactive_ratio", 1.5, "rate.half_interactive_ratio"),
+        findings.atMost("rss_mb", 120, "idle.rss_mb"));
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> further(Findings findings) {
     return List.of(
-        found.atMost("hang_back_s", BACK_SECONDS, "hang.back_s"),
-        found.atLeast("majority_done", 1, "partition.majority_done"),
-        found.reported("majority_gap_s", "partition.majority_gap_s"),
-        found.none("minority_in_flight", "partition.minority_in_flight"),
-        found.none("minority_accepted", "partition.minority_accepted"),
-        found.atMost("partition_back_s", BACK_SECONDS, "partition.back_s"),
-        found.atLeast("sites_worked", 1, "sites.worked"),
-        found.atLeast("sites_handed", 1, "sites.handed"),
-        found.reported("sites_gap_s", "sites.gap_s"),
-        found.atLeast("full_reasoned", 1, "disk.full_reasoned"),
-        found.none("full_accepted_last", "disk.full_accepted_last"),
-        found.atMost("full_recover_s", BACK_SECONDS, "disk.full_recover_s"),
-        found.atLeast("read_only_reasoned", 1, "disk.read_only_reasoned"),
-        found.none("read_only_accepted_last", "disk.read_only_accepted_last"),
-        found.atMost("read_only_recover_s", BACK_SECONDS, "disk.read_only_recover_s"),
-        submit(found, "submit_required_p99_ms", "required"),
-        found.atMost("interactive_required_ratio", 1.5, "rate.required_interactive_ratio"),
-        found.reported("forced_p99_ms", "rate.half_forced_p99_ms"),
-        found.reported("half_items_per_s", "rate.half_items_per_s"),
-        found.reported("interactive_idle_p99_ms", "rate.idle_p99_ms"),
-        found.atMost("ready_delay_s", READY_SECONDS, "idle.ready_delay_s"),
-        found.atMost("store_s", 5, "idle.store_s"));
+        findings.atMost("hang_back_s", BACK_SECONDS, "hang.back_s"),
+        findings.atLeast("majority_done", 1, "partition.majority_done"),
+        findings.reported("majority_gap_s", "partition.majority_gap_s"),
+        findings.none("minority_in_flight", "partition.minority_in_flight"),
+        findings.none("minority_accepted", "partition.minority_accepted"),
+        findings.atMost("partition_back_s", BACK_SECONDS, "partition.back_s"),
+        findings.atLeast("sites_worked", 1, "sites.worked"),
+        findings.atLeast("sites_handed", 1, "sites.handed"),
+        findings.reported("sites_gap_s", "sites.gap_s"),
+        findings.atLeast("full_reasoned", 1, "disk.full_reasoned"),
+        findings.none("full_accepted_last", "disk.full_accepted_last"),
+        findings.atMost("full_recover_s", BACK_SECONDS, "disk.full_recover_s"),
+        findings.atLeast("read_only_reasoned", 1, "disk.read_only_reasoned"),
+        findings.none("read_only_accepted_last", "disk.read_only_accepted_last"),
+        findings.atMost("read_only_recover_s", BACK_SECONDS, "disk.read_only_recover_s"),
+        submit(findings, "submit_required_p99_ms", "required"),
+        findings.atMost("interactive_required_ratio", 1.5, "rate.required_interactive_ratio"),
+        findings.reported("forced_p99_ms", "rate.half_forced_p99_ms"),
+        findings.reported("half_items_per_s", "rate.half_items_per_s"),
+        findings.reported("interactive_idle_p99_ms", "rate.idle_p99_ms"),
+        findings.atMost("ready_delay_s", READY_SECONDS, "idle.ready_delay_s"),
+        findings.atMost("store_s", 5, "idle.store_s"));
   }
 
-  /** A submission may take as long as the disk's own forced write on top of its bar. */
-  private static Figure submit(Findings found, String figure, String rate) {
-    double forced = found.value("rate." + rate + "_forced_p99_ms");
-    return found.atMost(figure, SUBMIT_MILLIS + forced, "rate." + rate + "_submit_p99_ms");
+  /** Returns the submission latency. Its threshold includes the measured forced-write time. */
+  private static Figure submit(Findings findings, String figure, String rate) {
+    double forced = findings.value("rate." + rate + "_forced_p99_ms");
+    return findings.atMost(figure, SUBMIT_MILLIS + forced, "rate." + rate + "_submit_p99_ms");
   }
 
   /** Names a reading in each of the rows that check all results. */

@@ -29,27 +29,26 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that all hold a timer model of 1 ms and have jobs, and a client of each. Nodes are counted
- * from 1. For one thread, save the clients.
+ * A mesh with jobs enabled, a 1 ms timer model on every node, and a client for each node. Nodes are
+ * numbered from 1. Only the clients are thread-safe.
  */
 final class JobsMesh implements MeshRow.Mesh {
-  /** The model's name. */
   static final String MODEL = "timer";
 
-  /** Of each node. */
+  /** The number of workers per node. */
   static final int WORKERS = 4;
 
   private static final int SERVICE_MILLIS = 1;
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final Duration BACK_LIMIT = Duration.ofSeconds(60);
 
-  /** Nodes without a site are each one of their own. */
+  /** An explicit site, because a node without one forms its own. */
   static final List<String> ONE_SITE = List.of("a");
 
-  private static final Pattern COUNTED = Pattern.compile("the site's nodes are \\[(.*)]");
+  private static final Pattern SITE_NODES = Pattern.compile("the site's nodes are \\[(.*)]");
   private static final Duration DONE_LIMIT = Duration.ofMinutes(5);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(2);
-  private static final Duration LOOK = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final LocalMesh mesh;
   private final PortPlan ports;
@@ -71,7 +70,7 @@ final class JobsMesh implements MeshRow.Mesh {
     }
   }
 
-  /** Nodes of one site, on loopback; none runs yet. */
+  /** Creates a single-site mesh on loopback, without starting it. */
   static JobsMesh onLoopback(Checkout checkout, int nodes)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(nodes, new Random());
@@ -79,10 +78,10 @@ final class JobsMesh implements MeshRow.Mesh {
   }
 
   /**
-   * Nodes on a network of their own, whose links can be cut; clients reach every node whatever is
-   * cut. None runs yet.
+   * Creates a mesh in network namespaces, without starting it. Cutting a link does not affect the
+   * clients.
    *
-   * @param sites given to the nodes in turn
+   * @param sites the sites, assigned to the nodes round-robin
    */
   static JobsMesh onLinks(Checkout checkout, int nodes, List<String> sites)
       throws IOException, InterruptedException {
@@ -96,31 +95,28 @@ final class JobsMesh implements MeshRow.Mesh {
     }
   }
 
-  /** The network's first host is the clients'. */
+  /** Maps a node to its host. Host 1 runs the clients. */
   private static int host(int node) {
     return node + 1;
   }
 
-  /** How many nodes. */
   int size() {
     return mesh.nodes().size();
   }
 
-  /** Has the nodes do without the slower and better of their compilers: they start faster. */
+  /** Restricts the nodes to the C1 compiler, so that they start faster. */
   void useQuickJit() {
     mesh.useQuickJit();
   }
 
-  /**
-   * Starts all, unless they run; returns when all of them take requests for the model, and jobs.
-   */
+  /** Starts the nodes unless they are running, and waits until all accept requests and jobs. */
   void start() throws IOException, InterruptedException {
     if (running) {
       return;
     }
     launchAll();
     if (!loaded) {
-      // A store opens when first used: meanwhile the model comes.
+      // The job store opens on first use. Load the model in the meantime.
       List<CompletableFuture<JobInfo>> first = firstJobs();
       load();
       first.forEach(CompletableFuture::join);
@@ -130,7 +126,7 @@ final class JobsMesh implements MeshRow.Mesh {
     awaitJobs();
   }
 
-  /** A job of one item for each site. */
+  /** Submits a one-item job to each site. */
   private List<CompletableFuture<JobInfo>> firstJobs() throws IOException {
     if (links != null) {
       admitAnyone();
@@ -140,27 +136,27 @@ final class JobsMesh implements MeshRow.Mesh {
         .toList();
   }
 
-  /** Returns when the nodes of each site store its jobs together, as one of them tells. */
+  /** Waits until, in each site, a node logs that all of the site's nodes share the job store. */
   private void awaitSites() {
     for (int i = 1; i <= sites.size(); i++) {
       List<NodeProcess> site = siteOf(i);
       Awaitility.await("the nodes of a site to store its jobs together")
           .atMost(START_LIMIT)
-          .until(() -> site.stream().anyMatch(node -> counts(node) == site.size()));
+          .until(() -> site.stream().anyMatch(node -> loggedSiteSize(node) == site.size()));
     }
   }
 
-  /** The nodes of a node's site, which were given the sites in turn. */
+  /** Returns the nodes of the i-th site. Sites are assigned round-robin. */
   private List<NodeProcess> siteOf(int i) {
     return IntStream.iterate(i, j -> j <= size(), j -> j + sites.size())
         .mapToObj(this::node)
         .toList();
   }
 
-  /** How many nodes store its site's jobs, as its log last said. */
-  private static int counts(NodeProcess node) {
+  /** Returns the size of the site's job store cluster that the node logged last. */
+  private static int loggedSiteSize(NodeProcess node) {
     try {
-      return COUNTED
+      return SITE_NODES
           .matcher(Files.readString(node.log()))
           .results()
           .mapToInt(found -> found.group(1).split(",", -1).length)
@@ -170,7 +166,7 @@ final class JobsMesh implements MeshRow.Mesh {
     }
   }
 
-  /** Has all hold the model, as they will whenever they start again. */
+  /** Loads the model on all nodes. They reload it after a restart. */
   private void load() throws IOException, InterruptedException {
     awaitEach("every node to know every other", client -> members(client) == size());
     mesh.pushBuiltInAs(1, MODEL, "timer", "service_millis=" + SERVICE_MILLIS);
@@ -182,7 +178,7 @@ final class JobsMesh implements MeshRow.Mesh {
     awaitEach("every node to know who holds the model", client -> holders(client) == size());
   }
 
-  /** Clients elsewhere than on a node's loopback need keys, unless policy says otherwise. */
+  /** Allows anonymous clients. By default, clients outside a node's loopback need keys. */
   private void admitAnyone() throws IOException {
     Path file = mesh.directory().resolve("open.yaml");
     Files.writeString(file, "kind: Mesh\nname: mesh\nspec: {clients: open}\n");
@@ -191,7 +187,7 @@ final class JobsMesh implements MeshRow.Mesh {
         .until(() -> mesh.tryToOperate(1, "apply", "-f", file.toString()).exit() == 0);
   }
 
-  /** Starts all, none of which runs; returns when all are ready. */
+  /** Starts all nodes, which must be stopped, and waits until they are ready. */
   void launchAll() throws IOException, InterruptedException {
     running = true;
     for (int i = 1; i <= size(); i++) {
@@ -204,32 +200,32 @@ final class JobsMesh implements MeshRow.Mesh {
   }
 
   /**
-   * Starts one; does not wait.
+   * Starts a node without waiting.
    *
-   * @param options more for {@code up}
+   * @param options additional arguments for {@code up}
    */
   void launch(int i, String... options) throws IOException {
-    List<String> words = new ArrayList<>();
-    set(words, "executor.workers", WORKERS);
-    set(words, "jobs.port", ports.jobs(i));
-    set(words, "jobs.dataPort", ports.jobsData(i));
+    List<String> arguments = new ArrayList<>();
+    set(arguments, "executor.workers", WORKERS);
+    set(arguments, "jobs.port", ports.jobs(i));
+    set(arguments, "jobs.dataPort", ports.jobsData(i));
     if (links != null) {
       List<String> seeds =
           IntStream.rangeClosed(1, size())
               .mapToObj(j -> links.address(host(j)) + ":" + ports.mesh(j))
               .toList();
-      set(words, "seeds", String.join(",", seeds));
-      set(words, "mesh.bind", links.address(host(i)));
-      set(words, "api.bind", "0.0.0.0");
-      set(words, "api.plaintext", true);
+      set(arguments, "seeds", String.join(",", seeds));
+      set(arguments, "mesh.bind", links.address(host(i)));
+      set(arguments, "api.bind", "0.0.0.0");
+      set(arguments, "api.plaintext", true);
       node(i).runWithin(links.at(host(i)));
     }
-    words.addAll(List.of(options));
-    node(i).start(words.toArray(String[]::new));
+    arguments.addAll(List.of(options));
+    node(i).start(arguments.toArray(String[]::new));
   }
 
-  private static void set(List<String> words, String key, Object value) {
-    words.addAll(List.of("--set", key + "=" + value));
+  private static void set(List<String> arguments, String key, Object value) {
+    arguments.addAll(List.of("--set", key + "=" + value));
   }
 
   private static int members(JobClient client) {
@@ -247,7 +243,7 @@ final class JobsMesh implements MeshRow.Mesh {
         .sum();
   }
 
-  /** Returns when every node says what jobs there are. */
+  /** Waits until every node can list jobs. */
   private void awaitJobs() {
     awaitEach("every node to have jobs", client -> client.done(CALL_LIMIT) >= 0);
   }
@@ -259,11 +255,11 @@ final class JobsMesh implements MeshRow.Mesh {
         .until(() -> clients.stream().allMatch(condition));
   }
 
-  /** Returns when so many items of a job have a result, as a node says. */
+  /** Waits until the node reports at least {@code items} finished items of the job. */
   void awaitDone(int node, String job, int items) {
     Awaitility.await(items + " results of " + job)
         .atMost(DONE_LIMIT)
-        .pollInterval(LOOK)
+        .pollInterval(POLL_INTERVAL)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> client(node).info(job, CALL_LIMIT).getDone() >= items);
   }
@@ -272,7 +268,7 @@ final class JobsMesh implements MeshRow.Mesh {
   void awaitAllDone(int node) {
     Awaitility.await("the end of all jobs")
         .atMost(DONE_LIMIT)
-        .pollInterval(LOOK)
+        .pollInterval(POLL_INTERVAL)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->
@@ -280,46 +276,45 @@ final class JobsMesh implements MeshRow.Mesh {
                     .allMatch(job -> job.getDone() == job.getItems()));
   }
 
-  /** Returns when so many items more are done than were when this was called. */
-  void awaitMore(ProgressSamples growths, int items) {
-    long wanted = growths.last() + items;
+  /** Waits until another {@code items} items have finished. */
+  void awaitMore(ProgressSamples progress, int items) {
+    long wanted = progress.last() + items;
     Awaitility.await(items + " results more")
         .atMost(DONE_LIMIT)
-        .pollInterval(LOOK)
-        .until(() -> growths.last() >= wanted);
+        .pollInterval(POLL_INTERVAL)
+        .until(() -> progress.last() >= wanted);
   }
 
   /**
-   * How long it takes from now until a node that was away says that at least so many items of its
-   * site's jobs are done; NaN where it does not say that within a minute.
+   * Returns the seconds until a recovering node reports at least {@code done} finished items for
+   * its site, or NaN after a minute.
    */
   double secondsUntilBack(int node, long done) {
     long from = System.nanoTime();
     try {
       Awaitility.await()
           .atMost(BACK_LIMIT)
-          .pollInterval(LOOK)
+          .pollInterval(POLL_INTERVAL)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
           .until(() -> client(node).done(CALL_LIMIT) >= done);
       return (System.nanoTime() - from) / 1e9;
     } catch (ConditionTimeoutException e) {
-      System.out.println("  node " + node + " did not come back");
+      System.out.println("  node " + node + " did not catch up within " + BACK_LIMIT);
       return Double.NaN;
     }
   }
 
-  /** How many requests a node runs or has waiting, its own jobs' items among them. */
+  /** Returns the number of running and queued requests on a node, including job items. */
   int inFlight(int node) {
     return client(node).admin(CALL_LIMIT).status(StatusRequest.getDefaultInstance()).getInFlight();
   }
 
-  /** Kill -9 of all of them. */
+  /** Sends SIGKILL to all nodes. */
   void killAll() {
     running = false;
     mesh.nodes().forEach(NodeProcess::kill);
   }
 
-  /** All nodes' processes. */
   List<Long> pids() {
     return mesh.nodes().stream().map(NodeProcess::pid).toList();
   }
@@ -342,19 +337,19 @@ final class JobsMesh implements MeshRow.Mesh {
     return clients.get(i - 1);
   }
 
-  /** Nothing gets from either node to the other. */
+  /** Drops all packets between two nodes. */
   void cut(int a, int b) throws IOException, InterruptedException {
     network().cut(host(a), host(b));
   }
 
   /** Undoes all cuts. */
-  void mend() throws IOException, InterruptedException {
-    network().mend();
+  void heal() throws IOException, InterruptedException {
+    network().heal();
   }
 
   private NamespaceNetwork network() {
     if (links == null) {
-      throw new IllegalStateException("this mesh has no network of its own");
+      throw new IllegalStateException("this mesh has no network namespaces");
     }
     return links;
   }

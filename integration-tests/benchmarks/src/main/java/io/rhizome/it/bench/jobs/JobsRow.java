@@ -7,14 +7,15 @@ import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 
 /**
- * One row of {@code deploy/bench jobs}, on a mesh of its own: what one left could be in the next
- * one's way. In a quick run those that may share one, as founding it takes longer than some rows.
+ * A row of {@code deploy/bench jobs}. Each row gets its own mesh, so that leftover state cannot
+ * affect the next. In a quick run, compatible rows share one, because creating a mesh takes longer
+ * than some rows.
  */
 interface JobsRow extends MeshRow<JobsMesh> {
-  /** The mesh that it runs on, of which no node runs yet. */
+  /** Creates the row's mesh, without starting it. */
   JobsMesh found(Checkout checkout) throws IOException, InterruptedException;
 
-  /** Whether it may run where others of these ran, all on a mesh as it founds one. */
+  /** Returns true if the row can share a mesh. All such rows must create identical meshes. */
   default boolean shares() {
     return false;
   }

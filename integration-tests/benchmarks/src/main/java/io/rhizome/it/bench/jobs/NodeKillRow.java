@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** One node is killed in mid-job, later all are, and all are started again. */
+/** Kills one node during a job, then all nodes, and restarts them. */
 final class NodeKillRow implements JobsRow {
   private static final String JOB = "kill";
-  private static final int ASKED = 1;
+  private static final int ENTRY = 1;
   private static final int OTHER = 2;
   private static final int VICTIM = 3;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
@@ -23,11 +23,14 @@ final class NodeKillRow implements JobsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "one job of %,d items; kill -9 of one node when 30%% are done, which stays away, of all"
-            .formatted(JobSizes.items(scale)),
-        "when 60% are; all are started again; results are read at a node that was not submitted to;",
-        "reruns: what the job says of items begun again, over its items");
+    return """
+        During a job of %,d items, kill -9 stops one node at 30%% and the others at 60%%. Then all
+        restart. Results are read at a node that did not receive the submission.
+        reruns: item reruns reported by the job / number of items.
+        """
+        .formatted(JobSizes.items(scale))
+        .lines()
+        .toList();
   }
 
   @Override
@@ -44,20 +47,20 @@ final class NodeKillRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
     int items = JobSizes.items(scale);
-    var unused = mesh.client(ASKED).submit(JOB, items);
-    mesh.awaitDone(ASKED, JOB, items * 3 / 10);
+    var unused = mesh.client(ENTRY).submit(JOB, items);
+    mesh.awaitDone(ENTRY, JOB, items * 3 / 10);
     mesh.node(VICTIM).kill();
-    mesh.awaitDone(ASKED, JOB, items * 6 / 10);
+    mesh.awaitDone(ENTRY, JOB, items * 6 / 10);
     mesh.killAll();
     long from = System.nanoTime();
     mesh.start();
-    double away = (System.nanoTime() - from) / 1e9;
+    double restartSeconds = (System.nanoTime() - from) / 1e9;
     mesh.awaitDone(OTHER, JOB, items);
     int reruns = mesh.client(OTHER).info(JOB, CALL_LIMIT).getReruns();
     return mesh.client(OTHER)
         .check(JOB, items)
         .readings()
         .with("reruns", (double) reruns / items)
-        .with("away_s", away);
+        .with("away_s", restartSeconds);
   }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Submits small jobs at a pace, which it keeps up while eight at a time are fast enough for it. */
+/** Submits small jobs at a fixed rate, with at most eight submissions in flight. */
 final class PacedSubmitter implements AutoCloseable {
   private static final int SENDERS = 8;
   private static final long END_SECONDS = 20;
@@ -20,7 +20,7 @@ final class PacedSubmitter implements AutoCloseable {
   private final long periodNanos;
   private final long beginNanos = System.nanoTime();
   private final Samples samples = new Samples();
-  private final ErrorCounts complaints = new ErrorCounts();
+  private final ErrorCounts errors = new ErrorCounts();
   private final ScheduledThreadPoolExecutor senders = new ScheduledThreadPoolExecutor(SENDERS);
 
   private PacedSubmitter(List<JobClient> clients, String prefix, int items, double perSecond) {
@@ -31,25 +31,25 @@ final class PacedSubmitter implements AutoCloseable {
   }
 
   /**
-   * Begins.
+   * Starts submitting.
    *
-   * @param clients that submit in turn
-   * @param prefix of the jobs' ids
-   * @param items of each job
-   * @param perSecond jobs
+   * @param clients the clients, used round-robin
+   * @param prefix the prefix of the job ids
+   * @param items the number of items per job
+   * @param perSecond the number of jobs per second
    */
   static PacedSubmitter of(List<JobClient> clients, String prefix, int items, double perSecond) {
-    PacedSubmitter pace = new PacedSubmitter(clients, prefix, items, perSecond);
+    PacedSubmitter submitter = new PacedSubmitter(clients, prefix, items, perSecond);
     for (int i = 0; i < SENDERS; i++) {
       int sender = i;
       var unused =
-          pace.senders.schedule(
-              () -> pace.submit(sender), sender * pace.periodNanos, TimeUnit.NANOSECONDS);
+          submitter.senders.schedule(
+              () -> submitter.submit(sender), sender * submitter.periodNanos, TimeUnit.NANOSECONDS);
     }
-    return pace;
+    return submitter;
   }
 
-  /** Submits the job of that number, and sees to it that the same sender's next is at its time. */
+  /** Submits a job and schedules the same sender's next one. */
   private void submit(int number) {
     long due = beginNanos + number * periodNanos;
     try {
@@ -58,7 +58,7 @@ final class PacedSubmitter implements AutoCloseable {
         samples.add(System.nanoTime() - due);
       }
     } catch (StatusRuntimeException e) {
-      complaints.add(String.valueOf(e.getMessage()));
+      errors.add(String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       return; // Only close() interrupts senders, and no more jobs are wanted then.
     }
@@ -71,21 +71,21 @@ final class PacedSubmitter implements AutoCloseable {
     }
   }
 
-  /** How long each took until it was accepted, from when it should have been sent. */
+  /** Returns the latencies from scheduled send time to acceptance. */
   Samples samples() {
     synchronized (samples) {
       return Samples.merged(List.of(samples));
     }
   }
 
-  /** Stops; those under way end first. Tells of what was not accepted. */
+  /** Stops, waits for the submissions in flight and prints the errors. */
   void stop() throws InterruptedException {
     senders.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     senders.shutdown();
     if (!senders.awaitTermination(END_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("submissions have no end");
+      throw new IllegalStateException("submissions did not complete within " + END_SECONDS + " s");
     }
-    complaints.lines().forEach(line -> System.out.println("  not accepted: " + line));
+    errors.lines().forEach(line -> System.out.println("  not accepted: " + line));
   }
 
   @Override

@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** One node of three is cut off in mid-job from the two others, which are the majority. */
+/** Partitions one of three nodes from the majority during a job. */
 final class PartitionRow implements JobsRow {
   private static final int MINORITY = 1;
   private static final int MAJORITY = 2;
-  private static final long LOOK_MILLIS = 50;
+  private static final long POLL_MILLIS = 50;
 
   @Override
   public String name() {
@@ -28,12 +28,15 @@ final class PartitionRow implements JobsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "jobs of %,d items as above; no packet gets from node 1 to nodes 2 and 3 or back for %d s;"
-            .formatted(JobSizes.items(scale), length(scale).toSeconds()),
-        "from %d s after the cut on: what is done at the majority, what node 1 has in work, and"
-            .formatted(JobSizes.NOTICE.toSeconds()),
-        "whether it accepts a job; results are read at node 1 once it is back");
+    return """
+        Consecutive jobs of %,d items keep the site busy. Node 1 is cut off from nodes 2 and 3 for
+        %d s. Starting %d s after the cut, the row measures the majority's progress, node 1's
+        requests in flight, and whether node 1 accepts a job. Results are read at node 1 after it
+        has caught up.
+        """
+        .formatted(JobSizes.items(scale), length(scale).toSeconds(), JobSizes.NOTICE.toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
@@ -47,10 +50,10 @@ final class PartitionRow implements JobsRow {
   }
 
   /**
-   * What a node did that should do nothing.
+   * The activity of the isolated node, which should be idle.
    *
-   * @param inFlight the most requests that it had in work or waiting
-   * @param accepted how many jobs it accepted
+   * @param inFlight the maximum number of running and queued requests
+   * @param accepted the number of jobs accepted
    */
   private record Minority(int inFlight, int accepted) {}
 
@@ -59,10 +62,10 @@ final class PartitionRow implements JobsRow {
     mesh.start();
     int items = JobSizes.items(scale);
     JobClient majority = mesh.client(MAJORITY);
-    try (ProgressPoller watch = ProgressPoller.at(majority);
+    try (ProgressPoller poller = ProgressPoller.at(majority);
         Backlog backlog = Backlog.of(majority, "partition", items)) {
-      ProgressSamples growths = watch.growths();
-      mesh.awaitMore(growths, items / 4);
+      ProgressSamples progress = poller.progress();
+      mesh.awaitMore(progress, items / 4);
       long cut = System.nanoTime();
       for (int other = MAJORITY; other <= JobSizes.NODES; other++) {
         mesh.cut(MINORITY, other);
@@ -71,35 +74,35 @@ final class PartitionRow implements JobsRow {
       long noticed = System.nanoTime();
       Minority minority = observe(mesh, cut + length(scale).toNanos());
       long healed = System.nanoTime();
-      mesh.mend();
-      double back = mesh.secondsUntilBack(MINORITY, growths.last());
+      mesh.heal();
+      double back = mesh.secondsUntilBack(MINORITY, progress.last());
       List<String> jobs = backlog.finish();
       return mesh.client(MINORITY)
           .check(jobs, items)
           .readings()
           .with("jobs", jobs.size())
           .with("reruns", backlog.reruns())
-          .with("majority_done", growths.between(noticed, healed))
-          .with("majority_gap_s", growths.longestGapSeconds(cut, healed))
+          .with("majority_done", progress.between(noticed, healed))
+          .with("majority_gap_s", progress.longestGapSeconds(cut, healed))
           .with("minority_in_flight", minority.inFlight)
           .with("minority_accepted", minority.accepted)
           .with("back_s", back);
     }
   }
 
-  /** Tries one job, then looks until that time. */
+  /** Submits one job to the isolated node, then polls its load until {@code untilNanos}. */
   private static Minority observe(JobsMesh mesh, long untilNanos) throws InterruptedException {
     int accepted = 0;
     try {
       var unused = mesh.client(MINORITY).submit("minority", JobSizes.SMALL);
       accepted++;
     } catch (StatusRuntimeException e) {
-      System.out.println("  the minority says: " + e.getMessage());
+      System.out.println("  the minority rejected the job: " + e.getMessage());
     }
     int inFlight = 0;
     do {
       inFlight = Math.max(inFlight, mesh.inFlight(MINORITY));
-      Thread.sleep(LOOK_MILLIS);
+      Thread.sleep(POLL_MILLIS);
     } while (System.nanoTime() - untilNanos < 0);
     return new Minority(inFlight, accepted);
   }

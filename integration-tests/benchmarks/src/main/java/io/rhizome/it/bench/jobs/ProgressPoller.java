@@ -4,52 +4,50 @@ package io.rhizome.it.bench.jobs;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 
-/** Looks ten times a second at how many items of a site's jobs are done, as one node says. */
+/** Polls a node ten times per second for the number of finished items in its site. */
 final class ProgressPoller implements AutoCloseable {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
-  private static final long LOOK_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
 
   private final JobClient client;
-  private final ProgressSamples growths = new ProgressSamples();
-  private final Thread thread = new Thread(this::look, "jobs-watch");
+  private final ProgressSamples progress = new ProgressSamples();
+  private final Thread thread = new Thread(this::poll, "jobs-watch");
 
   private ProgressPoller(JobClient client) {
     this.client = client;
   }
 
-  /** Begins. */
+  /** Starts polling. */
   static ProgressPoller at(JobClient client) {
-    ProgressPoller watch = new ProgressPoller(client);
-    watch.lookOnce();
-    watch.thread.setDaemon(true);
-    watch.thread.start();
-    return watch;
+    ProgressPoller poller = new ProgressPoller(client);
+    poller.pollOnce();
+    poller.thread.setDaemon(true);
+    poller.thread.start();
+    return poller;
   }
 
-  /** A node that cannot say has not been seen to do anything. */
-  private void lookOnce() {
+  private void pollOnce() {
     try {
       long done = client.done(CALL_LIMIT);
-      growths.saw(System.nanoTime(), done);
+      progress.add(System.nanoTime(), done);
     } catch (StatusRuntimeException e) {
-      // The next look may tell.
+      // A failed poll counts as no progress.
     }
   }
 
-  private void look() {
+  private void poll() {
     try {
       while (true) {
-        lookOnce();
-        Thread.sleep(LOOK_MILLIS);
+        pollOnce();
+        Thread.sleep(POLL_MILLIS);
       }
     } catch (InterruptedException e) {
       // Only close() interrupts this thread, to end it.
     }
   }
 
-  /** What it has seen so far. */
-  ProgressSamples growths() {
-    return growths;
+  ProgressSamples progress() {
+    return progress;
   }
 
   @Override

@@ -6,43 +6,43 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * When a number of things done was seen to have grown, and to how many. Times are on the {@link
- * System#nanoTime()} scale. Any thread.
+ * Records each observed increase in the number of finished items. Times are {@link
+ * System#nanoTime()} values. Thread-safe.
  */
 final class ProgressSamples {
-  private final List<Growth> all = new ArrayList<>();
+  private final List<Sample> all = new ArrayList<>();
 
-  private record Growth(long nanos, long done) {}
+  private record Sample(long nanos, long done) {}
 
-  /** So many were done at that time, which is no earlier than any before. */
-  synchronized void saw(long nanos, long done) {
+  /** Records an observation. Times must not decrease. */
+  synchronized void add(long nanos, long done) {
     if (done > last()) {
-      all.add(new Growth(nanos, done));
+      all.add(new Sample(nanos, done));
     }
   }
 
-  /** The most that was seen. */
+  /** Returns the highest count observed. */
   synchronized long last() {
     return all.isEmpty() ? 0 : all.get(all.size() - 1).done;
   }
 
-  /** By how much it grew after the one time and not after the other. */
+  /** Returns the increase in the interval (from, to]. */
   synchronized int between(long from, long to) {
     return Math.toIntExact(doneBy(to) - doneBy(from));
   }
 
   private long doneBy(long nanos) {
     long done = 0;
-    for (Growth growth : all) {
-      if (growth.nanos - nanos <= 0) {
-        done = growth.done;
+    for (Sample sample : all) {
+      if (sample.nanos - nanos <= 0) {
+        done = sample.done;
       }
     }
     return done;
   }
 
-  /** The longest time without growth that touches a span, in seconds: {@link Gaps#longest}. */
+  /** Returns the longest time without progress. See {@link Gaps#longest}. */
   synchronized double longestGapSeconds(long from, long to) {
-    return Gaps.longest(all.stream().mapToLong(Growth::nanos).toArray(), from, to) / 1e9;
+    return Gaps.longest(all.stream().mapToLong(Sample::nanos).toArray(), from, to) / 1e9;
   }
 }

@@ -6,45 +6,42 @@ import java.util.BitSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Counts a job's results as they are read: each item should have one, and the right one. */
+/** Checks that each item of a job has exactly one result and that the result is correct. */
 final class ResultCheck {
-  private static final int MOST_TOLD = 40;
+  private static final int MAX_LISTED = 40;
 
   private final int items;
   private final BitSet seen = new BitSet();
-  private final BitSet right = new BitSet();
-  private int more;
+  private final BitSet correct = new BitSet();
+  private int duplicates;
 
-  /** Nothing read yet of a job with so many items. */
   ResultCheck(int items) {
     this.items = items;
   }
 
-  /** The next result. */
   void add(JobResult result) {
     int item = result.getItem();
     if (item < 0 || item >= items || seen.get(item)) {
-      more++;
+      duplicates++;
       return;
     }
     seen.set(item);
     if (result.hasAnswer() && TimerItems.isAnswer(item, result.getAnswer())) {
-      right.set(item);
+      correct.set(item);
     }
   }
 
-  /** The first items that are lost, in words; empty where none is. */
+  /** Lists the first lost items, or returns an empty string if none is lost. */
   String lost() {
     return IntStream.range(0, items)
-        .filter(item -> !right.get(item))
-        .limit(MOST_TOLD)
+        .filter(item -> !correct.get(item))
+        .limit(MAX_LISTED)
         .mapToObj(item -> item + (seen.get(item) ? " (wrong)" : ""))
         .collect(Collectors.joining(", "));
   }
 
-  /** What came of it. */
-  ResultCounts tally() {
-    int good = right.cardinality();
-    return new ResultCounts(good, more, items - good);
+  ResultCounts counts() {
+    int good = correct.cardinality();
+    return new ResultCounts(good, duplicates, items - good);
   }
 }

@@ -4,23 +4,20 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.bench.Readings;
 
 /**
- * What came of items.
+ * The outcome of checking job results.
  *
- * @param results items whose result, the first that was read, is the right answer
- * @param duplicates results beyond the first of their item, or of no item at all
- * @param lost items without a result, or with an error or a wrong answer as theirs
+ * @param results the number of items whose first result is correct
+ * @param duplicates the number of repeated results and results for unknown items
+ * @param lost the number of items whose result is missing, an error or wrong
  */
 record ResultCounts(int results, int duplicates, int lost) {
-  /** Of no items. */
   static final ResultCounts NONE = new ResultCounts(0, 0, 0);
 
-  /** Of these items and those. */
   ResultCounts plus(ResultCounts other) {
     return new ResultCounts(
         results + other.results, duplicates + other.duplicates, lost + other.lost);
   }
 
-  /** Tells of it. */
   Readings readings() {
     return new Readings()
         .with("results", results)

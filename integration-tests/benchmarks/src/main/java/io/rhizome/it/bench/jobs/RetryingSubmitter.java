@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Small jobs, submitted to each node in turn while that may be refused. For one thread. */
+/** Submits small jobs to the nodes round-robin and counts rejections. Not thread-safe. */
 final class RetryingSubmitter {
   private static final long PAUSE_MILLIS = 200;
   private static final Duration RECOVER_LIMIT = Duration.ofSeconds(60);
@@ -16,14 +16,14 @@ final class RetryingSubmitter {
   private final String prefix;
   private final String reason;
   private final List<String> accepted = new ArrayList<>();
-  private final List<Boolean> endings = new ArrayList<>();
+  private final List<Boolean> outcomes = new ArrayList<>();
   private int reasoned;
 
   /**
-   * None so far.
+   * Creates a submitter.
    *
-   * @param prefix of their ids
-   * @param reason what the words of a refusal match, a regular expression, that names the reason
+   * @param prefix the prefix of the job ids
+   * @param reason a regular expression for rejections that name the expected cause
    */
   RetryingSubmitter(JobsMesh mesh, String prefix, String reason) {
     this.mesh = mesh;
@@ -31,62 +31,63 @@ final class RetryingSubmitter {
     this.reason = reason;
   }
 
-  /** Tries for so long, and tells what refusals said. */
+  /** Submits jobs for the given time and prints the rejection messages. */
   void tryFor(Duration length) throws InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     long from = System.nanoTime();
     for (int i = 0; System.nanoTime() - from < length.toNanos(); i++) {
-      tryAt(1 + i % mesh.size(), complaints);
+      tryAt(1 + i % mesh.size(), errors);
       Thread.sleep(PAUSE_MILLIS);
     }
-    complaints.lines().forEach(line -> System.out.println("  refused: " + line));
+    errors.lines().forEach(line -> System.out.println("  refused: " + line));
   }
 
-  private boolean tryAt(int node, ErrorCounts complaints) throws InterruptedException {
-    String id = prefix + "-" + endings.size();
-    boolean taken = false;
+  private boolean tryAt(int node, ErrorCounts errors) throws InterruptedException {
+    String id = prefix + "-" + outcomes.size();
+    boolean succeeded = false;
     try {
       var unused = mesh.client(node).submit(id, JobSizes.SMALL);
       accepted.add(id);
-      taken = true;
+      succeeded = true;
     } catch (StatusRuntimeException e) {
-      String words = String.valueOf(e.getMessage());
-      complaints.add(words);
-      if (words.matches(reason)) {
+      String message = String.valueOf(e.getMessage());
+      errors.add(message);
+      if (message.matches(reason)) {
         reasoned++;
       }
     }
-    endings.add(taken);
-    return taken;
+    outcomes.add(succeeded);
+    return succeeded;
   }
 
-  /** How many of the last tries, one at each node, were accepted. */
+  /** Returns the number of nodes that accepted their latest submission. */
   int acceptedLast() {
-    List<Boolean> last = endings.subList(Math.max(0, endings.size() - mesh.size()), endings.size());
-    return (int) last.stream().filter(taken -> taken).count();
+    List<Boolean> last =
+        outcomes.subList(Math.max(0, outcomes.size() - mesh.size()), outcomes.size());
+    return (int) last.stream().filter(succeeded -> succeeded).count();
   }
 
-  /** How many were accepted. */
+  /** Returns the number of accepted jobs. */
   int accepted() {
     return accepted.size();
   }
 
-  /** How many refusals named the reason. */
+  /** Returns the number of rejections that named the expected cause. */
   int reasoned() {
     return reasoned;
   }
 
-  /** How long it takes from now until each node has accepted one; NaN where that is too long. */
+  /** Returns the seconds until each node has accepted a job, or NaN after a minute. */
   double secondsUntilAllAccept() throws InterruptedException {
-    ErrorCounts complaints = new ErrorCounts();
+    ErrorCounts errors = new ErrorCounts();
     long from = System.nanoTime();
     int node = 1;
     while (node <= mesh.size()) {
-      if (tryAt(node, complaints)) {
+      if (tryAt(node, errors)) {
         node++;
       } else if (System.nanoTime() - from > RECOVER_LIMIT.toNanos()) {
-        System.out.println("  node " + node + " still accepts nothing");
-        complaints.lines().forEach(line -> System.out.println("  refused: " + line));
+        System.out.println("  node " + node + " still rejects jobs");
+        errors.lines().forEach(line -> System.out.println("  refused: " + line));
         return Double.NaN;
       } else {
         Thread.sleep(PAUSE_MILLIS);
@@ -95,7 +96,7 @@ final class RetryingSubmitter {
     return (System.nanoTime() - from) / 1e9;
   }
 
-  /** Returns when all that were accepted are done, with what came of their items. */
+  /** Waits for all accepted jobs and checks their results. */
   ResultCounts awaitAndCheck() {
     for (String id : accepted) {
       mesh.awaitDone(1, id, JobSizes.SMALL);

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The link between two sites, each with jobs of its own, is cut in mid-job. */
+/** Cuts the link between two sites while both run jobs. */
 final class SitesRow implements JobsRow {
   private static final List<String> SITES = List.of("east", "west");
 
-  /** Nodes get the sites in turn. */
+  /** Sites are assigned to nodes round-robin. */
   private static final List<Integer> EAST = List.of(1, 3);
 
   private static final List<Integer> WEST = List.of(2, 4);
@@ -31,12 +31,15 @@ final class SitesRow implements JobsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    return List.of(
-        "two sites of two nodes, each with jobs of %,d items as above; no packet gets from one site"
-            .formatted(JobSizes.items(scale)),
-        "to the other for %d s; worked: what is done meanwhile, from %d s after the cut on, at the"
-            .formatted(LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds()),
-        "site where that is less; handed: items that a site worked on for the other");
+    return """
+        Two sites of two nodes each run consecutive jobs of %,d items. The link between the sites
+        is cut for %d s.
+        worked: items that the slower site finishes during the cut, excluding the first %d s.
+        handed: items that one site ran for the other.
+        """
+        .formatted(JobSizes.items(scale), LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
+        .lines()
+        .toList();
   }
 
   @Override
@@ -55,12 +58,12 @@ final class SitesRow implements JobsRow {
     int items = JobSizes.items(scale);
     JobClient east = mesh.client(EAST.get(0));
     JobClient west = mesh.client(WEST.get(0));
-    try (ProgressPoller eastWatch = ProgressPoller.at(east);
-        ProgressPoller westWatch = ProgressPoller.at(west);
+    try (ProgressPoller eastPoller = ProgressPoller.at(east);
+        ProgressPoller westPoller = ProgressPoller.at(west);
         Backlog eastBacklog = Backlog.of(east, "east", items);
         Backlog westBacklog = Backlog.of(west, "west", items)) {
-      ProgressSamples eastern = eastWatch.growths();
-      ProgressSamples western = westWatch.growths();
+      ProgressSamples eastern = eastPoller.progress();
+      ProgressSamples western = westPoller.progress();
       mesh.awaitMore(eastern, items / 4);
       mesh.awaitMore(western, items / 4);
       long cut = System.nanoTime();
@@ -71,7 +74,7 @@ final class SitesRow implements JobsRow {
       }
       Thread.sleep(LENGTH.toMillis());
       long healed = System.nanoTime();
-      mesh.mend();
+      mesh.heal();
       List<String> eastJobs = eastBacklog.finish();
       List<String> westJobs = westBacklog.finish();
       long noticed = cut + JobSizes.NOTICE.toNanos();
@@ -80,7 +83,7 @@ final class SitesRow implements JobsRow {
           .plus(mesh.client(WEST.get(1)).check(westJobs, items))
           .readings()
           .with("jobs", eastJobs.size() + westJobs.size())
-          .with("handed", handed(east) + handed(west))
+          .with("handed", offloadedItems(east) + offloadedItems(west))
           .with("reruns", Math.max(eastBacklog.reruns(), westBacklog.reruns()))
           .with(
               "worked",
@@ -92,7 +95,7 @@ final class SitesRow implements JobsRow {
     }
   }
 
-  private static double handed(JobClient site) {
+  private static double offloadedItems(JobClient site) {
     return site.list(CALL_LIMIT).stream()
         .filter(job -> !job.getFromSite().isEmpty())
         .mapToLong(JobInfo::getDone)

@@ -12,17 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What jobs at one pace do to interactive requests, and how long such jobs take to be accepted, in
- * as many rounds as are asked for. For one thread.
+ * Measures interactive latency and submission latency at a fixed job rate, over several rounds. Not
+ * thread-safe.
  */
 final class TailLatencies {
-  private static final int ASKED = 1;
+  private static final int ENTRY = 1;
   private static final long FORCE_MILLIS = 10;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
 
   private final JobsMesh mesh;
   private final String name;
-  private final double besidePerSecond;
+  private final double backgroundPerSecond;
   private final double submittedPerSecond;
   private final List<Double> ratios = new ArrayList<>();
   private final List<Double> donePerSecond = new ArrayList<>();
@@ -31,43 +31,43 @@ final class TailLatencies {
   private int failed;
 
   /**
-   * Of no rounds so far.
+   * Creates an empty measurement.
    *
-   * @param name of its readings and jobs
-   * @param besidePerSecond items that are submitted beside interactive requests
-   * @param submittedPerSecond items that are submitted while it is measured how long that takes
+   * @param name the prefix of the readings and job ids
+   * @param backgroundPerSecond the item rate while interactive latency is measured
+   * @param submittedPerSecond the item rate while submission latency is measured
    */
-  TailLatencies(JobsMesh mesh, String name, double besidePerSecond, double submittedPerSecond) {
+  TailLatencies(JobsMesh mesh, String name, double backgroundPerSecond, double submittedPerSecond) {
     this.mesh = mesh;
     this.name = name;
-    this.besidePerSecond = besidePerSecond;
+    this.backgroundPerSecond = backgroundPerSecond;
     this.submittedPerSecond = submittedPerSecond;
   }
 
   /**
-   * One more round: first interactive requests, then submissions, for that long each.
+   * Runs a round: interactive requests, then submissions, each for {@code length}.
    *
-   * @param idleMillis the 99th percentile of interactive requests without jobs, just before
+   * @param idleMillis the interactive p99 without jobs, measured just before
    */
   void measure(double idleMillis, Duration length) throws IOException, InterruptedException {
     int round = ratios.size() + 1;
-    ratios.add(beside(name + "-beside-" + round, length) / idleMillis);
+    ratios.add(interactiveP99Millis(name + "-beside-" + round, length) / idleMillis);
     submit(name + "-submit-" + round, length);
   }
 
-  /** The 99th percentile of interactive requests, in milliseconds. */
-  private double beside(String prefix, Duration length) throws InterruptedException {
-    try (PacedSubmitter pace =
+  /** Returns the p99 of interactive requests while jobs run. */
+  private double interactiveP99Millis(String prefix, Duration length) throws InterruptedException {
+    try (PacedSubmitter submitter =
         PacedSubmitter.of(
-            mesh.clients(), prefix, JobSizes.PACED, besidePerSecond / JobSizes.PACED)) {
-      long before = mesh.client(ASKED).done(CALL_LIMIT);
+            mesh.clients(), prefix, JobSizes.PACED, backgroundPerSecond / JobSizes.PACED)) {
+      long before = mesh.client(ENTRY).done(CALL_LIMIT);
       long from = System.nanoTime();
       RequestWindow requests = InteractiveClient.during(mesh, length);
-      long done = mesh.client(ASKED).done(CALL_LIMIT) - before;
+      long done = mesh.client(ENTRY).done(CALL_LIMIT) - before;
       donePerSecond.add(done / ((System.nanoTime() - from) / 1e9));
       failed += requests.count() - requests.count(RequestOutcome.ANSWERED);
-      pace.stop();
-      mesh.awaitAllDone(ASKED);
+      submitter.stop();
+      mesh.awaitAllDone(ENTRY);
       return requests.quantileMillis(RequestOutcome.ANSWERED, 0.99);
     }
   }
@@ -75,26 +75,26 @@ final class TailLatencies {
   private void submit(String prefix, Duration length) throws IOException, InterruptedException {
     long end = System.nanoTime() + length.toNanos();
     double jobsPerSecond = submittedPerSecond / JobSizes.PACED;
-    try (PacedSubmitter pace =
+    try (PacedSubmitter submitter =
             PacedSubmitter.of(mesh.clients(), prefix, JobSizes.PACED, jobsPerSecond);
-        ForcedWrites forced = ForcedWrites.in(mesh.node(ASKED).directory())) {
+        ForcedWrites forced = ForcedWrites.in(mesh.node(ENTRY).directory())) {
       while (System.nanoTime() < end) {
         forced.write();
         Thread.sleep(FORCE_MILLIS);
       }
-      pace.stop();
-      submits.add(pace.samples());
+      submitter.stop();
+      submits.add(submitter.samples());
       forces.add(forced.samples());
     }
-    mesh.awaitAllDone(ASKED);
+    mesh.awaitAllDone(ENTRY);
   }
 
-  /** Tells of all rounds: medians of ratios and rates, quantiles over all submissions. */
-  void tell(Readings readings) {
+  /** Adds the median ratio and rate of the rounds, and the quantiles of all submissions. */
+  void addTo(Readings readings) {
     Samples submitted = Samples.merged(submits);
     Samples forced = Samples.merged(forces);
     readings
-        .with(name + "_wanted_per_s", besidePerSecond)
+        .with(name + "_wanted_per_s", backgroundPerSecond)
         .with(name + "_items_per_s", median(donePerSecond))
         .with(name + "_interactive_ratio", median(ratios))
         .with(name + "_interactive_failed", failed)

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The items of a job for a model of the engine {@code timer}, which answers as many zeros as it was
- * given values: how many that are depends on the item's number, so an answer that is another item's
- * shows, seven times in eight.
+ * Job items for a {@code timer} model, which returns one zero per input value. The input length
+ * depends on the item number, so a misassigned result is detected in seven of eight cases.
  */
 final class TimerItems {
   private static final int LENGTHS = 8;
@@ -27,12 +26,12 @@ final class TimerItems {
     return 1 + item % LENGTHS;
   }
 
-  /** That item, counted from 0. */
+  /** Returns the request for a zero-based item number. */
   static ModelInferRequest request(int item) {
     return REQUESTS.get(length(item) - 1);
   }
 
-  /** Whether that is the answer to that item. */
+  /** Returns true if the response is correct for the item. */
   static boolean isAnswer(int item, ModelInferResponse answer) {
     float[] values = InferResponses.floats(answer);
     if (values.length != length(item)) {

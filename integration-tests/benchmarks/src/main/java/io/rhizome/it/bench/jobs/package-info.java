@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code deploy/bench jobs}: whether jobs are done once each, whatever befalls the nodes of their
- * site, and what they cost.
+ * {@code deploy/bench jobs} checks that each item gets exactly one result despite faults, and
+ * measures the cost of jobs.
  *
- * <p>Real processes, spoken to over gRPC as any client would; faults come from outside of them.
- * Start reading at {@link io.rhizome.it.bench.jobs.JobsBench}, then {@link
+ * <p>The nodes are real processes, called through the public gRPC API. Faults are injected
+ * externally. Start reading at {@link io.rhizome.it.bench.jobs.JobsBench}, then {@link
  * io.rhizome.it.bench.jobs.NodeKillRow}.
  */
 @NullMarked

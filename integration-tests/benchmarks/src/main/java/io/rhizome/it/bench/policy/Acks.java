@@ -6,15 +6,15 @@ import io.rhizome.node.policy.ProposalId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Every write that was acknowledged, in the order of the answers. Any thread. */
+/** Records all acknowledged writes in the order of their responses. Thread-safe. */
 final class Acks {
   private final List<Ack> all = new ArrayList<>();
   private long newest;
 
   /**
-   * One of them.
+   * An acknowledged write.
    *
-   * @param atNanos when the writer heard, on the {@link System#nanoTime()} scale
+   * @param atNanos the {@link System#nanoTime()} at which the writer received the response
    */
   record Ack(ProposalId id, long version, long atNanos) {}
 
@@ -27,7 +27,7 @@ final class Acks {
     return all.size();
   }
 
-  /** The newest version that anybody was told of. */
+  /** Returns the highest acknowledged version. */
   synchronized long newest() {
     return newest;
   }
@@ -36,7 +36,7 @@ final class Acks {
     return List.copyOf(all);
   }
 
-  /** The longest time without an answer that touches that span; see {@link Gaps}. */
+  /** Returns the longest time without an acknowledgement. See {@link Gaps#longest}. */
   synchronized double longestGapSeconds(long fromNanos, long toNanos) {
     return Gaps.longest(all.stream().mapToLong(Ack::atNanos).toArray(), fromNanos, toNanos) / 1e9;
   }

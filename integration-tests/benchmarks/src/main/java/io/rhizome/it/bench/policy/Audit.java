@@ -14,20 +14,24 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What must hold once writers and faults have stopped: every node has the same policy, down to the
- * last byte; that policy is what the shown records lead to, with none missing; every acknowledged
- * write is the record of the version that its writer was told; and no feed was ever told a version
- * twice, out of order, or otherwise than another.
+ * Checks these invariants after writers and faults have stopped:
  *
- * @param version that every node has
- * @param acknowledged how many writes were checked
- * @param lost how many of them are not there
- * @param faults everything else that does not hold, in words
+ * <ul>
+ *   <li>All nodes have byte-identical policy.
+ *   <li>The observed records are complete, and replaying them yields that policy.
+ *   <li>Every acknowledged write is the record at its acknowledged version.
+ *   <li>No feed received a duplicate, out-of-order or conflicting version.
+ * </ul>
+ *
+ * @param version the version of all nodes
+ * @param acknowledged the number of writes checked
+ * @param lost the number of acknowledged writes that are missing
+ * @param faults descriptions of all other violations
  */
 record Audit(long version, int acknowledged, int lost, List<String> faults) {
-  /** Waits until all nodes are at one version, then looks. */
+  /** Waits until all nodes reach the same version, then checks the invariants. */
   static Audit of(PolicyMesh mesh) {
-    long newest = Math.max(mesh.acks().newest(), mesh.sequence().newest());
+    long newest = Math.max(mesh.acks().newest(), mesh.observed().newest());
     mesh.awaitVersion(mesh.leader(), newest);
     long version = mesh.nodes().status(mesh.leader()).orElseThrow().getVersion();
     for (int i = 1; i <= mesh.size(); i++) {
@@ -40,16 +44,16 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
       }
     }
     List<String> faults = new ArrayList<>();
-    List<Long> missing = mesh.sequence().missing(version);
+    List<Long> missing = mesh.observed().missing(version);
     if (!missing.isEmpty()) {
-      faults.add("versions that nobody has shown: " + missing);
+      faults.add("versions never observed: " + missing);
     }
     faults.addAll(compareImages(mesh, version));
-    faults.addAll(mesh.sequence().contradictions());
+    faults.addAll(mesh.observed().contradictions());
     List<Acks.Ack> acks = mesh.acks().all();
     int lost = 0;
     for (Acks.Ack ack : acks) {
-      if (!mesh.sequence().version(ack.id()).filter(v -> v == ack.version()).isPresent()) {
+      if (!mesh.observed().version(ack.id()).filter(v -> v == ack.version()).isPresent()) {
         lost++;
       }
     }
@@ -58,12 +62,12 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
 
   private static List<String> compareImages(PolicyMesh mesh, long version) {
     List<String> faults = new ArrayList<>();
-    SortedMap<ResourceKey, Long> expected = mesh.sequence().state(ProposalSigner.KIND, version);
+    SortedMap<ResourceKey, Long> expected = mesh.observed().state(ProposalSigner.KIND, version);
     String digest = "";
     for (int i = 1; i <= mesh.size(); i++) {
       PolicyImage image = mesh.image(i);
       String node = PolicyMesh.name(i);
-      image.records().forEach(record -> mesh.sequence().shown(node, record));
+      image.records().forEach(record -> mesh.observed().observe(node, record));
       String found = digest(image);
       digest = digest.isEmpty() ? found : digest;
       if (!found.equals(digest)) {
@@ -74,7 +78,8 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
         state.put(resource.key(), resource.version());
       }
       if (!state.equals(expected)) {
-        faults.add("%s has %s, the records lead to %s".formatted(node, state, expected));
+        faults.add(
+            "%s has %s, but replaying the records yields %s".formatted(node, state, expected));
       }
     }
     return faults;
@@ -89,12 +94,12 @@ record Audit(long version, int acknowledged, int lost, List<String> faults) {
     }
   }
 
-  /** Whether nothing is lost and nothing contradicts. */
+  /** Returns true if all invariants hold. */
   boolean clean() {
     return lost == 0 && faults.isEmpty();
   }
 
-  /** In one line, and one for each fault. */
+  /** Returns a summary line and one line per violation. */
   @Override
   public String toString() {
     return "%d acknowledged, %d lost, all nodes at version %d%s"

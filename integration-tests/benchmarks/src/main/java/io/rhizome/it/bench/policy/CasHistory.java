@@ -10,15 +10,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that compare-and-sets on registers were linearizable: that each took effect at one moment
- * between its call and its answer. A register's value is the version that last changed it.
+ * Checks that compare-and-set operations on registers are linearizable: each takes effect
+ * atomically between its invocation and its response. A register's value is the version that last
+ * changed it.
  *
- * <p>Every write makes a version that no other write makes, and versions of a register only grow.
- * So the order of all that took effect on a register is known: write by write in the order of
- * versions, and after each write the refused calls that found its version, in any order. A history
- * is linearizable if each write expected the version before it, and if nothing in that order was
- * answered before something earlier in it was called. (Gibbons and Korach, "Testing Shared
- * Memories", 1997: with unique values and a known write order this is enough, in linear time.)
+ * <p>Versions are unique and increasing, so the order of operations on a register is known. Writes
+ * are ordered by version. Each write is followed, in any order, by the rejected operations that
+ * observed its version. A history is linearizable if each write expected the preceding version and
+ * no operation returned before an earlier one was invoked. With unique values and a known write
+ * order, this linear-time check is sufficient (Gibbons and Korach, "Testing Shared Memories",
+ * 1997).
  *
  * <p>Not thread-safe.
  */
@@ -26,30 +27,29 @@ final class CasHistory {
   /** The version of a register that was never written. */
   static final long ABSENT = 0;
 
-  /** The answer of a call that was never answered, and yet took effect. */
+  /** The response time of a call that took effect without a response. */
   static final long NEVER = Long.MAX_VALUE;
 
   private final SortedMap<String, List<Call>> registers = new TreeMap<>();
 
   /**
-   * One call that is known to have taken effect.
+   * A call that is known to have taken effect.
    *
    * @param expected the version that the caller expected
-   * @param left the version that the register had after it: a new one, or the one that it was
-   *     refused for
-   * @param wrote whether it changed the register
-   * @param calledNanos since any moment
-   * @param answeredNanos since the same moment, or {@link #NEVER}
+   * @param versionAfter the register's version after the call: the new or the conflicting version
+   * @param wrote true if the call changed the register
+   * @param calledNanos the invocation time
+   * @param answeredNanos the response time on the same clock, or {@link #NEVER}
    */
   private record Call(
-      long expected, long left, boolean wrote, long calledNanos, long answeredNanos) {}
+      long expected, long versionAfter, boolean wrote, long calledNanos, long answeredNanos) {}
 
-  /** A call that made a version. */
+  /** Records a successful write. */
   void wrote(String register, long expected, long made, long calledNanos, long answeredNanos) {
     add(register, new Call(expected, made, true, calledNanos, answeredNanos));
   }
 
-  /** A call that was refused for the version that it found. */
+  /** Records a call that was rejected because of a version conflict. */
   void refused(String register, long expected, long found, long calledNanos, long answeredNanos) {
     add(register, new Call(expected, found, false, calledNanos, answeredNanos));
   }
@@ -58,12 +58,12 @@ final class CasHistory {
     registers.computeIfAbsent(register, unused -> new ArrayList<>()).add(call);
   }
 
-  /** How many calls there are. */
+  /** Returns the number of calls. */
   int size() {
     return registers.values().stream().mapToInt(List::size).sum();
   }
 
-  /** Why it is not linearizable; empty where it is. */
+  /** Returns the first violation, or empty if the history is linearizable. */
   Optional<String> fault() {
     for (var register : registers.entrySet()) {
       Optional<String> fault = fault(register.getValue());
@@ -77,27 +77,27 @@ final class CasHistory {
   private static Optional<String> fault(List<Call> calls) {
     List<Call> order = new ArrayList<>(calls);
     order.sort(
-        Comparator.comparingLong(Call::left)
+        Comparator.comparingLong(Call::versionAfter)
             .thenComparing((Call call) -> !call.wrote)
             .thenComparingLong(Call::calledNanos));
     long version = ABSENT;
-    Order before = new Order();
-    Order within = new Order();
+    LatestCall before = new LatestCall();
+    LatestCall within = new LatestCall();
     for (Call call : order) {
       if (call.wrote) {
-        if (call.expected != version || call.left == version) {
+        if (call.expected != version || call.versionAfter == version) {
           return Optional.of("%s took effect upon version %d".formatted(call, version));
         }
-        version = call.left;
+        version = call.versionAfter;
         before.join(within);
-        within = new Order();
+        within = new LatestCall();
         before.add(call);
       } else {
-        if (call.left != version) {
-          return Optional.of("%s found a version that nobody wrote".formatted(call));
+        if (call.versionAfter != version) {
+          return Optional.of("%s found a version that was never written".formatted(call));
         }
         if (call.expected == version) {
-          return Optional.of("%s was refused for what it expected".formatted(call));
+          return Optional.of("%s was refused although the version matched".formatted(call));
         }
         within.add(call);
       }
@@ -110,8 +110,8 @@ final class CasHistory {
     return Optional.empty();
   }
 
-  /** The call among some that was made last. */
-  private static final class Order {
+  /** Tracks the most recently invoked call of a group. */
+  private static final class LatestCall {
     @Nullable Call latest;
 
     void add(Call call) {
@@ -120,7 +120,7 @@ final class CasHistory {
       }
     }
 
-    void join(Order other) {
+    void join(LatestCall other) {
       if (other.latest != null) {
         add(other.latest);
       }

@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Compare-and-sets on a few resources by many workers at once, while the leader is killed once and
- * stopped once; and whether all that they were told fits one order.
+ * Runs concurrent compare-and-set writes on a few resources while the leader is killed once and
+ * suspended once. Then checks the history for linearizability.
  */
 final class CasPart {
   private static final int WORKERS = 12;
@@ -51,13 +51,13 @@ final class CasPart {
       long endNanos) {}
 
   /**
-   * What came of it.
+   * The outcome of the run.
    *
-   * @param fault why no order fits; empty where one does
+   * @param fault the linearizability violation, if any
    */
-  record Found(int written, int refused, int unanswered, Optional<String> fault) {}
+  record Measurements(int written, int refused, int unanswered, Optional<String> fault) {}
 
-  static Found run(PolicyMesh mesh, int calls) throws IOException, InterruptedException {
+  static Measurements run(PolicyMesh mesh, int calls) throws IOException, InterruptedException {
     CasPart part = new CasPart(mesh, calls);
     List<Thread> workers = new ArrayList<>();
     for (int i = 0; i < WORKERS; i++) {
@@ -67,14 +67,14 @@ final class CasPart {
       thread.start();
       workers.add(thread);
     }
-    part.disturb();
+    part.injectFaults();
     for (Thread worker : workers) {
       worker.join();
     }
-    return part.judge();
+    return part.checkHistory();
   }
 
-  private void disturb() throws IOException, InterruptedException {
+  private void injectFaults() throws IOException, InterruptedException {
     mesh.await("a third of the calls", () -> next.get() >= calls / 3);
     int leader = mesh.leader();
     mesh.node(leader).kill();
@@ -108,9 +108,9 @@ final class CasPart {
       if (outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
         mesh.acks().add(id, acknowledged.version());
         node = acknowledged.node();
-        learn(key, acknowledged.version());
+        recordVersion(key, acknowledged.version());
       } else if (outcome instanceof ProposalOutcome.Refused refused) {
-        found(refused).ifPresent(version -> learn(key, version));
+        conflictingVersion(refused).ifPresent(version -> recordVersion(key, version));
       }
       synchronized (done) {
         done.add(new Call(key, id, expected, outcome, called, ended));
@@ -118,12 +118,12 @@ final class CasPart {
     }
   }
 
-  private void learn(int key, long version) {
+  private void recordVersion(int key, long version) {
     known.accumulateAndGet(key, version, Math::max);
   }
 
-  /** The version that a refusal names; empty where it was refused for something else. */
-  private static Optional<Long> found(ProposalOutcome.Refused refused) {
+  /** Returns the version named in a conflict, or empty for any other rejection. */
+  private static Optional<Long> conflictingVersion(ProposalOutcome.Refused refused) {
     Matcher names = FOUND.matcher(refused.why());
     if (refused.code() != Status.Code.ABORTED || !names.find()) {
       return Optional.empty();
@@ -131,8 +131,8 @@ final class CasPart {
     return Optional.of(names.group(1) == null ? CasHistory.ABSENT : Long.valueOf(names.group(1)));
   }
 
-  /** Once all nodes have caught up, the records tell of the calls that were not answered. */
-  private Found judge() {
+  /** Checks the history after all nodes catch up. Observed records resolve unanswered calls. */
+  private Measurements checkHistory() {
     Audit unused = Audit.of(mesh);
     CasHistory history = new CasHistory();
     int written = 0;
@@ -140,30 +140,30 @@ final class CasPart {
     int unanswered = 0;
     for (Call call : List.copyOf(done)) {
       String register = prefix + call.key;
-      Optional<Long> shown = mesh.sequence().version(call.id);
+      Optional<Long> committed = mesh.observed().version(call.id);
       if (call.outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
         written++;
         history.wrote(
             register, call.expected, acknowledged.version(), call.calledNanos, call.endNanos);
       } else if (call.outcome instanceof ProposalOutcome.Refused refused) {
         refusals++;
-        found(refused)
+        conflictingVersion(refused)
             .ifPresent(
                 version ->
                     history.refused(
                         register, call.expected, version, call.calledNanos, call.endNanos));
-        shown.ifPresent(
+        committed.ifPresent(
             version ->
-                mesh.sequence()
+                mesh.observed()
                     .contradiction("%s was refused and is version %d".formatted(call, version)));
       } else {
         unanswered++;
-        shown.ifPresent(
+        committed.ifPresent(
             version ->
                 history.wrote(
                     register, call.expected, version, call.calledNanos, CasHistory.NEVER));
       }
     }
-    return new Found(written, refusals, unanswered, history.fault());
+    return new Measurements(written, refusals, unanswered, history.fault());
   }
 }

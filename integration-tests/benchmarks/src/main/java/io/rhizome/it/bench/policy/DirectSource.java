@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** One voter within this process, and how many messages pass. Any thread. */
+/** Connects followers to an in-process voter and counts the messages. Thread-safe. */
 final class DirectSource implements PolicySource {
   private final NodeId id;
   private final PolicyStore voter;
@@ -23,7 +23,7 @@ final class DirectSource implements PolicySource {
     this.voter = voter;
   }
 
-  /** How many have passed, either way. */
+  /** Returns the number of messages in both directions. */
   long messages() {
     return messages.get();
   }

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Follows one node's policy as another node would, through its restarts, and holds it to its word:
- * every version once, in order, no gap. One call at a time, so that its state needs no lock.
+ * Follows a node's policy feed across restarts and checks that versions arrive once, in order and
+ * without gaps. Only one call is open at a time, so no lock is needed.
  */
 final class FeedChecker implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
@@ -24,37 +24,37 @@ final class FeedChecker implements AutoCloseable {
 
   private final String node;
   private final ManagedChannel channel;
-  private final ObservedRecords sequence;
+  private final ObservedRecords observed;
   private final ScheduledExecutorService retries;
   private volatile long last;
   private final AtomicLong messages = new AtomicLong();
   private final AtomicLong images = new AtomicLong();
   private volatile boolean closed;
 
-  /** Begins to follow. */
+  /** Subscribes to the feed. */
   FeedChecker(
       String node,
       ManagedChannel channel,
-      ObservedRecords sequence,
+      ObservedRecords observed,
       ScheduledExecutorService retries) {
     this.node = node;
     this.channel = channel;
-    this.sequence = sequence;
+    this.observed = observed;
     this.retries = retries;
     follow();
   }
 
-  /** The version that it has come to. */
+  /** Returns the last version received. */
   long last() {
     return last;
   }
 
-  /** How many messages have come. */
+  /** Returns the number of messages received. */
   long messages() {
     return messages.get();
   }
 
-  /** How often the node had forgotten the records between, and sent the whole. */
+  /** Returns the number of full images, which a node sends if it no longer has the records. */
   long images() {
     return images.get();
   }
@@ -69,23 +69,23 @@ final class FeedChecker implements AutoCloseable {
         .follow(FollowPolicyRequest.newBuilder().setAfter(last).build(), new Listener());
   }
 
-  /** One call's answers, which come one at a time. */
+  /** Receives the responses of one call sequentially. */
   private final class Listener implements StreamObserver<FollowPolicyResponse> {
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean ended = new AtomicBoolean();
 
     @Override
-    public void onNext(FollowPolicyResponse news) {
+    public void onNext(FollowPolicyResponse response) {
       messages.incrementAndGet();
-      switch (news.getNewsCase()) {
-        case IMAGE -> onImage(PolicyCodec.image(news.getImage().toByteArray()));
-        case RECORD -> onRecord(PolicyCodec.record(news.getRecord().toByteArray()));
+      switch (response.getNewsCase()) {
+        case IMAGE -> onImage(PolicyCodec.image(response.getImage().toByteArray()));
+        case RECORD -> onRecord(PolicyCodec.record(response.getRecord().toByteArray()));
         case VOTERS, NEWS_NOT_SET -> {}
       }
     }
 
     @Override
     public void onError(Throwable error) {
-      if (over.compareAndSet(false, true) && !closed) {
+      if (ended.compareAndSet(false, true) && !closed) {
         var unused =
             retries.schedule(FeedChecker.this::follow, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       }
@@ -93,7 +93,7 @@ final class FeedChecker implements AutoCloseable {
 
     @Override
     public void onCompleted() {
-      onError(new IllegalStateException("it ended"));
+      onError(new IllegalStateException("the feed ended"));
     }
   }
 
@@ -101,18 +101,19 @@ final class FeedChecker implements AutoCloseable {
     long version = image.snapshot().version();
     images.incrementAndGet();
     if (version <= last) {
-      sequence.contradiction("%s sends all of version %d after %d".formatted(node, version, last));
+      observed.contradiction(
+          "%s sends an image of version %d after %d".formatted(node, version, last));
     }
-    image.records().forEach(record -> sequence.shown(node, record));
+    image.records().forEach(record -> observed.observe(node, record));
     last = version;
   }
 
   private void onRecord(PolicyRecord record) {
     if (record.version() != last + 1) {
-      sequence.contradiction(
+      observed.contradiction(
           "%s sends version %d after %d".formatted(node, record.version(), last));
     }
-    sequence.shown(node, record);
+    observed.observe(node, record);
     last = record.version();
   }
 

@@ -31,9 +31,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 
-/** How long a node takes to join and serve, and how long a revoked one is still let in. */
+/** Measures the time for a node to join and serve, and for a revocation to take effect. */
 final class JoinPart implements AutoCloseable {
-  private static final int FIRST = 3;
+  private static final int INITIAL_NODES = 3;
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -43,17 +43,17 @@ final class JoinPart implements AutoCloseable {
   private final Digits digits;
   private final int joins;
 
-  /** A mesh of three that all vote, one of which holds a model. */
+  /** Starts a mesh of three voters, one of which holds a model. */
   JoinPart(Checkout checkout, int joins) throws IOException, InterruptedException {
     this.joins = joins;
     this.digits = Digits.read(checkout.digitsTest());
-    this.ports = PortPlan.free(FIRST + joins, new Random());
-    this.mesh = LocalMesh.found(checkout, FIRST, List.of(), ports);
+    this.ports = PortPlan.free(INITIAL_NODES + joins, new Random());
+    this.mesh = LocalMesh.found(checkout, INITIAL_NODES, List.of(), ports);
     try {
       mesh.startAll();
       mesh.awaitMembers();
       mesh.pushDigits(1);
-      Awaitility.await().atMost(LIMIT).until(() -> voters() == FIRST);
+      Awaitility.await().atMost(LIMIT).until(() -> voters() == INITIAL_NODES);
     } catch (Throwable e) {
       mesh.close();
       throw e;
@@ -73,7 +73,7 @@ final class JoinPart implements AutoCloseable {
     return policy(1).policyStatus(PolicyStatusRequest.getDefaultInstance()).getVotersCount();
   }
 
-  /** Of each node that joins: from the start of its process to its first answer, in seconds. */
+  /** Returns the seconds from process start to the first response, for each joining node. */
   double[] joinSeconds() throws IOException, InterruptedException {
     String token = mesh.token(2, "--uses", Integer.toString(joins));
     double[] seconds = new double[joins];
@@ -109,15 +109,15 @@ final class JoinPart implements AutoCloseable {
   }
 
   /**
-   * From the moment a quorum has the last joiner's revocation, as one of its nodes says, until the
-   * slowest node has closed its connections and refuses new ones, in seconds.
+   * Revokes the last node that joined. Returns the seconds from a voter reporting the commit until
+   * all three voters have closed the revoked key's connections and refuse new ones.
    */
   double revokeSeconds() throws IOException, InterruptedException {
     NodeProcess revoked = mesh.nodes().get(mesh.nodes().size() - 1);
     KeyFile key = revoked.key();
     List<ManagedChannel> open = new ArrayList<>();
     try {
-      for (int i = 1; i <= FIRST; i++) {
+      for (int i = 1; i <= INITIAL_NODES; i++) {
         ManagedChannel channel = channel(i, key);
         open.add(channel);
         await(() -> admitted(channel));
@@ -130,7 +130,7 @@ final class JoinPart implements AutoCloseable {
       for (ManagedChannel channel : open) {
         await(() -> channel.getState(false) != ConnectivityState.READY);
       }
-      for (int i = 1; i <= FIRST; i++) {
+      for (int i = 1; i <= INITIAL_NODES; i++) {
         ManagedChannel again = channel(i, key);
         open.add(again);
         await(() -> !admitted(again));
@@ -153,7 +153,7 @@ final class JoinPart implements AutoCloseable {
         .build();
   }
 
-  /** Whether it may call what only admitted nodes may. */
+  /** Returns true if the channel can call a method restricted to admitted nodes. */
   private static boolean admitted(ManagedChannel channel) {
     try {
       return !JoinServiceGrpc.newBlockingStub(channel)
@@ -170,7 +170,7 @@ final class JoinPart implements AutoCloseable {
     long started = System.nanoTime();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - started > LIMIT.toNanos()) {
-        throw new IllegalStateException("not within " + LIMIT + "\n" + mesh.logTails());
+        throw new IllegalStateException("timed out after " + LIMIT + "\n" + mesh.logTails());
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

@@ -6,21 +6,20 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Takes the leader away while writers write: killed, or stopped and let go on. */
+/** Kills or suspends the leader during writes. */
 final class LeaderPart {
   private static final int WRITERS = 4;
   private static final int SETTLED_WRITES = 40;
 
-  /** Beyond that many writes while it is away, a node is sent the whole instead of each record. */
+  /** Limits the write rate. A node that misses too many writes gets an image instead of records. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private LeaderPart() {}
 
   /**
-   * Kill -9 of the leader, again and again; it comes back each time, and has caught up before the
-   * next.
+   * Repeatedly kills the leader, restarts it and waits until it has caught up.
    *
-   * @return for each, the longest time without an acknowledged write, in seconds
+   * @return the longest time without an acknowledged write in each round, in seconds
    */
   static double[] kill(PolicyMesh mesh, int times) throws IOException, InterruptedException {
     double[] gaps = new double[times];
@@ -41,9 +40,9 @@ final class LeaderPart {
   }
 
   /**
-   * SIGSTOP of the leader for that long, again and again.
+   * Repeatedly suspends the leader with SIGSTOP for {@code seconds}.
    *
-   * @return for each, the longest time without an acknowledged write, in seconds
+   * @return the longest time without an acknowledged write in each round, in seconds
    */
   static double[] hang(PolicyMesh mesh, int times, long seconds)
       throws IOException, InterruptedException {

@@ -13,11 +13,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Every record that any node has shown to anybody, by version. Keeps what contradicts: two records
- * of one version, one proposal in two versions, and what feeds complain about. Any thread.
+ * Collects the records observed on any node, by version. Also collects contradictions: two records
+ * with one version, one proposal with two versions, and feed violations. Thread-safe.
  */
 final class ObservedRecords {
-  /** More would only repeat what these say. */
+  /** Further contradictions are usually repetitions. */
   private static final int MAX_CONTRADICTIONS = 20;
 
   private static final String SECRET_KIND = "MeshKey";
@@ -26,10 +26,8 @@ final class ObservedRecords {
   private final Map<ProposalId, Long> versions = new TreeMap<>();
   private final List<String> contradictions = new ArrayList<>();
 
-  /**
-   * A node showed this; what it shows only to nodes is left aside, for others must agree without.
-   */
-  synchronized void shown(String node, PolicyRecord whole) {
+  /** Adds a record observed on a node. Ignores secrets, which only peers receive. */
+  synchronized void observe(String node, PolicyRecord whole) {
     PolicyRecord record = withoutSecrets(whole);
     PolicyRecord before = records.putIfAbsent(record.version(), record);
     if (before != null && !before.equals(record)) {
@@ -52,10 +50,10 @@ final class ObservedRecords {
         record.version(), record.id(), record.author(), record.stampMillis(), open);
   }
 
-  /** Something is wrong. */
-  synchronized void contradiction(String what) {
+  /** Records a violation. */
+  synchronized void contradiction(String description) {
     if (contradictions.size() < MAX_CONTRADICTIONS) {
-      contradictions.add(what);
+      contradictions.add(description);
     }
   }
 
@@ -63,12 +61,12 @@ final class ObservedRecords {
     return List.copyOf(contradictions);
   }
 
-  /** The version that a proposal made, if anybody has seen it. */
+  /** Returns the version that a proposal created, if it was observed. */
   synchronized Optional<Long> version(ProposalId id) {
     return Optional.ofNullable(versions.get(id));
   }
 
-  /** The versions up to that which nobody has shown. */
+  /** Returns the versions up to {@code through} that were never observed. */
   synchronized List<Long> missing(long through) {
     List<Long> missing = new ArrayList<>();
     for (long version = 1; version <= through; version++) {
@@ -79,12 +77,12 @@ final class ObservedRecords {
     return missing;
   }
 
-  /** The newest version that anybody has shown. */
+  /** Returns the highest observed version. */
   synchronized long newest() {
     return records.isEmpty() ? 0 : records.lastKey();
   }
 
-  /** What resources of one kind must be at that version: the version that last put each. */
+  /** Replays the records up to {@code at} and returns the version of each resource of a kind. */
   synchronized SortedMap<ResourceKey, Long> state(String kind, long at) {
     SortedMap<ResourceKey, Long> state = new TreeMap<>();
     for (PolicyRecord record : records.headMap(at + 1).values()) {

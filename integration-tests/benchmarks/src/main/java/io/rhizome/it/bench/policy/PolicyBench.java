@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** What a write of policy costs, and what faults cost: time, never an acknowledged write. */
+/**
+ * Measures policy write latency and recovery times, and checks that no acknowledged write is lost.
+ */
 public final class PolicyBench implements Benchmark {
   private static final int VOTERS = 3;
   private static final double GAP_MEDIAN_SECONDS = 2.5;
@@ -31,7 +33,7 @@ public final class PolicyBench implements Benchmark {
   private static final int SPREAD_CHANGES = 10;
   private static final int POWER_ROUNDS = 5;
 
-  /** Of the closing line. */
+  /** The order of the figures in the closing line. */
   private static final List<String> ORDER =
       List.of(
           "put_p50_ms",
@@ -56,7 +58,7 @@ public final class PolicyBench implements Benchmark {
   private long acknowledged;
   private long lost;
 
-  /** The benchmark, or a glance of it. */
+  /** Creates the benchmark for a full or quick run. */
   public PolicyBench(boolean quick) {
     this.quick = quick;
   }
@@ -68,36 +70,39 @@ public final class PolicyBench implements Benchmark {
 
   @Override
   public List<String> method() {
-    return List.of(
-        "Three voters and, in a full run, a follower, on loopback, real processes. Clients send signed",
-        "proposals to any node and, where it does not answer, the same bytes to the next. Votes stay",
-        "where they are.",
-        "put: one writer on one connection to the leader, after "
-            + warmUps()
-            + " writes that warm all JVMs up; before each",
-        "write, 1 KB is appended to a file on the same disk and forced. Limits: 4 ms + 3 x that force's",
-        "p50, 10 ms + 3 x its p99. The follower starts after that. Nodes that start after that, in a quick",
-        "run all, but for those of join and revoke, compile with C1 alone: five JVMs that warm up share",
-        "this machine.",
-        "gap: four writers; the longest time without an acknowledged write around each kill -9 of the",
-        "leader, which comes back and catches up before the next; hang_gap: around SIGSTOP for 15 s.",
-        "Then kill -9 of all at once; the last record of the leader's log torn while all are down; a",
-        "voter's policy wiped; compare-and-sets by 12 workers on 16 resources across a kill -9 and a",
-        "SIGSTOP of the leader, checked for one order per resource; and, in a full run, in meshes of one",
-        "voter and of three, power cuts: kill -9, then every byte and name dropped that a preloaded",
-        "library did not see forced (fsync, fdatasync, msync), of all at once and of the leader alone.",
-        "A feed follows each voter all the time. lost counts acknowledged writes that are not the record",
-        "of the version that their writer was told, and everything else that must not be: a version",
-        "shown twice, out of order, with a gap, or otherwise than at another node or before; nodes whose",
-        "policy differs in any byte in the end, or from what the records lead to; a repaired node whose",
-        "log does not say so.",
-        "spread: from a write to the last of 100 followers within one process, slowest of "
-            + SPREAD_CHANGES
-            + " changes.",
-        "join: from the start of `rhizome join TOKEN DIR --up` to the new node's first answer, from a",
-        "model that another holds, in a mesh of three voters; median of " + joins() + ".",
-        "revoke: from the moment a node has the revocation, which then a quorum has, until the slowest",
-        "of three has closed its connections with the revoked key and refuses new ones.");
+    return """
+        Three voters and, in a full run, one follower run as processes on loopback. Clients send
+        signed proposals to any node, and resend them to the next node if there is no response.
+        Voters that are down are not replaced.
+        put: one writer with one connection to the leader, after %d warm-up writes. Before each
+        write, 1 KB is appended and forced to a file on the same disk. The thresholds are 4 ms + 3
+        x the p50 of that force, and 10 ms + 3 x its p99.
+        The follower starts after put. Nodes started from then on (in a quick run, from the
+        beginning) use only the C1 compiler, because five warming JVMs share the machine. The
+        nodes of join and revoke use the default compilers.
+        gap: the longest time without an acknowledged write around each kill -9 of the leader,
+        with four writers. The node restarts and catches up before the next kill.
+        hang_gap: the same, around a SIGSTOP of 15 s.
+        Further faults: kill -9 of all nodes; a torn last record in the leader's log while all are
+        down; deletion of a voter's policy data.
+        linearizable: 12 workers run compare-and-set writes on 16 resources across a kill -9 and a
+        SIGSTOP of the leader. Each resource's history is checked.
+        Power cuts (full run only, with one and with three voters): kill -9 of all nodes or of the
+        leader, then removal of all data and directory entries that a preloaded library did not
+        see forced by fsync, fdatasync or msync.
+        lost: acknowledged writes that are not the record at their version, plus all other
+        violations: a duplicate, out-of-order, missing or conflicting version in a voter's
+        continuously checked feed; final policy that differs between nodes in any byte, or from
+        the replayed records; a repair that the node did not log.
+        spread: time from a write to the last of 100 in-process followers; slowest of %d changes.
+        join: time from starting `rhizome join TOKEN DIR --up` to the new node's first response,
+        for a model on another node, in a mesh of three voters; median of %d.
+        revoke: time from a node reporting the committed revocation until all three voters have
+        closed the revoked key's connections and refuse new ones.
+        """
+        .formatted(warmUps(), SPREAD_CHANGES, joins())
+        .lines()
+        .toList();
   }
 
   private int followers() {
@@ -146,8 +151,8 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void put(PolicyMesh mesh) throws IOException {
-    say("put");
-    PutPart.Found found =
+    printHeading("put");
+    PutPart.Measurements found =
         PutPart.run(mesh, mesh.node(1).directory(), warmUps(), quick ? 600 : 3_000);
     figures.add(Figure.required("put_p50_ms", found.putP50(), found.limitP50()));
     figures.add(Figure.reported("put_p50_limit_ms", found.limitP50()));
@@ -167,7 +172,7 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void idle(PolicyMesh mesh) throws InterruptedException {
-    say("idle");
+    printHeading("idle");
     long before = mesh.feeds().stream().mapToLong(FeedChecker::messages).sum();
     TimeUnit.SECONDS.sleep(IDLE_SECONDS);
     long after = mesh.feeds().stream().mapToLong(FeedChecker::messages).sum();
@@ -175,7 +180,7 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void kill(PolicyMesh mesh) throws IOException, InterruptedException {
-    say("kill -9 of the leader");
+    printHeading("kill -9 of the leader");
     double[] gaps = LeaderPart.kill(mesh, quick ? 5 : 20);
     figures.add(Figure.required("gap_p50_s", Median.of(gaps), GAP_MEDIAN_SECONDS));
     figures.add(Figure.required("gap_max_s", max(gaps), GAP_SECONDS));
@@ -184,7 +189,7 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void hang(PolicyMesh mesh) throws IOException, InterruptedException {
-    say("SIGSTOP of the leader");
+    printHeading("SIGSTOP of the leader");
     double[] gaps = LeaderPart.hang(mesh, quick ? 1 : 5, HANG_SECONDS);
     figures.add(Figure.required("hang_gap_s", max(gaps), GAP_SECONDS));
     row("hang", "gaps_s", gaps);
@@ -192,27 +197,27 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void restarts(PolicyMesh mesh) throws IOException, InterruptedException {
-    say("kill -9 of all");
+    printHeading("kill -9 of all");
     row("restart", "written_again_s", RestartPart.restartAll(mesh, quick ? 2 : 10));
     audit(mesh);
-    say("the end of a log torn");
-    heals("torn", RestartPart.tornTail(mesh));
+    printHeading("torn log tail");
+    recordRepair("torn", RestartPart.tornTail(mesh));
     audit(mesh);
-    say("a disk wiped");
-    heals("wiped", RestartPart.wiped(mesh));
+    printHeading("wiped disk");
+    recordRepair("wiped", RestartPart.wiped(mesh));
     audit(mesh);
   }
 
-  private void heals(String what, boolean said) {
-    row(what, "said_so", said);
-    if (!said) {
+  private void recordRepair(String part, boolean logged) {
+    row(part, "said_so", logged);
+    if (!logged) {
       lost++;
     }
   }
 
   private void compareAndSet(PolicyMesh mesh) throws IOException, InterruptedException {
-    say("compare-and-set");
-    CasPart.Found found = CasPart.run(mesh, quick ? 5_000 : 50_000);
+    printHeading("compare-and-set");
+    CasPart.Measurements found = CasPart.run(mesh, quick ? 5_000 : 50_000);
     figures.add(Figure.requiredTrue("linearizable", found.fault().isEmpty()));
     row(
         "compare-and-set",
@@ -228,12 +233,12 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void power(Checkout checkout, int voters) throws IOException, InterruptedException {
-    say("power cuts, voters: " + voters);
+    printHeading("power cuts, voters: " + voters);
     if (!NativeLibrary.possible()) {
       skipped.put("power cuts", "there is no C compiler `cc`");
       return;
     }
-    PolicyMesh.Preparing attach =
+    PolicyMesh.Preparation attach =
         mesh -> {
           mesh.useQuickJit();
           PowerLoss loss = PowerLoss.prepare(checkout, mesh.directory());
@@ -251,7 +256,7 @@ public final class PolicyBench implements Benchmark {
 
   private void spread() throws IOException, InterruptedException {
     for (int followers : quick ? new int[] {100} : new int[] {100, 2_000}) {
-      say("spread, followers: " + followers);
+      printHeading("spread, followers: " + followers);
       try (SpreadPart part = new SpreadPart(followers)) {
         double seconds = part.slowestSeconds(SPREAD_CHANGES);
         row(
@@ -270,7 +275,7 @@ public final class PolicyBench implements Benchmark {
   }
 
   private void join(Checkout checkout) throws IOException, InterruptedException {
-    say("join and revoke");
+    printHeading("join and revoke");
     try (JoinPart part = new JoinPart(checkout, joins())) {
       double[] joins = part.joinSeconds();
       row("join", "seconds", joins);
@@ -283,7 +288,7 @@ public final class PolicyBench implements Benchmark {
     return Arrays.stream(values).max().orElse(Double.NaN);
   }
 
-  private void say(String part) {
+  private void printHeading(String part) {
     System.out.printf("%s (after %.0f s):%n", part, (System.nanoTime() - startedNanos) / 1e9);
   }
 
@@ -291,7 +296,7 @@ public final class PolicyBench implements Benchmark {
     System.out.println("  " + Audit.of(mesh));
   }
 
-  /** Once at a mesh's end: what an audit finds, the next one finds again. */
+  /** Adds an audit to the totals. Call once per mesh, because audits are cumulative. */
   private void count(PolicyMesh mesh) {
     Audit audit = Audit.of(mesh);
     acknowledged += audit.acknowledged();

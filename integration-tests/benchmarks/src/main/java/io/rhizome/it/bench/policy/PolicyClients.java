@@ -20,8 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The nodes' public policy services, as clients see them. Nodes are counted from 1. Any thread;
- * calls block.
+ * Blocking clients of the nodes' public policy services. Nodes are numbered from 1. Thread-safe.
  */
 record PolicyClients(List<PublicPortClient> clients) {
   private static final long STATUS_MILLIS = 1_000;
@@ -38,12 +37,12 @@ record PolicyClients(List<PublicPortClient> clients) {
         .withDeadlineAfter(limitMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** The node may have come back: connect at the next call, whatever happened before. */
-  void hurry(int i) {
+  /** Resets the connection backoff after a node restart. */
+  void reconnect(int i) {
     clients.get(i - 1).channel().resetConnectBackoff();
   }
 
-  /** How node i says that it stands; empty where it does not answer. */
+  /** Returns the status of node i, or empty if it does not respond. */
   Optional<PolicyStatusResponse> status(int i) {
     try {
       return Optional.of(
@@ -53,7 +52,7 @@ record PolicyClients(List<PublicPortClient> clients) {
     }
   }
 
-  /** All of policy as node i has it. */
+  /** Returns the full policy image of node i. */
   PolicyImage image(int i, OperatorKey operator) {
     GetPolicyRequest request = GetPolicyRequest.getDefaultInstance();
     ByteArrayOutputStream image = new ByteArrayOutputStream();
@@ -67,10 +66,10 @@ record PolicyClients(List<PublicPortClient> clients) {
   }
 
   /**
-   * Sends the same bytes to one node after another, beginning with that one, until one of them
-   * knows what became of it.
+   * Sends the same request to the nodes round-robin, starting at {@code first}, until one returns a
+   * definite outcome.
    *
-   * @param endNanos when to give up, on the {@link System#nanoTime()} scale
+   * @param endNanos the deadline, as a {@link System#nanoTime()} value
    */
   ProposalOutcome propose(int first, ProposeRequest request, long endNanos) {
     String why = "";

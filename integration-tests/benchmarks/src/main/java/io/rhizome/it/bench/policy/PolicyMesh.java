@@ -26,9 +26,9 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * Nodes that vote on policy, and perhaps some that do not, as processes on loopback; and, in the
- * name of one more node that never runs, a feed from each. Votes stay where they are, however long
- * a node is away. For one thread, save {@link #nodes} and what that returns.
+ * Runs voters and optional followers as processes on loopback. Subscribes to each node's feed with
+ * the identity of an extra node that never starts. Voters that are down are not replaced. Only
+ * {@link #nodes} and its result are thread-safe.
  */
 final class PolicyMesh implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(90);
@@ -38,21 +38,21 @@ final class PolicyMesh implements AutoCloseable {
   private final LocalMesh mesh;
   private final PortPlan ports;
   private final int voters;
-  private final int mostSize;
+  private final int maxSize;
   private int size;
   private PolicyClients nodes;
   private final OperatorKey operator;
-  private final ObservedRecords sequence = new ObservedRecords();
+  private final ObservedRecords observed = new ObservedRecords();
   private final Acks acks = new Acks();
   private final List<FeedChecker> feeds = new ArrayList<>();
   private final List<NodeId> ids = new ArrayList<>();
   private final ScheduledExecutorService retries = Executors.newSingleThreadScheduledExecutor();
   private final ProposalSigner author;
 
-  /** Something to do before the nodes start. */
+  /** A hook that runs before the nodes start. */
   @FunctionalInterface
-  interface Preparing {
-    /** Does it. */
+  interface Preparation {
+    /** Configures the mesh. */
     void prepare(LocalMesh mesh) throws IOException, InterruptedException;
   }
 
@@ -61,7 +61,7 @@ final class PolicyMesh implements AutoCloseable {
     this.mesh = mesh;
     this.ports = ports;
     this.voters = voters;
-    this.mostSize = voters + followers;
+    this.maxSize = voters + followers;
     this.operator = OperatorKey.read(mesh.operatorKey());
     this.nodes = new PolicyClients(List.of());
     grow(voters);
@@ -74,7 +74,7 @@ final class PolicyMesh implements AutoCloseable {
     size = to;
     nodes = new PolicyClients(all().stream().map(mesh::client).toList());
     start(more);
-    KeyFile watcher = mesh.node(mostSize + 1).key();
+    KeyFile watcher = mesh.node(maxSize + 1).key();
     for (int i : more) {
       NodeId id = mesh.node(i).key().id();
       ids.add(id);
@@ -82,28 +82,28 @@ final class PolicyMesh implements AutoCloseable {
     }
   }
 
-  /** As {@link LocalMesh#useQuickJit}. */
+  /** See {@link LocalMesh#useQuickJit}. */
   void useQuickJit() {
     mesh.useQuickJit();
   }
 
-  /** Starts those that do not vote. */
+  /** Starts the non-voting nodes. */
   void startFollowers() throws IOException, InterruptedException {
-    grow(mostSize);
+    grow(maxSize);
   }
 
   /**
-   * Founds it, and returns when so many vote.
+   * Creates the mesh and waits until all voters have joined.
    *
-   * @param followers how many more nodes {@link #startFollowers} will start
+   * @param followers the number of nodes that {@link #startFollowers} starts later
    */
-  static PolicyMesh found(Checkout checkout, int voters, int followers, Preparing preparing)
+  static PolicyMesh found(Checkout checkout, int voters, int followers, Preparation preparation)
       throws IOException, InterruptedException {
     int all = voters + followers + 1;
     PortPlan ports = PortPlan.free(all, new Random());
     LocalMesh mesh = LocalMesh.found(checkout, all, List.of(), ports);
     try {
-      preparing.prepare(mesh);
+      preparation.prepare(mesh);
       return new PolicyMesh(mesh, ports, voters, followers);
     } catch (Throwable e) {
       System.out.println(mesh.logTails());
@@ -118,7 +118,7 @@ final class PolicyMesh implements AutoCloseable {
         NettyChannelBuilder.forAddress("127.0.0.1", ports.mesh(i))
             .sslContext(PinnedTls.client(id, watcher))
             .build(),
-        sequence,
+        observed,
         retries);
   }
 
@@ -126,32 +126,30 @@ final class PolicyMesh implements AutoCloseable {
     return nodes.status(1).map(PolicyStatusResponse::getVotersCount).orElse(0);
   }
 
-  /** Those that run. */
+  /** Returns the clients of the started nodes. */
   PolicyClients nodes() {
     return nodes;
   }
 
-  /** How many of the nodes vote: at first, nodes 1 to that. */
+  /** Returns the number of voters, which initially are the lowest-numbered nodes. */
   int voters() {
     return voters;
   }
 
-  /** How many nodes run: 1 to that. */
+  /** Returns the number of started nodes. */
   int size() {
     return size;
   }
 
-  /** A feed from each node, which has something to say while it votes. */
+  /** Returns each node's feed. A feed delivers records only while its node is a voter. */
   List<FeedChecker> feeds() {
     return List.copyOf(feeds);
   }
 
-  /** All that was shown. */
-  ObservedRecords sequence() {
-    return sequence;
+  ObservedRecords observed() {
+    return observed;
   }
 
-  /** All that was acknowledged. */
   Acks acks() {
     return acks;
   }
@@ -168,7 +166,7 @@ final class PolicyMesh implements AutoCloseable {
     return "node " + i;
   }
 
-  /** All of policy as node i has it. */
+  /** Returns the full policy image of node i. */
   PolicyImage image(int i) {
     return nodes.image(i, operator);
   }
@@ -179,7 +177,7 @@ final class PolicyMesh implements AutoCloseable {
 
   private void awaitReady(int i) throws InterruptedException {
     mesh.node(i).awaitReady(LIMIT);
-    nodes.hurry(i);
+    nodes.reconnect(i);
   }
 
   /** All nodes' numbers. */
@@ -187,7 +185,7 @@ final class PolicyMesh implements AutoCloseable {
     return IntStream.rangeClosed(1, size).boxed().toList();
   }
 
-  /** Starts nodes that do not run, and returns when they are ready. */
+  /** Starts stopped nodes and waits until they are ready. */
   void start(List<Integer> which) throws IOException, InterruptedException {
     for (int i : which) {
       launch(i);
@@ -197,7 +195,7 @@ final class PolicyMesh implements AutoCloseable {
     }
   }
 
-  /** Kill -9 of nodes, as nearly at once as it can be done; returns when they are gone. */
+  /** Sends SIGKILL to the nodes in parallel and waits until they exit. */
   void kill(List<Integer> which) throws InterruptedException {
     List<Thread> killers = new ArrayList<>();
     for (int i : which) {
@@ -210,7 +208,7 @@ final class PolicyMesh implements AutoCloseable {
     }
   }
 
-  /** Who leads, by the word of the one that says so in the highest term; waits until one does. */
+  /** Waits for a leader and returns the node that claims leadership in the highest term. */
   int leader() {
     await("a leader", () -> findLeader().isPresent());
     return findLeader().orElseGet(this::leader);
@@ -231,7 +229,7 @@ final class PolicyMesh implements AutoCloseable {
     return leader == 0 ? Optional.empty() : Optional.of(leader);
   }
 
-  /** Returns when node i has that version, and its vote if the others say that it has one. */
+  /** Waits until node i has the version and, if it is listed as a voter, acts as one. */
   void awaitVersion(int i, long version) {
     await(
         "%s at version %d".formatted(name(i), version),
@@ -246,12 +244,12 @@ final class PolicyMesh implements AutoCloseable {
                 .isPresent());
   }
 
-  /** Returns when as many vote as at first. */
+  /** Waits until the initial number of voters is reached. */
   void awaitVoters() {
     await(voters + " voters", () -> countVoters() == voters);
   }
 
-  /** Whether node i votes now. */
+  /** Returns true if node i is currently a voter. */
   boolean votes(int i) {
     return nodes.status(i).filter(PolicyMesh::votes).isPresent();
   }
@@ -260,7 +258,7 @@ final class PolicyMesh implements AutoCloseable {
     return !status.getRole().equals("FOLLOWER");
   }
 
-  /** Returns when that is so; fails with the ends of all logs if it takes too long. */
+  /** Waits for the condition. On timeout, prints each node's log tail and status, and throws. */
   void await(String what, BooleanSupplier condition) {
     try {
       Awaitility.await(what).atMost(LIMIT).pollInterval(POLL).until(condition::getAsBoolean);
@@ -269,8 +267,8 @@ final class PolicyMesh implements AutoCloseable {
       for (int i = 1; i <= size; i++) {
         System.out.println(
             name(i)
-                + " says "
-                + nodes.status(i).map(TextFormat::shortDebugString).orElse("nothing"));
+                + " status: "
+                + nodes.status(i).map(TextFormat::shortDebugString).orElse("no response"));
       }
       throw e;
     }

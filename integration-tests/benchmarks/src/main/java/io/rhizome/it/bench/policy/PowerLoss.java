@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Cuts the power of nodes, as far as a directory can tell: what a node has not forced to disk is
- * gone when this is over. A library that the node's process is started with keeps what was forced,
- * see {@code forced.c}; the code that is tested knows nothing of it.
+ * Simulates a power cut by discarding everything in a directory that was not forced to disk. A
+ * preloaded library ({@code forced.c}) keeps a copy of the forced data. The code under test is
+ * unmodified.
  */
 final class PowerLoss {
   private static final String ADOPT = "adopt";
@@ -30,7 +30,7 @@ final class PowerLoss {
     return new PowerLoss(NativeLibrary.build(checkout, "forced", directory));
   }
 
-  /** From its next start on, what the node forces of its policy is kept. */
+  /** Tracks the forced policy data of the node from its next start. */
   void attach(NodeProcess node) throws IOException {
     Files.createDirectories(kept(node));
     Files.createFile(kept(node).resolve(ADOPT));
@@ -39,15 +39,15 @@ final class PowerLoss {
     node.setEnvironment("FORCED_TO", kept(node).toString());
   }
 
-  /** Puts the policy directory of a node that does not run where a power cut leaves it. */
+  /** Reverts the policy directory of a stopped node to its forced state. */
   static void cut(NodeProcess node) throws IOException {
     cut(policy(node), kept(node));
   }
 
   /**
-   * Puts a directory where a power cut leaves it.
+   * Reverts a directory to its forced state. The remaining content then counts as forced.
    *
-   * @param kept what the library keeps of it; all of the directory counts as forced from now on
+   * @param kept the library's copy of the forced data
    */
   static void cut(Path directory, Path kept) throws IOException {
     Directories.delete(directory);

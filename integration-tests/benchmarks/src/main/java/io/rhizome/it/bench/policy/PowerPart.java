@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Cuts the power of all voters at once, or of the leader alone, while writers write. */
+/** Simulates power cuts of all voters, or of the leader alone, during writes. */
 final class PowerPart {
   private static final int WRITERS = 4;
   private static final int SETTLED_WRITES = 40;
@@ -13,7 +13,7 @@ final class PowerPart {
 
   private PowerPart() {}
 
-  /** So often each, in turn: all at once, and the leader alone. */
+  /** Runs {@code times} rounds. Each cuts the power of all voters and then of the leader. */
   static void run(PolicyMesh mesh, int times) throws IOException, InterruptedException {
     try (Writers writers = new Writers(mesh, WRITERS, PAUSE_NANOS)) {
       for (int i = 0; i < times; i++) {

@@ -3,19 +3,19 @@ package io.rhizome.it.bench.policy;
 
 import io.grpc.Status;
 
-/** What became of a proposal. */
+/** The outcome of a proposal at its client. */
 sealed interface ProposalOutcome {
   /**
-   * It is written.
+   * The proposal was committed.
    *
-   * @param version the policy version that it made
-   * @param node who said so, counted from 1
+   * @param version the policy version that it created
+   * @param node the number of the responding node, starting at 1
    */
   record Acknowledged(long version, int node) implements ProposalOutcome {}
 
-  /** It was not written, and will not be. */
+  /** The proposal was rejected and will never commit. */
   record Refused(Status.Code code, String why) implements ProposalOutcome {}
 
-  /** Nobody answered in time: it may be written, or not, or later. */
+  /** No node responded in time. The proposal may have committed or may commit later. */
   record Unknown(String why) implements ProposalOutcome {}
 }

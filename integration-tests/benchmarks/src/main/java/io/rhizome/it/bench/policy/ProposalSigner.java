@@ -13,22 +13,22 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.ProposeRequest;
 import java.util.List;
 
-/** Writes proposals that an operator has signed. Any thread. */
+/** Creates proposals signed by an operator. Thread-safe. */
 record ProposalSigner(OperatorKey operator, String mesh) {
-  /** The kind of everything that is written here. */
+  /** The kind of all resources that the benchmark writes. */
   static final String KIND = "Site";
 
-  /** A resource that is the benchmark's own. */
+  /** Returns the key of a benchmark resource. */
   static ResourceKey key(String name) {
     return new ResourceKey(KIND, name);
   }
 
-  /** Content that differs from any other with another mark. */
+  /** Returns a resource body that is unique to {@code mark}. */
   static String body(String mark) {
     return "{\"region\":\"" + mark + "\",\"tier\":\"edge\"}";
   }
 
-  /** A signed request, whose bytes may be sent again and again. */
+  /** Returns a signed request, which is safe to resend. */
   ProposeRequest request(ProposalId id, long basis, Change change) {
     String subject = operator.id().toString();
     Proposal draft =

@@ -14,7 +14,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** How long one writer waits for one write, and the disk for one force, measured in turn. */
+/** Alternately measures the latency of a policy write and of a forced disk write. */
 final class PutPart {
   private static final int FORCED_BYTES = 1024;
   private static final int NAMES = 25;
@@ -23,7 +23,7 @@ final class PutPart {
   private PutPart() {}
 
   /** Quantiles in milliseconds. */
-  record Found(double putP50, double putP99, double forceP50, double forceP99) {
+  record Measurements(double putP50, double putP99, double forceP50, double forceP99) {
     private static final double SLOWER_P50 = 4;
     private static final double SLOWER_P99 = 10;
     private static final double FORCES = 3;
@@ -37,7 +37,8 @@ final class PutPart {
     }
   }
 
-  static Found run(PolicyMesh mesh, Path directory, int warmUps, int puts) throws IOException {
+  static Measurements run(PolicyMesh mesh, Path directory, int warmUps, int puts)
+      throws IOException {
     int leader = mesh.leader();
     Samples put = new Samples();
     Samples force = new Samples();
@@ -61,7 +62,7 @@ final class PutPart {
         ProposalOutcome outcome = mesh.nodes().propose(leader, request, started + LIMIT_NANOS);
         long putNanos = System.nanoTime() - started;
         if (!(outcome instanceof ProposalOutcome.Acknowledged acknowledged)) {
-          throw new IllegalStateException("a write came to nothing: " + outcome);
+          throw new IllegalStateException("a write was not acknowledged: " + outcome);
         }
         mesh.acks().add(id, acknowledged.version());
         if (i >= 0) {
@@ -72,7 +73,7 @@ final class PutPart {
     }
     Samples sorted = Samples.merged(List.of(put));
     Samples forces = Samples.merged(List.of(force));
-    return new Found(
+    return new Measurements(
         sorted.quantile(0.5) / 1e6,
         sorted.quantile(0.99) / 1e6,
         forces.quantile(0.5) / 1e6,

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Kills everything at once, spoils a log's end, and takes a disk away. */
+/** Checks recovery from a crash of all nodes, a torn log tail and a wiped disk. */
 final class RestartPart {
   private static final int WRITERS = 4;
   private static final int SETTLED_WRITES = 40;
@@ -22,9 +22,9 @@ final class RestartPart {
   private RestartPart() {}
 
   /**
-   * Kill -9 of all nodes, again and again, while writers write; all start again.
+   * Repeatedly kills and restarts all nodes during writes.
    *
-   * @return for each, how long after the kill something was written again, in seconds
+   * @return the seconds from each kill to the next acknowledged write
    */
   static double[] restartAll(PolicyMesh mesh, int times) throws IOException, InterruptedException {
     double[] seconds = new double[times];
@@ -36,7 +36,7 @@ final class RestartPart {
         mesh.start(mesh.all());
         writers.awaitMore(1);
         seconds[i] = (System.nanoTime() - from) / 1e9;
-        System.out.printf("  restart %d of all: written again after %.1f s%n", i + 1, seconds[i]);
+        System.out.printf("  restart %d of all: writes resumed after %.1f s%n", i + 1, seconds[i]);
       }
       writers.awaitMore(SETTLED_WRITES);
     }
@@ -44,11 +44,10 @@ final class RestartPart {
   }
 
   /**
-   * Spoils the last bytes of the leader's log, as a write that a power cut interrupted leaves them,
-   * while no node runs; then all start, and writers write. Others have that record too: it is
-   * acknowledged, and this must cost nothing.
+   * Kills all nodes and corrupts the last bytes of the leader's Raft log, like a torn write. Then
+   * restarts the nodes and writes again. The acknowledged record must survive on the other voters.
    *
-   * @return whether the node's log says so
+   * @return true if the node logged the torn write
    */
   static boolean tornTail(PolicyMesh mesh) throws IOException, InterruptedException {
     int torn = mesh.leader();
@@ -61,10 +60,10 @@ final class RestartPart {
   }
 
   /**
-   * Kills a voter, removes all that it knew of policy, and starts it again, while writers write. It
-   * votes again in the end, or another node does in its place.
+   * Kills a voter, deletes its policy data and restarts it during writes. Waits until the node is a
+   * voter again or has been replaced.
    *
-   * @return whether the node's log says so
+   * @return true if the node logged the data loss
    */
   static boolean wiped(PolicyMesh mesh) throws IOException, InterruptedException {
     int wiped = mesh.voters();

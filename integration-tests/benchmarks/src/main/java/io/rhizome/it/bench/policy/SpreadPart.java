@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * How long a change takes to every follower, within this process: the shipped followers and feed,
- * no network. Each thread has some of the followers.
+ * Measures the time for a change to reach all followers. Runs the production followers and feed in
+ * this process, on a few shared threads and without a network.
  */
 final class SpreadPart implements AutoCloseable {
   private static final int THREADS = 4;
@@ -38,7 +38,7 @@ final class SpreadPart implements AutoCloseable {
   private final List<FollowerPolicyStore> followers = new ArrayList<>();
   private final Random random = new Random(1);
 
-  /** So many followers, all of which have found the voter when this returns. */
+  /** Starts the followers and waits until all follow the voter. */
   SpreadPart(int count) throws IOException {
     for (int i = 0; i < THREADS; i++) {
       threads.add(Executors.newSingleThreadScheduledExecutor());
@@ -57,7 +57,7 @@ final class SpreadPart implements AutoCloseable {
     awaitAllHave(change());
   }
 
-  /** Keeps nothing: a follower of this process does not start again. */
+  /** Stores nothing, because these followers never restart. */
   private static final class InMemoryFile implements ImageFile {
     @Override
     public Optional<byte[]> load() {
@@ -84,7 +84,7 @@ final class SpreadPart implements AutoCloseable {
     return voter.propose(proposal).toCompletableFuture().join();
   }
 
-  /** The longest of so many changes, each made when all followers have the one before. */
+  /** Makes sequential changes and returns the longest time to reach all followers. */
   double slowestSeconds(int changes) {
     double slowest = 0;
     for (int i = 0; i < changes; i++) {
@@ -96,7 +96,7 @@ final class SpreadPart implements AutoCloseable {
     return slowest;
   }
 
-  /** How many messages of policy pass, either way, in a time without changes. */
+  /** Counts the policy messages in both directions during a period without changes. */
   long idleMessages(long seconds) throws InterruptedException {
     long before = source.messages();
     TimeUnit.SECONDS.sleep(seconds);

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /**
- * Writers that each write one thing after the other until they are told to stop, to whichever node
- * answers; what is not answered is sent again under the same id, to the next node.
+ * Threads that write sequentially until closed. An unanswered write is retried on the next node
+ * with the same proposal id.
  */
 final class Writers implements AutoCloseable {
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -27,9 +27,9 @@ final class Writers implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Begins.
+   * Starts the writers.
    *
-   * @param pauseNanos how long each waits after an answer
+   * @param pauseNanos the pause after each write
    */
   Writers(PolicyMesh mesh, int count, long pauseNanos) {
     this.mesh = mesh;
@@ -43,7 +43,7 @@ final class Writers implements AutoCloseable {
     }
   }
 
-  /** How many writes nobody answered in time: they may have been written, or not. */
+  /** Returns the number of writes that timed out with an unknown outcome. */
   int unanswered() {
     return unanswered.get();
   }
@@ -68,7 +68,7 @@ final class Writers implements AutoCloseable {
         acks.add(id, acknowledged.version());
         node = acknowledged.node();
       } else if (outcome instanceof ProposalOutcome.Refused refused) {
-        mesh.sequence().contradiction("a write was refused: " + refused);
+        mesh.observed().contradiction("a write was refused: " + refused);
       } else {
         unanswered.incrementAndGet();
       }
@@ -76,13 +76,13 @@ final class Writers implements AutoCloseable {
     }
   }
 
-  /** Returns when so many more writes have been acknowledged. */
+  /** Waits for {@code more} additional acknowledged writes. */
   void awaitMore(int more) {
     int wanted = mesh.acks().count() + more;
     mesh.await(wanted + " acknowledged", () -> mesh.acks().count() >= wanted);
   }
 
-  /** Stops them, and returns when each has heard of its last write. */
+  /** Stops the writers and waits for their last writes. */
   @Override
   public void close() {
     stopping = true;

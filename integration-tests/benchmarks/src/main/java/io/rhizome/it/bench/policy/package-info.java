@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The benchmark of policy: faults on real processes, and checks of everything that was
- * acknowledged, or shown to anybody. Start reading at {@link
- * io.rhizome.it.bench.policy.PolicyBench}; {@link io.rhizome.it.bench.policy.Audit} says what must
- * hold after each part. May depend on the tests' mesh and on node/policy's values, not on its Raft.
+ * {@code deploy/bench policy} injects faults into real processes and checks every acknowledged
+ * write and observed record. Start reading at {@link io.rhizome.it.bench.policy.PolicyBench}.
+ * {@link io.rhizome.it.bench.policy.Audit} lists the invariants checked after each part. May depend
+ * on the test mesh and the value types of node/policy, but not on its Raft code.
  */
 @NullMarked
 package io.rhizome.it.bench.policy;

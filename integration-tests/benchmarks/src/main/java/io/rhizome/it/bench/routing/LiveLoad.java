@@ -25,9 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Brings to real nodes what a simulation would bring to its own: each request is sent when it is
- * time for it, however the ones before fare, and its latency counts from then on. For one thread;
- * all calls begin and end on another.
+ * Replays a simulated workload against real nodes in an open loop. Latency counts from the
+ * scheduled send time. Not thread-safe. The calls run on a separate event loop.
  */
 final class LiveLoad implements AutoCloseable {
   private static final long SLACK_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -54,14 +53,14 @@ final class LiveLoad implements AutoCloseable {
   }
 
   /**
-   * Sends all that a trial asks, and returns what became of it when all has ended.
+   * Sends the requests of a trial, waits for them and returns their statistics.
    *
-   * @throws IllegalStateException where something has no end long after its deadline
+   * @throws IllegalStateException if a request is still pending long after its deadline
    */
   RequestStatistics run(Trial trial, long seed) throws InterruptedException {
     RequestGenerator.Plan plan = trial.plan();
     Demand demand = new Demand(seed, plan, trial.setup().serviceNanos(), 0);
-    RequestStatistics tally = trial.tally();
+    RequestStatistics statistics = trial.tally();
     Phaser open = new Phaser(1);
     long start = System.nanoTime();
     for (Demand.Item item = demand.next(); item != null; item = demand.next()) {
@@ -77,7 +76,7 @@ final class LiveLoad implements AutoCloseable {
           LiveMesh.request(item.workNanos() / trial.setup().serviceNanos()).toByteArray();
       ClientChannels.awaitTime(start + item.atNanos());
       open.register();
-      loop.execute(() -> send(new Pending(call, start, tally, open), message));
+      loop.execute(() -> send(new Pending(call, start, statistics, open), message));
     }
     int phase = open.arrive();
     long left = start + trial.warmUpNanos() + trial.countedNanos() - System.nanoTime();
@@ -85,10 +84,9 @@ final class LiveLoad implements AutoCloseable {
       open.awaitAdvanceInterruptibly(
           phase, Math.max(0, left) + plan.deadlineNanos() + SLACK_NANOS, TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      throw new IllegalStateException(
-          open.getUnarrivedParties() + " requests had no end for their client", e);
+      throw new IllegalStateException(open.getUnarrivedParties() + " requests did not complete", e);
     }
-    return tally;
+    return statistics;
   }
 
   private void send(Pending pending, byte[] message) {
@@ -105,22 +103,22 @@ final class LiveLoad implements AutoCloseable {
     call.halfClose();
   }
 
-  /** What was last said of a failure; empty where there was none. */
+  /** Returns the last error message, or an empty string if there was none. */
   String lastFailure() {
     return lastFailure;
   }
 
-  /** A request under way. */
+  /** A request in flight. */
   private final class Pending extends ClientCall.Listener<InputStream> {
     private final ClientRequest call;
     private final long start;
-    private final RequestStatistics tally;
+    private final RequestStatistics statistics;
     private final Phaser open;
 
-    Pending(ClientRequest call, long start, RequestStatistics tally, Phaser open) {
+    Pending(ClientRequest call, long start, RequestStatistics statistics, Phaser open) {
       this.call = call;
       this.start = start;
-      this.tally = tally;
+      this.statistics = statistics;
       this.open = open;
     }
 
@@ -129,7 +127,7 @@ final class LiveLoad implements AutoCloseable {
       try {
         message.close();
       } catch (IOException e) {
-        throw new IllegalStateException("an answer that cannot be let go", e);
+        throw new IllegalStateException("cannot close the response stream", e);
       }
     }
 
@@ -138,7 +136,8 @@ final class LiveLoad implements AutoCloseable {
       if (!status.isOk()) {
         lastFailure = status.getCode() + ": " + status.getDescription();
       }
-      tally.onEnded(System.nanoTime() - start, call, status.isOk() ? null : Failure.Kind.BROKEN);
+      statistics.onEnded(
+          System.nanoTime() - start, call, status.isOk() ? null : Failure.Kind.BROKEN);
       open.arriveAndDeregister();
     }
   }

@@ -18,11 +18,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/** Real nodes, all of which hold a model whose requests bring their run times. For one thread. */
+/**
+ * Real nodes that all hold a model whose execution time is set by each request. Not thread-safe.
+ */
 final class LiveMesh implements AutoCloseable {
   private static final String MODEL = "timer";
 
-  /** Held by the first node only. */
+  /** A model that only the first node holds, used to measure a hop. */
   private static final String NEAR = "near";
 
   private static final int HOLDER = 1;
@@ -38,7 +40,7 @@ final class LiveMesh implements AutoCloseable {
     this.mesh = mesh;
   }
 
-  /** Starts it; returns when every node knows all holders. */
+  /** Starts the mesh and waits until every node knows all holders. */
   static LiveMesh start(Checkout checkout, LivePlan plan) throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(plan.nodes(), new Random());
     LocalMesh mesh = LocalMesh.found(checkout, plan.nodes(), List.of(), ports);
@@ -84,14 +86,14 @@ final class LiveMesh implements AutoCloseable {
     return mesh.nodes().stream().map(NodeProcess::apiPort).toList();
   }
 
-  /** What a request takes longer over one hop than over none, where nothing else goes on. */
+  /** Returns the latency that one hop adds in an idle mesh. */
   long hopNanos() {
     return Math.max(0, fastNanos(OTHER) - fastNanos(HOLDER));
   }
 
   /**
-   * The fastest tenth of the later half of some requests that run for no time, one after another:
-   * what they take where nothing comes between.
+   * Estimates the undisturbed latency: the 10th percentile of sequential requests with zero
+   * execution time. The first half of the requests is warm-up.
    */
   private long fastNanos(int entry) {
     PublicPortClient client = mesh.client(entry);
@@ -107,7 +109,7 @@ final class LiveMesh implements AutoCloseable {
     return Samples.merged(List.of(samples)).quantile(0.1);
   }
 
-  /** A request that runs so many times as long as the mean. */
+  /** Creates a request whose execution time is the mean multiplied by {@code times}. */
   static ModelInferRequest request(double times) {
     return request(MODEL, times);
   }

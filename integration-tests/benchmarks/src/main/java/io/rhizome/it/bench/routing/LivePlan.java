@@ -8,15 +8,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What real nodes and simulated ones are given alike.
+ * The parameters shared by the real and simulated runs.
  *
- * @param nodes how many; each holds the model and is an entry
- * @param workers of each
- * @param serviceMillis mean run time; exponential, and a request's own
- * @param heatSeconds requests before anything else, at the first load
- * @param warmUpSeconds before anything counts, at each load
- * @param countedSeconds that count, at each load
- * @param simulations of the same requests, by as many seeds
+ * @param nodes the number of nodes, each a holder and an entry node
+ * @param workers the number of workers per node
+ * @param serviceMillis the mean of the exponential execution time, which each request carries
+ * @param heatSeconds the initial warm-up, at the first load level
+ * @param warmUpSeconds the warm-up at each load level
+ * @param countedSeconds the measured time at each load level
+ * @param simulations the number of simulation seeds, all with the same requests
  */
 record LivePlan(
     int nodes,
@@ -26,10 +26,10 @@ record LivePlan(
     int warmUpSeconds,
     int countedSeconds,
     int simulations) {
-  /** Loads, in percent of what all workers can do. */
+  /** The load levels, in percent of the total capacity. */
   static final List<Integer> PERCENTS = List.of(70, 90);
 
-  /** Requests that may wait for room at a node. */
+  /** The maximum number of queued requests per node. */
   static final int QUEUE_CAPACITY = 256;
 
   static final long SECOND = 1_000_000_000L;
@@ -42,21 +42,21 @@ record LivePlan(
     return quick ? new LivePlan(8, 4, 100, 5, 5, 13, 10) : new LivePlan(24, 4, 400, 20, 10, 80, 10);
   }
 
-  /** Requests a second at that load. */
+  /** Returns the request rate at a load level. */
   double perSecond(int percent) {
     return percent / 100.0 * nodes * workers * MILLIS_PER_SECOND / serviceMillis;
   }
 
   /**
-   * At that load.
+   * Returns the trial for a load level.
    *
-   * @param hopNanos round trip between two nodes
+   * @param hopNanos the round-trip time between two nodes
    */
   Trial trial(int percent, long hopNanos) {
     return trial(percent, hopNanos, warmUpSeconds, countedSeconds);
   }
 
-  /** What comes before anything else. */
+  /** Returns the initial warm-up trial. */
   Trial heat() {
     return trial(PERCENTS.get(0), 0, heatSeconds, 0);
   }
@@ -82,22 +82,29 @@ record LivePlan(
         counted * SECOND);
   }
 
-  /** In a few words. */
+  /** Returns the lines that describe the method. */
   List<String> method() {
-    return List.of(
-        "live: %d nodes, each a process with C1 only and a small heap, %d workers each; all hold a"
-            .formatted(nodes, workers),
-        "model of the engine timer and are entries. Run times are exponential with mean %d ms and"
-            .formatted(serviceMillis),
-        "come with the request. Poisson arrivals at all entries, 70%% and 90%% of all workers (%.0f"
-            .formatted(perSecond(PERCENTS.get(0))),
-        "and %.0f/s), sent when it is time, latency from then on; %d s after %d s of warm-up. The"
-            .formatted(perSecond(PERCENTS.get(1)), countedSeconds, warmUpSeconds),
-        "simulation gets the very same requests. Its network is what requests that run for no time"
-            + " took longer over",
-        "one hop than over none, one at a time, before. Mean of "
-            + simulations
-            + " seeds of all else, +- for its 95% interval.",
-        "live_err: the largest difference of p50 and p99 at either load, live over simulated.");
+    return """
+        live: %d node processes (C1 only, small heap, %d workers each) hold a timer model and act
+        as entries. Each request carries an exponential execution time with mean %d ms. Poisson
+        arrivals at all entries offer 70%% and 90%% of capacity (%.0f and %.0f/s), for %d s after
+        %d s of warm-up. Latency counts from the scheduled send time.
+        The simulation gets the same requests. Its round-trip time is the added latency of one
+        hop, measured beforehand with sequential requests of zero execution time. Simulated values
+        are the mean of %d seeds; +- gives the 95%% confidence interval.
+        live_err: the largest relative error of live against simulated p50 and p99, at either
+        load.
+        """
+        .formatted(
+            nodes,
+            workers,
+            serviceMillis,
+            perSecond(PERCENTS.get(0)),
+            perSecond(PERCENTS.get(1)),
+            countedSeconds,
+            warmUpSeconds,
+            simulations)
+        .lines()
+        .toList();
   }
 }

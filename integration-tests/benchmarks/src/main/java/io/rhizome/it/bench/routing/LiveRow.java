@@ -14,7 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Whether the simulation tells the truth: the same requests to real nodes and simulated ones. */
+/** Validates the routing simulation by sending the same requests to real and simulated nodes. */
 final class LiveRow {
   private static final String NAME = "live";
   private static final String ROUTER = "hot_cold";
@@ -37,9 +37,9 @@ final class LiveRow {
   }
 
   /**
-   * Runs it, and stops all it started. Prints what it finds.
+   * Runs the row, stops its nodes and prints the results.
    *
-   * @return the readings by name; none where it broke off, of which this tells
+   * @return the readings by name; empty after a failure, which is printed
    */
   static Map<String, Double> run(Checkout checkout, LivePlan plan, long seed)
       throws InterruptedException {
@@ -51,7 +51,7 @@ final class LiveRow {
       System.out.print(row.table);
       return row.readings;
     } catch (IOException | RuntimeException e) {
-      System.out.println(NAME + " broke off: " + e);
+      System.out.println(NAME + " aborted: " + e);
       return new LinkedHashMap<>();
     }
   }
@@ -78,7 +78,7 @@ final class LiveRow {
     double seconds = (trial.warmUpNanos() + trial.countedNanos()) / (double) LivePlan.SECOND;
     double cores = (mesh.cpuSeconds() - cpuBefore) / seconds;
     if (live.failed() > 0) {
-      System.out.println("  a failure: " + load.lastFailure());
+      System.out.println("  last failure: " + load.lastFailure());
     }
     List<RequestStatistics> simulated = new ArrayList<>();
     for (int i = 0; i < plan.simulations(); i++) {
@@ -101,11 +101,11 @@ final class LiveRow {
         "%.2f".formatted(cores));
   }
 
-  private static double millis(RequestStatistics tally, double share) {
-    return tally.quantileNanos(share) / NANOS_PER_MILLI;
+  private static double millis(RequestStatistics statistics, double share) {
+    return statistics.quantileNanos(share) / NANOS_PER_MILLI;
   }
 
-  /** Keeps both and by how much they differ; gives the live one and the simulated one as text. */
+  /** Records the live and simulated quantiles and their relative error. Returns both as text. */
   private List<String> compared(
       String name,
       double share,
@@ -113,7 +113,8 @@ final class LiveRow {
       RequestStatistics live,
       List<RequestStatistics> simulated) {
     double real = millis(live, share);
-    Interval sim = Interval.of(simulated.stream().map(tally -> millis(tally, share)).toList());
+    Interval sim =
+        Interval.of(simulated.stream().map(statistics -> millis(statistics, share)).toList());
     double error = Math.abs(real / sim.mean() - 1);
     put(name + "_ms", percent, real);
     readings.put("sim_" + name + "_ms_" + percent, sim.mean());

@@ -12,20 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Where requests go and how long they take, under virtual time, with the shipped classes; and
- * whether real nodes agree.
- */
+/** Measures the production routers in virtual time and compares the simulation with real nodes. */
 public final class RoutingBench extends SimulatedBenchmark {
   private static final List<String> MEMORY = List.of("-Xmx768m", "-XX:+UseSerialGC");
 
-  /** Takes as long as all others together; the same at 90% load is the harder test. */
+  /** The row that a quick run skips. It takes half of the time, and 90% load is the harder test. */
   private static final String AT_70 = "disturbed_70";
 
   /** The row that runs on real nodes. */
   private static final String LIVE = "live";
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public RoutingBench(Scale scale) {
     super(scale);
   }
@@ -49,44 +46,37 @@ public final class RoutingBench extends SimulatedBenchmark {
   }
 
   private List<String> simulated() {
-    return List.of(
-        "Routers, candidates, dispatch, budgets, outlier detection and admission as they ship,"
-            + " under virtual time;",
-        "each experiment in a JVM of its own, two at a time; seeds from "
-            + scale.seed()
-            + " on. The plans in",
-        "io.rhizome.simulator.routing are the scenarios. Arrivals are Poisson, run times"
-            + " exponential and a request's",
-        "own: all routers meet the same requests, run times and disturbances, seed by seed. Failed"
-            + " requests count as",
-        "slowest. Intervals: 95%, Student, over seeds.",
-        "queueing: M/M/1 and M/M/4 at rho 0.9; random and two choices of 100 servers by a board"
-            + " shown every 0, 10,",
-        "20, 40 mean run times; least loaded by the same board beside a uniformized Markov chain"
-            + " that shares no code.",
-        "disturbed: 100 servers of 4 workers, each an entry, mean run time 100 ms, every other"
-            + " server half as fast;",
-        "others take 0 to 50% of each, drawn anew after exponential times of mean 10 s; round trips"
-            + " 0.5 ms; load 70%",
-        "and 90% of the mean effective capacity. Each rival is tuned at each load over the grid in"
-            + " Rivals, with a seed",
-        "of its own. Requests may run only once, so that no hedge or retry hides a router's choice."
-            + " The omniscient",
-        "router sees all queues, what is left of each run, what is on the way and present speeds.",
-        "ramp: 100 servers on machines three times what they are promised, others take 0 to 60%;"
-            + " load 0.75 to 1.74",
-        "of what is promised, 83% of capacity; inversions: neighbours in the order random,"
-            + " weighted, c3, prequal,",
-        "hot_cold whose p99 in the last step (5 seeds) is not as in that order, by more than their"
-            + " intervals: as",
-        "all servers are promised the same, weighted is random by another name there.",
-        "regions: three of 10 servers, 120 ms apart, one with 1.5 of its capacity, two with 0.4;"
-            + " p99 over the",
-        "omniscient router's.",
-        "wild: random meshes of 3 to 12 nodes, policies (zones, tiers, security levels), all"
-            + " routers; every node believes",
-        "something else of holders, reachability, relays and members, and renews it; kills, hangs,"
-            + " one-way cuts, loss.");
+    return """
+        The production routers, candidate selection, dispatch, budgets, outlier detection and
+        admission run in virtual time. Each experiment has its own JVM, and two run at a time.
+        Seeds start at %d. The scenarios are in io.rhizome.simulator.routing. Arrivals are Poisson
+        and execution times exponential. For each seed, all routers get the same requests,
+        execution times and interference. Failed requests count as slowest. Confidence intervals
+        are 95%% (Student's t, over seeds).
+        queueing: M/M/1 and M/M/4 at rho 0.9; random and two-choice routing among 100 servers,
+        with load data refreshed every 0, 10, 20 or 40 mean execution times; least-loaded routing
+        on the same data, compared with a uniformized Markov chain that shares no code with it.
+        disturbed: 100 servers with 4 workers, all entries, half of them at half speed. The mean
+        execution time is 100 ms and round trips take 0.5 ms. Background load takes 0 to 50%% of
+        each server, redrawn at exponential intervals with mean 10 s. The load is 70%% and 90%% of
+        the mean effective capacity. Each rival is tuned per load on the grid in BaselineRouters,
+        with a separate seed. Requests run at most once, so that no hedge or retry hides a routing
+        decision. The omniscient router knows all queues, remaining execution times, requests in
+        transit and current speeds.
+        ramp: 100 servers run on machines with three times their allocation; background load takes
+        0 to 60%%. The load rises from 0.75 to 1.74 of the allocation (83%% of capacity).
+        inversions: adjacent routers in the ranking random, weighted, c3, prequal, hot_cold whose
+        p99 in the last step (5 seeds) is out of order by more than their confidence intervals.
+        All allocations are equal, so weighted behaves like random.
+        regions: three regions of 10 servers, 120 ms apart. One gets 1.5 times its capacity, the
+        others 0.4. Reports p99 relative to the omniscient router.
+        wild: all routers, on random meshes of 3 to 12 nodes with random policies (zones, tiers,
+        security levels). Each node has a different, changing view of holders, reachability,
+        relays and members. The faults are kills, hangs, one-way cuts and packet loss.
+        """
+        .formatted(scale.seed())
+        .lines()
+        .toList();
   }
 
   @Override
@@ -100,67 +90,69 @@ public final class RoutingBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closing(Findings findings) {
     return List.of(
-        found.atMost("stale_err", 0.05, "stale_err"),
-        found.atMost(
+        findings.atMost("stale_err", 0.05, "stale_err"),
+        findings.atMost(
             "omniscient_ratio",
             1.25,
             "disturbed_70.omniscient_ratio_70",
             "disturbed_90.omniscient_ratio_90"),
-        found.atMost("best_rival_ratio", 1.03, "disturbed_90.best_rival_ratio_90"),
-        found.atMost("oracle_ratio", 1.25, "oracle_ratio"),
-        found.atMost("live_err", 0.15, "live_err"),
-        found.none("forbidden", "forbidden"),
-        found.none("loops", "loops"),
-        found.none("late", "late"));
+        findings.atMost("best_rival_ratio", 1.03, "disturbed_90.best_rival_ratio_90"),
+        findings.atMost("oracle_ratio", 1.25, "oracle_ratio"),
+        findings.atMost("live_err", 0.15, "live_err"),
+        findings.none("forbidden", "forbidden"),
+        findings.none("loops", "loops"),
+        findings.none("late", "late"));
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> further(Findings findings) {
     List<Figure> figures = new ArrayList<>();
     for (String load : List.of("_70", "_90")) {
       String row = "disturbed" + load + ".";
       for (String router : List.of("omniscient", "hot_cold", "prequal", "c3")) {
         for (String name : List.of("p99_ms_" + router + load, "p99_half_ms_" + router + load)) {
-          figures.add(found.reported(name, row + name));
+          figures.add(findings.reported(name, row + name));
         }
       }
       String ratio = "omniscient_ratio" + load;
-      figures.add(found.atMost(ratio, 1.25, row + ratio));
+      figures.add(findings.atMost(ratio, 1.25, row + ratio));
       String rival = "best_rival_ratio" + load;
-      figures.add(found.atMost(rival, 1.03, row + rival));
+      figures.add(findings.atMost(rival, 1.03, row + rival));
       String apart = "rivals_not_apart" + load;
-      // The two seeds of a quick run are too few to tell neighbours apart.
+      // The two seeds of a quick run are too few to distinguish similar routers.
       figures.add(
-          scale.quick() ? found.reported(apart, row + apart) : found.none(apart, row + apart));
+          scale.quick()
+              ? findings.reported(apart, row + apart)
+              : findings.none(apart, row + apart));
     }
     for (String age : List.of("t0", "t10", "t20", "t40")) {
-      report(found, figures, "least_" + age + "_events", "least_" + age + "_chain");
+      report(findings, figures, "least_" + age + "_events", "least_" + age + "_chain");
     }
-    figures.add(found.none("ramp_failed_hot_cold", "ramp_failed_hot_cold"));
-    figures.add(found.none("ramp_inversions", "ramp_inversions"));
-    report(found, figures, "oracle_ratio_half");
-    figures.add(found.none("wild_twice", "wild_twice"));
-    report(found, figures, "wild_answered", "wild_relayed");
+    figures.add(findings.none("ramp_failed_hot_cold", "ramp_failed_hot_cold"));
+    figures.add(findings.none("ramp_inversions", "ramp_inversions"));
+    report(findings, figures, "oracle_ratio_half");
+    figures.add(findings.none("wild_twice", "wild_twice"));
+    report(findings, figures, "wild_answered", "wild_relayed");
     for (String load : List.of("_70", "_90")) {
       for (String quantile : List.of("p50", "p99")) {
         report(
-            found,
+            findings,
             figures,
             "live_" + quantile + "_ms" + load,
             "sim_" + quantile + "_ms" + load,
             "live_err_" + quantile + load);
       }
-      report(found, figures, "live_failed" + load);
+      report(findings, figures, "live_failed" + load);
     }
-    report(found, figures, "live_nodes");
+    report(findings, figures, "live_nodes");
     return figures;
   }
 
-  private static void report(Findings found, List<Figure> figures, String... names) {
+  private static void report(Findings findings, List<Figure> figures, String... names) {
     for (String name : names) {
-      figures.add(found.reported(name, name));
+      figures.add(findings.reported(name, name));
     }
   }
 }

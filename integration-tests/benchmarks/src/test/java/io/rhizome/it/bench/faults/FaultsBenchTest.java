@@ -30,14 +30,14 @@ final class FaultsBenchTest {
   }
 
   @Test
-  void aFailureOfAnyRowThatMayHaveNoneCounts() {
+  void countsFailuresOfRowsThatAllowNone() {
     assertThat(figure("failed", "failed")).isEqualTo("9");
     assertThat(figure("rejected", "failed")).as("not the crowd's").isEqualTo("8");
     assertThat(figure("endless", "endless")).as("of all but cancelled ones").isEqualTo("11");
   }
 
   @Test
-  void aRunInWhichNothingEndedWellHoldsNoBar() {
+  void aRunWithoutReadingsMissesEveryThreshold() {
     assertThat(bench.closing(new Findings())).extracting(Figure::text).containsOnly("NaN");
   }
 }

@@ -10,9 +10,12 @@ final class RequestWindowTest {
   private static final long MILLI = 1_000_000;
 
   private static void add(
-      RequestLog journal, long startMillis, long endMillis, RequestOutcome ending) {
-    journal.add(
-        startMillis * MILLI, endMillis * MILLI, ending, ending == RequestOutcome.ANSWERED ? 2 : 0);
+      RequestLog log, long startMillis, long endMillis, RequestOutcome outcome) {
+    log.add(
+        startMillis * MILLI,
+        endMillis * MILLI,
+        outcome,
+        outcome == RequestOutcome.ANSWERED ? 2 : 0);
   }
 
   @Test
@@ -30,13 +33,13 @@ final class RequestWindowTest {
   }
 
   @Test
-  void aSpanHasTheRequestsThatWereUnderWayInAnyPartOfIt() {
-    RequestLog journal = new RequestLog();
-    add(journal, 0, 10, RequestOutcome.ANSWERED);
-    add(journal, 10, 30, RequestOutcome.FAILED);
-    add(journal, 30, 35, RequestOutcome.REJECTED);
-    add(journal, 50, 70, RequestOutcome.ANSWERED);
-    RequestWindow span = RequestWindow.of(List.of(journal)).span(20 * MILLI, 50 * MILLI);
+  void aSpanIncludesAllOverlappingRequests() {
+    RequestLog log = new RequestLog();
+    add(log, 0, 10, RequestOutcome.ANSWERED);
+    add(log, 10, 30, RequestOutcome.FAILED);
+    add(log, 30, 35, RequestOutcome.REJECTED);
+    add(log, 50, 70, RequestOutcome.ANSWERED);
+    RequestWindow span = RequestWindow.of(List.of(log)).span(20 * MILLI, 50 * MILLI);
     assertThat(span.count()).isEqualTo(2);
     assertThat(span.count(RequestOutcome.FAILED)).isEqualTo(1);
     assertThat(span.count(RequestOutcome.REJECTED)).isEqualTo(1);
@@ -46,12 +49,12 @@ final class RequestWindowTest {
 
   @Test
   void answersAreCountedByNodeAndByHowLongTheyTook() {
-    RequestLog journal = new RequestLog();
+    RequestLog log = new RequestLog();
     for (int i = 1; i <= 100; i++) {
-      add(journal, 1_000, 1_000 + i, RequestOutcome.ANSWERED);
+      add(log, 1_000, 1_000 + i, RequestOutcome.ANSWERED);
     }
-    add(journal, 1_000, 4_000, RequestOutcome.FAILED);
-    RequestWindow all = RequestWindow.of(List.of(journal));
+    add(log, 1_000, 4_000, RequestOutcome.FAILED);
+    RequestWindow all = RequestWindow.of(List.of(log));
     assertThat(all.answeredBy(2)).isEqualTo(100);
     assertThat(all.answeredBy(3)).isZero();
     assertThat(all.answeredWithin(25 * MILLI)).isEqualTo(25);
@@ -60,11 +63,11 @@ final class RequestWindowTest {
   }
 
   @Test
-  void aJournalGrowsBeyondTheRoomItBeganWith() {
-    RequestLog journal = new RequestLog();
+  void aLogGrowsBeyondItsInitialCapacity() {
+    RequestLog log = new RequestLog();
     for (int i = 0; i < 40_000; i++) {
-      journal.add(i, i + 1, RequestOutcome.ANSWERED, 2);
+      log.add(i, i + 1, RequestOutcome.ANSWERED, 2);
     }
-    assertThat(RequestWindow.of(List.of(journal)).count()).isEqualTo(40_000);
+    assertThat(RequestWindow.of(List.of(log)).count()).isEqualTo(40_000);
   }
 }

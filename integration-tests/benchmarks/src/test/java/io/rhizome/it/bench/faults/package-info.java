@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of what {@code deploy/bench faults} computes from what it saw. */
+/** Tests of the calculations of {@code deploy/bench faults}. */
 @NullMarked
 package io.rhizome.it.bench.faults;
 

@@ -21,7 +21,7 @@ final class JobsBenchTest {
   }
 
   @Test
-  void whatAnyRowLosesIsLost() {
+  void sumsLostItemsOverAllRows() {
     bench.rows().forEach(row -> findings.add(row, Map.of("lost", 1.0, "duplicates", 2.0)));
 
     assertThat(figure("lost").value()).isEqualTo(5);
@@ -38,7 +38,7 @@ final class JobsBenchTest {
   }
 
   @Test
-  void theDisksOwnForcedWriteIsNotTheSubmissions() {
+  void addsTheForcedWriteTimeToTheSubmitThreshold() {
     findings.add("rate", Map.of("half_submit_p99_ms", 55.0, "half_forced_p99_ms", 7.5));
 
     assertThat(figure("submit_p99_ms").value()).isEqualTo(55);
@@ -46,7 +46,7 @@ final class JobsBenchTest {
   }
 
   @Test
-  void everyRowSaysWhatItDoes() {
+  void methodTextHasNoUnfilledPlaceholders() {
     assertThat(bench.method()).hasSizeGreaterThan(2 * bench.rows().size());
     assertThat(new JobsBench(new Scale(false, 1)).method()).noneMatch(line -> line.contains("%d"));
   }

@@ -8,7 +8,7 @@ import io.rhizome.it.Checkout;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Jobs on real nodes: what was accepted is done, whoever dies. */
+/** Checks on real nodes that accepted jobs finish despite crashes. */
 final class JobsIT {
   private static final int ITEMS = 2_000;
 
@@ -25,14 +25,14 @@ final class JobsIT {
       mesh.killAll();
       mesh.start();
       mesh.awaitDone(2, "night", ITEMS);
-      ResultCounts tally = mesh.client(3).check("night", ITEMS);
-      assertThat(tally.results()).isEqualTo(ITEMS);
-      assertThat(tally.duplicates()).isZero();
-      assertThat(tally.lost()).isZero();
+      ResultCounts counts = mesh.client(3).check("night", ITEMS);
+      assertThat(counts.results()).isEqualTo(ITEMS);
+      assertThat(counts.duplicates()).isZero();
+      assertThat(counts.lost()).isZero();
     }
   }
 
-  /** Their threads, those of Ignite among them, leave the processor to interactive requests. */
+  /** Asserts that job threads, including Ignite's, run at a lower priority than requests. */
   private static void assertThatJobsYield(long pid) throws IOException {
     assertThat(niceness(pid, "jobs-0")).isEqualTo(10);
     assertThat(niceness(pid, "sys-stripe-0")).as("of Ignite").isEqualTo(10);

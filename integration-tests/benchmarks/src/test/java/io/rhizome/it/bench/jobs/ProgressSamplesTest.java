@@ -9,19 +9,19 @@ final class ProgressSamplesTest {
   private static final long SECOND = 1_000_000_000;
 
   private static ProgressSamples seen(long... doneAtSeconds) {
-    ProgressSamples growths = new ProgressSamples();
+    ProgressSamples progress = new ProgressSamples();
     for (int i = 0; i < doneAtSeconds.length; i++) {
-      growths.saw(i * SECOND, doneAtSeconds[i]);
+      progress.add(i * SECOND, doneAtSeconds[i]);
     }
-    return growths;
+    return progress;
   }
 
   @Test
-  void onlyGrowthEndsAGap() {
-    ProgressSamples growths = seen(1, 2, 2, 2, 5, 4, 5, 6);
-    assertThat(growths.longestGapSeconds(SECOND, 7 * SECOND)).isEqualTo(3);
-    assertThat(growths.longestGapSeconds(5 * SECOND, 6 * SECOND)).isEqualTo(3);
-    assertThat(growths.last()).isEqualTo(6);
+  void onlyProgressEndsAGap() {
+    ProgressSamples progress = seen(1, 2, 2, 2, 5, 4, 5, 6);
+    assertThat(progress.longestGapSeconds(SECOND, 7 * SECOND)).isEqualTo(3);
+    assertThat(progress.longestGapSeconds(5 * SECOND, 6 * SECOND)).isEqualTo(3);
+    assertThat(progress.last()).isEqualTo(6);
   }
 
   @Test
@@ -31,10 +31,10 @@ final class ProgressSamplesTest {
   }
 
   @Test
-  void whatWasDoneInASpanIsWhatGrewWithinIt() {
-    ProgressSamples growths = seen(1, 2, 2, 7, 9);
-    assertThat(growths.between(SECOND, 3 * SECOND)).isEqualTo(5);
-    assertThat(growths.between(SECOND, 2 * SECOND)).isEqualTo(0);
-    assertThat(growths.between(-SECOND, 9 * SECOND)).isEqualTo(9);
+  void countsItemsFinishedWithinASpan() {
+    ProgressSamples progress = seen(1, 2, 2, 7, 9);
+    assertThat(progress.between(SECOND, 3 * SECOND)).isEqualTo(5);
+    assertThat(progress.between(SECOND, 2 * SECOND)).isEqualTo(0);
+    assertThat(progress.between(-SECOND, 9 * SECOND)).isEqualTo(9);
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ResultCheckTest {
-  /** What a timer model answers to that item, as the result of that one. */
+  /** Returns a result for {@code item} that contains the response to item {@code answered}. */
   private static JobResult result(int item, int answered) {
     ModelInferRequest request = TimerItems.request(answered);
     ByteString zeros = ByteString.copyFrom(new byte[request.getRawInputContents(0).size()]);
@@ -21,37 +21,37 @@ final class ResultCheckTest {
         .build();
   }
 
-  private static ResultCounts tally(int items, List<JobResult> results) {
+  private static ResultCounts counts(int items, List<JobResult> results) {
     ResultCheck check = new ResultCheck(items);
     results.forEach(check::add);
-    return check.tally();
+    return check.counts();
   }
 
   @Test
   void eachItemHasOneRightResult() {
-    assertThat(tally(3, List.of(result(0, 0), result(1, 1), result(2, 2))))
+    assertThat(counts(3, List.of(result(0, 0), result(1, 1), result(2, 2))))
         .isEqualTo(new ResultCounts(3, 0, 0));
   }
 
   @Test
-  void whatIsMissingOrAnErrorIsLost() {
+  void missingAndFailedItemsAreLost() {
     JobResult error = JobResult.newBuilder().setItem(1).setError("no").build();
-    assertThat(tally(3, List.of(result(0, 0), error))).isEqualTo(new ResultCounts(1, 0, 2));
+    assertThat(counts(3, List.of(result(0, 0), error))).isEqualTo(new ResultCounts(1, 0, 2));
   }
 
   @Test
   void theAnswerToAnotherItemIsLost() {
-    assertThat(tally(2, List.of(result(0, 1), result(1, 1)))).isEqualTo(new ResultCounts(1, 0, 1));
+    assertThat(counts(2, List.of(result(0, 1), result(1, 1)))).isEqualTo(new ResultCounts(1, 0, 1));
   }
 
   @Test
-  void aSecondResultAndOneOfNoItemAreDuplicates() {
-    assertThat(tally(2, List.of(result(0, 0), result(1, 1), result(1, 1), result(2, 2))))
+  void repeatedAndUnknownItemsAreDuplicates() {
+    assertThat(counts(2, List.of(result(0, 0), result(1, 1), result(1, 1), result(2, 2))))
         .isEqualTo(new ResultCounts(2, 2, 0));
   }
 
   @Test
-  void talliesAddUp() {
+  void countsAddUp() {
     assertThat(new ResultCounts(1, 2, 3).plus(new ResultCounts(10, 20, 30)))
         .isEqualTo(new ResultCounts(11, 22, 33));
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of what {@code deploy/bench jobs} computes from what it saw. */
+/** Tests of the calculations of {@code deploy/bench jobs}. */
 @NullMarked
 package io.rhizome.it.bench.jobs;
 

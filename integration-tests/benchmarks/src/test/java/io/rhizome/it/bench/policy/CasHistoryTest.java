@@ -89,7 +89,7 @@ final class CasHistoryTest {
   void findsARefusalForTheVersionThatWasExpected() {
     history.wrote("a", ABSENT, 3, 0, 10);
     history.refused("a", 3, 3, 20, 30);
-    assertThat(history.fault()).get().asString().contains("refused for what it expected");
+    assertThat(history.fault()).get().asString().contains("refused although the version matched");
   }
 
   @Test

@@ -55,7 +55,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void whatWasThereAtFirstAndWhatWasForcedIsLeft() throws IOException, InterruptedException {
+  void initialAndForcedDataSurvive() throws IOException, InterruptedException {
     append(raft.resolve("log"), " forced");
     force(raft.resolve("log"));
     append(raft.resolve("log"), " lost");
@@ -81,7 +81,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void aFileThatWasNotForcedIsEmptyWhereItsDirectoryWas() throws IOException, InterruptedException {
+  void anUnforcedFileInAForcedDirectoryIsEmpty() throws IOException, InterruptedException {
     Files.writeString(raft.resolve("new"), "x");
     force(raft);
     PowerLoss.cut(policy, kept);
@@ -119,7 +119,7 @@ final class PowerLossTest {
   }
 
   @Test
-  void whatACutHasLeftIsForced() throws IOException, InterruptedException {
+  void dataThatSurvivedACutCountsAsForced() throws IOException, InterruptedException {
     append(raft.resolve("log"), " forced");
     force(raft.resolve("log"));
     PowerLoss.cut(policy, kept);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Tests of what the benchmark of policy decides by. */
+/** Tests of the checkers and fault injection of {@code deploy/bench policy}. */
 @NullMarked
 package io.rhizome.it.bench.policy;
 

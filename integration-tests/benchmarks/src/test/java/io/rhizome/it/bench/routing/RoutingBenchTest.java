@@ -25,7 +25,7 @@ class RoutingBenchTest {
   }
 
   @Test
-  void aFigureWhoseExperimentBrokeOffHasItsBarAllTheSame() {
+  void figuresOfAnAbortedExperimentKeepTheirThresholds() {
     for (RowBenchmark bench : List.of(new RoutingBench(FULL), new GossipBench(FULL))) {
       assertThat(bench.closing(new Findings()))
           .allSatisfy(
