@@ -1,6 +1,6 @@
 kind: routing
 name: cold-start
-about: No server has the model loaded, all have it on disk, and requests come in at each; does one load it?
+about: Requests arrive at every server for a model that is only on disk; one server should load it.
 servers: 20
 workers: 4
 service: 100ms

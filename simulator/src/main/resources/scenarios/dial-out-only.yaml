@@ -1,5 +1,5 @@
 name: dial-out-only
-about: Nodes behind a NAT, and nodes whose datagrams are blocked, take part over streams.
+about: Nodes behind a NAT or with blocked UDP take part over streams.
 nodes: 12
 network: {topology: wide, dialOutOnly: n08..n09, udpBlocked: n10}
 timeline:

@@ -1,5 +1,5 @@
 name: flapping
-about: Deaf, mute and lossy members do not make the others lose one another.
+about: Members that lose inbound or outbound packets cause no false deaths among healthy nodes.
 nodes: 20
 network: {topology: lan}
 timeline:

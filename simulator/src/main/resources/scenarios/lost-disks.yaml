@@ -1,5 +1,5 @@
 name: lost-disks
-about: Restored and empty disks, clocks that drift and jump ahead; no life outranks the next.
+about: Disks are restored or lost and clocks drift or jump; a restarted node still supersedes its old state.
 nodes: 12
 network: {topology: wide}
 timeline:

@@ -1,5 +1,5 @@
 name: mass-restart
-about: All start again at once, then half of them; nobody is held dead ten seconds later.
+about: All nodes restart at once, then half of them; ten seconds later none is considered dead.
 nodes: 20
 network: {topology: lan}
 timeline:

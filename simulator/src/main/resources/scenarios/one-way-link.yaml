@@ -1,5 +1,5 @@
 name: one-way-link
-about: A link that carries one way only kills nobody.
+about: Links that fail in one direction cause no false deaths.
 nodes: 20
 network: {topology: lan}
 timeline:

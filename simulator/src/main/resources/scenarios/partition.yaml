@@ -1,5 +1,5 @@
 name: partition
-about: Three sides lose one another, change, and find themselves again.
+about: The mesh splits into three partitions, changes state, and converges after healing.
 nodes: 18
 network: {topology: lan, loss: 1%}
 timeline:

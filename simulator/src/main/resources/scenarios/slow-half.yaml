@@ -1,6 +1,6 @@
 kind: routing
 name: slow-half
-about: Every other server is half as fast, and others take up to half of each; who finds the rest?
+about: Half of the servers run at half speed, and background load takes up to half of each server.
 servers: 40
 workers: 4
 service: 100ms

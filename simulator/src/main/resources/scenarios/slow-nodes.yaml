@@ -1,5 +1,5 @@
 name: slow-nodes
-about: Members that get no time, are slow, or hang on a thin link bury none of the healthy.
+about: Starved, slow and low-bandwidth members cause no false deaths among healthy nodes.
 nodes: 20
 network:
   topology: lan

@@ -6,10 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is still to happen, ordered by time, then by when it was scheduled.
+ * Pending events, ordered by time and then by insertion order.
  *
- * <p>A binary heap over three arrays: most of a simulation's time would else go into following
- * pointers to compare two events.
+ * <p>The queue is a binary heap over three parallel arrays. With one object per event, a simulation
+ * would spend most of its time following pointers.
  */
 public final class EventQueue {
   private static final int INITIAL_CAPACITY = 1_024;
@@ -22,22 +22,25 @@ public final class EventQueue {
   private long nextSequence;
   private long executed;
 
-  /** An empty queue that moves that clock. */
+  /** Creates an empty queue that advances the given clock. */
   public EventQueue(VirtualTime time) {
     this.time = time;
   }
 
-  /** Schedules; what lies in the past happens now. */
+  /** Schedules an action. A time in the past is treated as now. */
   public void at(long nanos, Runnable action) {
     if (size == moments.length) {
       moments = Arrays.copyOf(moments, 2 * size);
       sequences = Arrays.copyOf(sequences, 2 * size);
       actions = Arrays.copyOf(actions, 2 * size);
     }
-    rise(size++, Math.max(nanos, time.nowNanos()), nextSequence++, action);
+    siftUp(size++, Math.max(nanos, time.nowNanos()), nextSequence++, action);
   }
 
-  /** Runs all events up to that moment, those they schedule included, and moves time there. */
+  /**
+   * Runs all events up to {@code nanos}, including newly scheduled ones, and advances the clock to
+   * that time.
+   */
   public void runUntil(long nanos) {
     while (size > 0 && moments[0] <= nanos) {
       time.advanceTo(moments[0]);
@@ -49,12 +52,12 @@ public final class EventQueue {
     time.advanceTo(nanos);
   }
 
-  /** How many events were run. */
+  /** Returns the number of events executed so far. */
   public long executed() {
     return executed;
   }
 
-  private void rise(int from, long moment, long sequence, Runnable action) {
+  private void siftUp(int from, long moment, long sequence, Runnable action) {
     int at = from;
     while (at > 0) {
       int parent = (at - 1) >>> 1;

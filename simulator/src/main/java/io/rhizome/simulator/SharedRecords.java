@@ -7,17 +7,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Makes equal records that many nodes receive one object, which nothing that a node does can tell:
- * a thousand copies of each would fill the memory, and the time would go into fetching them from
- * it.
+ * Interns the records that nodes receive, which is invisible to the nodes. A thousand copies of
+ * each record would fill the heap and cause cache misses.
  */
 final class SharedRecords {
-  /** Those that are on the way at one time, by far. */
+  /** The bound is far above the number of records in flight at any time. */
   private static final int MAX_RECORDS = 8_192;
 
   private final Map<Integer, SignedRecord> records = new LinkedHashMap<>();
 
-  /** The message itself, or an equal one whose record is shared. */
+  /** Returns an equal message whose record, if it has one, is interned. */
   Message shared(Message message) {
     return message instanceof Message.Statement statement
         ? new Message.Statement(shared(statement.record()))

@@ -8,15 +8,15 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * Signatures of the size of real ones that only honest nodes respect: a hash of owner and record.
- * Cheap and deterministic, which is what a simulation needs of them.
+ * Cheap, deterministic fake signatures: a hash of owner and record. They have the size of real
+ * signatures but can be forged.
  */
 public final class SimAuthority implements RecordAuthority {
   private static final int SIGNATURE_BYTES = 64;
 
   private final NodeId self;
 
-  /** Signs as that node. */
+  /** Creates an authority that signs as {@code self}. */
   public SimAuthority(NodeId self) {
     this.self = self;
   }

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator;
 
-/** The monotonic clock that one host sees: its own zero, and a little fast or slow. */
+/** The monotonic clock of one host, with its own origin and drift. */
 final class SimClock {
   private static final long MILLION = 1_000_000;
 
-  /** True and local time when it was last set. */
+  /** The true time and the local time at the last call of {@link #set}. */
   private long trueZero;
 
   private long localZero;
   private long driftPpm;
 
   /**
-   * From now on it runs fast by so many parts per million, or slow where negative; it never runs
-   * back.
+   * Steps the clock forward and sets its drift. The clock never runs backwards.
    *
-   * @param stepNanos how far it jumps ahead now, 0 or more
-   * @throws IllegalArgumentException for a step back, or a drift of a quarter or more
+   * @param stepNanos the size of the step, 0 or more
+   * @param ppm the drift in parts per million; negative for a slow clock
+   * @throws IllegalArgumentException if the step is negative or the drift exceeds 25%
    */
   void set(long nowNanos, long stepNanos, long ppm) {
     if (stepNanos < 0) {
@@ -30,13 +30,16 @@ final class SimClock {
     driftPpm = ppm;
   }
 
-  /** What it shows at that moment. */
+  /** Converts true time to local time. */
   long local(long trueNanos) {
     long since = trueNanos - trueZero;
     return localZero + since + since / MILLION * driftPpm + since % MILLION * driftPpm / MILLION;
   }
 
-  /** The first moment, from that one on, at which it shows that much or more. */
+  /**
+   * Returns the earliest true time, not before now, at which the clock has reached {@code
+   * localNanos}.
+   */
   long moment(long nowNanos, long localNanos) {
     if (localNanos == Long.MAX_VALUE) {
       return Long.MAX_VALUE;
@@ -45,7 +48,7 @@ final class SimClock {
     long moment = trueZero + ahead;
     if (driftPpm != 0) {
       long guess = trueZero + (long) (ahead * (1.0 / (1.0 + driftPpm / 1e6)));
-      // Floating point is off by some nanoseconds; the last steps are exact.
+      // Correct the floating-point error of a few nanoseconds.
       while (local(guess) >= localNanos) {
         guess--;
       }

@@ -2,7 +2,7 @@
 package io.rhizome.simulator;
 
 /**
- * What a host keeps while its node does not run: the boot epoch, forced before the first packet.
+ * The persistent state of a host: the boot epoch, which is synced before the first packet is sent.
  */
 public final class SimDisk {
   private int epoch;
@@ -10,22 +10,22 @@ public final class SimDisk {
 
   SimDisk() {}
 
-  /** The boot epoch of the latest life that was persisted; 0 where there was none. */
+  /** Returns the last persisted boot epoch, or 0 if there is none. */
   public int epoch() {
     return epoch;
   }
 
-  /** Keeps a copy of what is there now, as a backup does. */
+  /** Takes a backup of the disk. */
   public void snapshot() {
     snapshot = epoch;
   }
 
-  /** Back to the latest {@link #snapshot}, or to nothing: a restored disk. */
+  /** Restores the latest {@link #snapshot}, or an empty disk if there is none. */
   public void restore() {
     epoch = snapshot;
   }
 
-  /** Nothing is left: a disk lost. */
+  /** Erases the disk. */
   public void wipe() {
     epoch = 0;
   }

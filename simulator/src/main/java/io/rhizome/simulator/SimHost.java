@@ -7,21 +7,24 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One host's place in the network and what is wrong with it. Plain fields: the hot path's data. */
+/**
+ * The network position and the faults of one host. The fields are accessed directly, as they are on
+ * the hot path.
+ */
 final class SimHost {
-  /** How long a NAT lets answers in after what went out (RFC 4787 asks for 120 s; many have 30). */
+  /** The lifetime of a NAT mapping. RFC 4787 requires 120 s, but many devices use 30 s. */
   static final long NAT_MAPPING_NANOS = 30_000_000_000L;
 
   final String name;
   final int number;
 
-  /** Numbers of the hosts that nothing of this one reaches. */
+  /** The numbers of the hosts to which the outbound link is cut. */
   final BitSet cutTo = new BitSet();
 
-  /** By number of the other host; empty but where a link was made special. */
+  /** Additional loss on individual links, by the number of the destination host. */
   final SortedMap<Integer, Double> lossTo = new TreeMap<>();
 
-  /** One way to the other host, in nanoseconds; empty but where a link was made special. */
+  /** Overrides of the one-way latency in nanoseconds, by the number of the destination host. */
   final SortedMap<Integer, Long> latencyTo = new TreeMap<>();
 
   double lossIn;
@@ -31,20 +34,23 @@ final class SimHost {
   boolean udpBlocked;
   boolean dialOutOnly;
 
-  /** Deaf in the first so many nanoseconds of each so many, since then; 0 for never. */
+  /**
+   * The host receives nothing for this long at the start of each period of {@code deafEveryNanos};
+   * 0 for never.
+   */
   long deafNanos;
 
   long deafEveryNanos = 1;
   long deafSinceNanos;
 
-  /** Of its link, both ways; 0 for without bound. */
+  /** The link bandwidth in each direction; 0 for unlimited. */
   long bytesPerSecond;
 
   long queueBytes;
   long outFreeNanos;
   long inFreeNanos;
 
-  /** The latest life of the node that runs there. */
+  /** The node instance that last started on this host. */
   @Nullable SimNode node;
 
   final SimClock clock = new SimClock();
@@ -61,7 +67,7 @@ final class SimHost {
     return deafNanos > 0 && (now - deafSinceNanos) % deafEveryNanos < deafNanos;
   }
 
-  /** Opens the way back through its NAT. */
+  /** Creates or refreshes the NAT mapping for replies from the other host. */
   void mapped(long now, SimHost other) {
     if (other.number >= sentTo.length) {
       int before = sentTo.length;
@@ -71,7 +77,7 @@ final class SimHost {
     sentTo[other.number] = now;
   }
 
-  /** Whether a datagram of another passes its NAT, if it has one. */
+  /** Returns true if this host has no NAT, or has a live mapping for the other host. */
   boolean letsIn(long now, SimHost other) {
     return !dialOutOnly
         || (other.number < sentTo.length

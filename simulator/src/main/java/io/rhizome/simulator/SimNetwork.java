@@ -12,18 +12,18 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the fate of each packet: its delay, or its loss. Hosts are names. The latency of a link
- * is fixed by the {@link Topology}, unless it is set; jitter, loss and the rest are the same in no
- * two runs of different seeds and in all runs of one.
+ * Decides the delay or loss of each packet. Hosts are identified by name. The {@link Topology}
+ * gives the latency of a link unless it is overridden. The seed determines jitter, loss and all
+ * other random effects.
  *
- * <p>Shares are 0 to 1, times are nanoseconds; what is not between is refused with {@link
- * IllegalArgumentException}. Faults hold for datagrams and for the segments of streams, save
- * duplication, reordering and a blocked UDP, which streams do not feel.
+ * <p>Times are in nanoseconds. A share outside 0 to 1 causes an {@link IllegalArgumentException}.
+ * Faults apply to datagrams and stream segments, except that duplication, reordering and blocked
+ * UDP do not affect streams.
  */
 public final class SimNetwork {
   private static final double DEFAULT_JITTER = 0.2;
 
-  /** The fate of a packet that does not arrive. */
+  /** The delay value that marks a lost packet. */
   static final long LOST = -1;
 
   private final VirtualTime time;
@@ -43,78 +43,83 @@ public final class SimNetwork {
     this.topology = Topology.wide(seeds.nextLong());
   }
 
-  /** How far the hosts are from one another: {@link Topology#wide} until it is set. */
+  /** Sets the topology. The default is {@link Topology#wide}. */
   public void topology(Topology other) {
     topology = other;
   }
 
-  /** The number of a host, given when the network first hears of it. */
+  /** Returns the number of a host, which is assigned on first use. */
   public int number(String host) {
     return host(host).number;
   }
 
-  /** Latency one way between two hosts, in nanoseconds, both ways. */
+  /** Overrides the one-way latency between two hosts, in both directions. */
   public void latency(String one, String other, long nanos) {
     host(one).latencyTo.put(host(other).number, nanos);
     host(other).latencyTo.put(host(one).number, nanos);
   }
 
-  /** Each packet takes up to this share longer than its link's latency; 0.2 until it is set. */
+  /**
+   * Sets the maximum extra delay of a packet, as a share of the link latency. The default is 0.2.
+   */
   public void jitter(double share) {
     jitter = share(share);
   }
 
-  /** The share of packets lost everywhere. */
+  /** Sets the packet loss on all links. */
   public void loss(double share) {
     loss = share(share);
   }
 
-  /** The share lost of what a host receives, on top of the rest. */
+  /** Sets additional loss for a host's inbound packets. */
   public void lossIn(String host, double share) {
     host(host).lossIn = share(share);
   }
 
-  /** The share lost of what a host sends, on top of the rest. */
+  /** Sets additional loss for a host's outbound packets. */
   public void lossOut(String host, double share) {
     host(host).lossOut = share(share);
   }
 
-  /** The share lost from one host to another, one way, on top of the rest. */
+  /** Sets additional loss for one direction of a link. */
   public void loss(String from, String to, double share) {
     host(from).lossTo.put(host(to).number, share(share));
   }
 
-  /** The share of datagrams that arrive twice. */
+  /** Sets the share of datagrams that arrive twice. */
   public void duplication(double share) {
     duplicated = share(share);
   }
 
-  /** That share of datagrams is overtaken: held back for up to so many nanoseconds. */
+  /** Reorders a share of the datagrams by delaying each for up to {@code nanos}. */
   public void reordering(double share, long nanos) {
     reordered = share(share);
     reorderNanos = nanos;
   }
 
   /**
-   * A host's link carries so much each way; what waits longer than a queue of so many bytes is
-   * dropped. 0 for without bound.
+   * Limits a host's bandwidth in each direction; 0 means unlimited. Packets that overflow the queue
+   * are dropped.
    */
   public void bandwidth(String host, long bitsPerSecond, long queueBytes) {
     host(host).bytesPerSecond = bitsPerSecond / 8;
     host(host).queueBytes = queueBytes;
   }
 
-  /** Delays all that a host sends and receives by that much, as a host that is paused often. */
+  /** Delays all packets to and from a host, which models frequent pauses. */
   public void slow(String host, long nanos) {
     host(host).slowNanos = nanos;
   }
 
-  /** A host receives nothing, or hears again. */
+  /** Starts or stops dropping a host's inbound packets. */
   public void deaf(String host, boolean deaf) {
     deaf(host, deaf ? 1 : 0, 1);
   }
 
-  /** A host receives nothing in the first so many nanoseconds of each so many, from now on. */
+  /**
+   * Drops a host's inbound packets for {@code nanos} at the start of each period. The first period
+   * starts now.
+   */
   public void deaf(String host, long nanos, long everyNanos) {
     SimHost here = host(host);
     here.deafNanos = nanos;
@@ -122,35 +127,35 @@ public final class SimNetwork {
     here.deafSinceNanos = time.nowNanos();
   }
 
-  /** A host that hears all and is heard by nobody, or is heard again. */
+  /** Starts or stops dropping a host's outbound packets. */
   public void mute(String host, boolean mute) {
     host(host).mute = mute;
   }
 
-  /** Datagrams neither leave nor reach a host; streams do. */
+  /** Blocks or unblocks datagrams to and from a host. Streams are not affected. */
   public void blockUdp(String host, boolean blocked) {
     host(host).udpBlocked = blocked;
   }
 
   /**
-   * A host behind a NAT: nobody can dial it, and a datagram reaches it only from a host that it
-   * sent one to in the last 30 s.
+   * Puts a host behind a NAT. Such a host accepts no connections, and receives datagrams only from
+   * hosts to which it sent one in the last 30 s.
    */
   public void dialOutOnly(String host, boolean behindNat) {
     host(host).dialOutOnly = behindNat;
   }
 
-  /** Nothing passes from one host to the other until {@link #heal}. */
+  /** Cuts one direction of a link until {@link #heal} is called. */
   public void cutOneWay(String from, String to) {
     host(from).cutTo.set(host(to).number);
   }
 
-  /** That cut alone is mended. */
+  /** Restores one direction of a link. */
   public void mend(String from, String to) {
     host(from).cutTo.clear(host(to).number);
   }
 
-  /** Nothing passes between the two sides until {@link #heal}. */
+  /** Cuts all links between two groups of hosts until {@link #heal} is called. */
   public void partition(Collection<String> side, Collection<String> other) {
     for (String one : side) {
       for (String two : other) {
@@ -160,14 +165,16 @@ public final class SimNetwork {
     }
   }
 
-  /** Mends all cuts. */
+  /** Restores all cut links. */
   public void heal() {
     for (SimHost host : numbered) {
       host.cutTo.clear();
     }
   }
 
-  /** Ends all that goes wrong; bandwidths, NATs and blocked UDP stay, being how hosts are. */
+  /**
+   * Clears all faults. Bandwidth limits, NATs and blocked UDP are properties of hosts and remain.
+   */
   public void recover() {
     heal();
     loss = 0;
@@ -183,7 +190,7 @@ public final class SimNetwork {
     }
   }
 
-  /** The delay of the next packet of that link in nanoseconds; empty where it is lost. */
+  /** Draws the delay of the next packet on a link. Returns empty if the packet is lost. */
   public OptionalLong delayNanos(String from, String to) {
     long delay = delayNanos(host(from), host(to), 0);
     return delay == LOST ? OptionalLong.empty() : OptionalLong.of(delay);
@@ -199,7 +206,7 @@ public final class SimNetwork {
     return host;
   }
 
-  /** The host of that name, if the network has heard of it. */
+  /** Returns the named host, or null if it is unknown. */
   @Nullable SimHost find(String name) {
     return hosts.get(name);
   }
@@ -228,12 +235,12 @@ public final class SimNetwork {
     return delay;
   }
 
-  /** Whether the datagram just sent arrives twice. */
+  /** Decides whether the datagram just sent is duplicated. */
   boolean duplicates() {
     return duplicated > 0 && random.nextDouble() < duplicated;
   }
 
-  /** The delay of a packet of whatever kind, or {@link #LOST}. */
+  /** The delay of a datagram or segment, or {@link #LOST}. */
   long delayNanos(SimHost from, SimHost to, int bytes) {
     if (!carries(from, to) || isLost(from, to)) {
       return LOST;
@@ -247,7 +254,7 @@ public final class SimNetwork {
     return queued + base + spread + from.slowNanos + to.slowNanos;
   }
 
-  /** How long what arrives still waits at the receiver's end of its link, or {@link #LOST}. */
+  /** Returns the queueing delay on the receiver's link, or {@link #LOST}. */
   long arrivalNanos(SimHost to, int bytes) {
     if (to.bytesPerSecond == 0) {
       return 0;
@@ -261,7 +268,7 @@ public final class SimNetwork {
     return to.inFreeNanos - now;
   }
 
-  /** Without jitter and what else is drawn. */
+  /** Returns the base latency, without random effects. */
   long latencyNanos(SimHost from, SimHost to) {
     if (!from.latencyTo.isEmpty()) {
       Long set = from.latencyTo.get(to.number);
@@ -272,7 +279,7 @@ public final class SimNetwork {
     return topology.latencyNanos(from.number, to.number);
   }
 
-  /** Whether anything passes that way now, if it is not lost by chance. */
+  /** Returns true if the link is up in this direction. Random loss may still apply. */
   boolean carries(SimHost from, SimHost to) {
     return !from.mute && !from.cutTo.get(to.number) && !to.isDeaf(time.nowNanos());
   }
@@ -313,7 +320,7 @@ public final class SimNetwork {
 
   private static double share(double share) {
     if (!(share >= 0 && share <= 1)) {
-      throw new IllegalArgumentException("a share is 0 to 1, not " + share);
+      throw new IllegalArgumentException("a share must be 0 to 1, not " + share);
     }
     return share;
   }

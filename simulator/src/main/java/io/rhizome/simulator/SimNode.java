@@ -23,11 +23,9 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** One life of one node: a {@link Swim} whose driver is the simulation. */
+/** A node instance from start to stop: a {@link Swim} driven by the simulation. */
 public final class SimNode {
-  /**
-   * Packets that wait for a node that does not run, or at one, as in a socket's buffer of 208 KiB.
-   */
+  /** The capacity of the inbox and of the outbox, equivalent to a socket buffer of 208 KiB. */
   private static final int INBOX_PACKETS = 170;
 
   private final Simulation simulation;
@@ -41,7 +39,7 @@ public final class SimNode {
   private final Swim swim;
   private final SimStreams streams;
   private final SwimOutput out = new Driver();
-  private final Deque<Arrival> inbox = new ArrayDeque<>();
+  private final Deque<InboundPacket> inbox = new ArrayDeque<>();
   private final Deque<Runnable> outbox = new ArrayDeque<>();
   private boolean running = true;
   private long stoppedNanos = Long.MAX_VALUE;
@@ -57,13 +55,12 @@ public final class SimNode {
   private long receivedBytes;
   private long refusedPackets;
 
-  /** A packet that came. */
-  private static final class Arrival {
+  private static final class InboundPacket {
     final PacketSource from;
     final byte[] bytes;
     final SimStream.@Nullable Lane lane;
 
-    Arrival(PacketSource from, byte[] bytes, SimStream.@Nullable Lane lane) {
+    InboundPacket(PacketSource from, byte[] bytes, SimStream.@Nullable Lane lane) {
       this.from = from;
       this.bytes = bytes;
       this.lane = lane;
@@ -91,111 +88,110 @@ public final class SimNode {
     this.swim = new Swim(localNanos(), id, bootEpoch, state, config, new SimAuthority(id), random);
   }
 
-  /** The id that a host of this name has. */
+  /** Returns the node id for a host name. */
   public static NodeId idOf(String host) {
     return NodeId.ofPublicKey(host.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The name of its host. */
+  /** Returns the host name. */
   public String host() {
     return place.name;
   }
 
-  /** Who it is. */
+  /** Returns the node id. */
   public NodeId id() {
     return id;
   }
 
-  /** Where it is reached. */
+  /** Returns the gossip address. */
   public Endpoint endpoint() {
     return endpoint;
   }
 
-  /** The boot epoch that it began with, from 1. */
+  /** Returns the boot epoch at startup. Epochs start at 1. */
   public int bootEpoch() {
     return bootEpoch;
   }
 
-  /** Whether it has neither crashed nor left. */
+  /** Returns true if the node has neither crashed nor left. */
   public boolean isRunning() {
     return running;
   }
 
-  /** When it began, in nanoseconds of virtual time. */
+  /** Returns the virtual time at which the node started. */
   public long startedNanos() {
     return startedNanos;
   }
 
-  /** When it crashed or had left; {@link Long#MAX_VALUE} while it runs. */
+  /**
+   * Returns the virtual time at which the node stopped, or {@link Long#MAX_VALUE} if it is running.
+   */
   public long stoppedNanos() {
     return stoppedNanos;
   }
 
-  /** What it sees. */
+  /** Returns this node's view of the membership. */
   public MembershipView view() {
     return swim.view();
   }
 
-  /** The status that it sees of another; null where it does not know it. */
+  /** Returns the status of another node in this node's view, or null if unknown. */
   public Member.@Nullable Status statusOf(SimNode other) {
     return statusOf(other.id);
   }
 
-  /** The status that it sees of that member; null where it does not know it. */
+  /** Returns the status of a member in this node's view, or null if unknown. */
   public Member.@Nullable Status statusOf(NodeId other) {
     return swim.status(other).orElse(null);
   }
 
-  /** The newest incarnation of that member that it knows; 0 where it does not know it. */
+  /** Returns the newest known incarnation of a member, or 0 if unknown. */
   public long incarnationOf(NodeId other) {
     return swim.incarnation(other);
   }
 
-  /** Whom it knows by their prefix. */
+  /** Returns the resolver for the id prefixes that this node knows. */
   NodeIdResolver names() {
     return swim.names();
   }
 
-  /** Whether it reaches another now. */
+  /** Returns how this node currently reaches another. */
   public Reachability reachability(SimNode other) {
     return swim.reachability(other.id);
   }
 
-  /**
-   * Bytes sent so far: of each datagram the IPv4 and UDP headers, the seal, and what it says; of
-   * streams all that TCP sends.
-   */
+  /** Returns the bytes sent so far, including IPv4, UDP, TCP and encryption overhead. */
   public long sentBytes() {
     return sentBytes;
   }
 
-  /** Bytes that reached it while it ran, counted as {@link #sentBytes()}. */
+  /** Returns the bytes received so far, counted like {@link #sentBytes()}. */
   public long receivedBytes() {
     return receivedBytes;
   }
 
-  /** Packets that its seal refused: repeated ones. */
+  /** Returns the number of packets rejected as replays. */
   public long refusedPackets() {
     return refusedPackets;
   }
 
-  /** With how many others it has an open stream, whichever side dialled. */
+  /** Returns the number of open streams, inbound and outbound. */
   public int openStreams() {
     return streams.size();
   }
 
-  /** What it counted. */
+  /** Returns the protocol counters. */
   public SwimCounters counters() {
     return swim.counters();
   }
 
-  /** Says something new of itself. */
+  /** Publishes a new state of this node. */
   public void publish(NodeState state) {
     swim.publish(localNanos(), state);
-    settle();
+    scheduleTick();
   }
 
-  /** From now on it takes that long for each packet: those that come meanwhile wait in a queue. */
+  /** Sets the processing time per packet. Packets that arrive meanwhile are queued. */
   public void serviceTime(long nanosPerPacket) {
     serviceNanos = nanosPerPacket;
   }
@@ -229,7 +225,10 @@ public final class SimNode {
     return streams;
   }
 
-  /** Until when it is starved or stalled; in the past where it is neither. */
+  /**
+   * Returns the time at which starvation and stalling end, which is in the past if neither is
+   * active.
+   */
   long heldUpUntilNanos() {
     return Math.max(starvedUntilNanos, stalledUntilNanos);
   }
@@ -247,24 +246,30 @@ public final class SimNode {
 
   void leave() {
     swim.leave(localNanos(), out);
-    settle();
+    scheduleTick();
   }
 
-  /** From now on it gets no time: what is due waits, and what comes, as far as there is room. */
+  /**
+   * Pauses the node. Timers are deferred and inbound packets are buffered, up to the inbox
+   * capacity.
+   */
   void starve(long untilNanos) {
     starved = true;
     starvedUntilNanos = Math.max(starvedUntilNanos, untilNanos);
   }
 
-  /** From now on what it sends waits, and what comes, as far as there is room. */
+  /** Buffers inbound and outbound packets, up to the buffer capacity. Timers keep running. */
   void stall(long untilNanos) {
     stalled = true;
     stalledUntilNanos = Math.max(stalledUntilNanos, untilNanos);
   }
 
-  /** It goes on, if its time has come: with what waits to be sent, what is due, then what came. */
+  /**
+   * Resumes the node if its pause is over: flushes the outbox, runs due timers, then drains the
+   * inbox.
+   */
   void resume() {
-    if (!isHeldUp() || simulation.nowNanos() < heldUpUntilNanos()) {
+    if (!isPaused() || simulation.nowNanos() < heldUpUntilNanos()) {
       return;
     }
     starved = false;
@@ -280,29 +285,29 @@ public final class SimNode {
     }
   }
 
-  /** Its clock was set: the moment of its next tick is another. */
+  /** Reschedules the next tick after the clock was changed. */
   void onClockSet() {
     tickNanos = Long.MAX_VALUE;
-    settle();
+    scheduleTick();
   }
 
   void onDatagram(PacketSource from, byte[] bytes) {
     if (inbox.size() + served < INBOX_PACKETS) {
-      accept(new Arrival(from, bytes, null));
+      accept(new InboundPacket(from, bytes, null));
     }
   }
 
-  /** A stream holds back what it may not keep here, so nothing is dropped. */
+  /** Accepts a stream packet. Streams have flow control, so the inbox limit does not apply. */
   void onStream(PacketSource from, byte[] bytes, SimStream.Lane lane) {
-    accept(new Arrival(from, bytes, lane));
+    accept(new InboundPacket(from, bytes, lane));
   }
 
-  private boolean isHeldUp() {
+  private boolean isPaused() {
     return starved || stalled;
   }
 
-  private void accept(Arrival arrival) {
-    if (isHeldUp()) {
+  private void accept(InboundPacket arrival) {
+    if (isPaused()) {
       inbox.addLast(arrival);
     } else if (serviceNanos > 0) {
       served++;
@@ -313,16 +318,16 @@ public final class SimNode {
     }
   }
 
-  private void onServed(Arrival arrival) {
+  private void onServed(InboundPacket arrival) {
     served--;
-    if (running && isHeldUp()) {
+    if (running && isPaused()) {
       inbox.addLast(arrival);
     } else if (running) {
       receive(arrival);
     }
   }
 
-  private void receive(Arrival arrival) {
+  private void receive(InboundPacket arrival) {
     if (arrival.lane != null) {
       arrival.lane.onRead(arrival.bytes.length);
     }
@@ -332,7 +337,7 @@ public final class SimNode {
     }
     simulation.notePacket(this, arrival.from, packet);
     swim.onPacket(localNanos(), arrival.from, packet, out);
-    settle();
+    scheduleTick();
   }
 
   private void onTick() {
@@ -341,7 +346,7 @@ public final class SimNode {
     if (swim.hasLeft()) {
       stop();
     }
-    settle();
+    scheduleTick();
   }
 
   private void stop() {
@@ -352,7 +357,7 @@ public final class SimNode {
     streams.closeAll();
   }
 
-  private void settle() {
+  private void scheduleTick() {
     if (!running) {
       return;
     }
@@ -388,11 +393,11 @@ public final class SimNode {
   }
 
   private final class Driver implements SwimOutput {
-    private void post(Runnable deed) {
+    private void post(Runnable action) {
       if (!stalled) {
-        deed.run();
+        action.run();
       } else if (outbox.size() < INBOX_PACKETS) {
-        outbox.addLast(deed);
+        outbox.addLast(action);
       }
     }
 

@@ -9,21 +9,21 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream between two nodes, paid for as TCP and TLS 1.3 have it paid. Packets are segments.
+ * A stream between two nodes, with the costs of TCP and TLS 1.3. Each packet is one segment.
  *
  * <pre>
- * state      goes on to
+ * state      next state
  * DIALLING   SHAKING when a SYN and its SYN-ACK passed; they are tried at 0, 1, 3, 7 and 15 s
  *            CLOSED when refused, or after the fifth try
- * SHAKING    OPEN one round trip later, as soon as the acceptor has time; losses cost an RTO
- * OPEN       CLOSED when idle for 60 s, when a segment was not acknowledged for 15 s
+ * SHAKING    OPEN one round trip later, as soon as the acceptor is not paused; losses cost an RTO
+ * OPEN       CLOSED when idle for 60 s, or when a segment was not acknowledged for 15 s
  * any        CLOSED when an end stops
  * </pre>
  *
  * <p>A segment that is lost, or whose acknowledgement is, is sent again after an RTO of 200 ms plus
- * the round trip, which doubles (RFC 6298 with Linux's floor). What was sent after it waits for it.
- * Windows are not modelled: gossip is too thin to fill one. A stop of one end is known to the other
- * at once, where TCP would take a round trip, or, through a cut, its next segment.
+ * the round trip, which doubles (RFC 6298 with Linux's floor). Later segments wait for it. Windows
+ * are not modelled: gossip traffic never fills one. If one end stops, the other notices at once.
+ * Real TCP would need a round trip or, on a cut link, its next segment.
  */
 final class SimStream {
   private static final long SECOND = 1_000_000_000L;
@@ -33,13 +33,15 @@ final class SimStream {
   private static final long IDLE_NANOS = 60 * SECOND;
   private static final int QUEUE_BYTES = 64 * 1024;
 
-  /** IPv4 and TCP without options; what a SYN or an acknowledgement takes. */
+  /** The IPv4 and TCP headers without options, which is also the size of a SYN or an ACK. */
   private static final int HEADER_BYTES = 20 + 20;
 
   /** HTTP/2 frame, gRPC message, protobuf field, TLS record. */
   private static final int FRAMING_BYTES = 9 + 5 + 3 + 22;
 
-  /** A TLS 1.3 handshake with a P-256 certificate of each side, about, and its headers. */
+  /**
+   * The approximate size of a mutual TLS 1.3 handshake with P-256 certificates, including headers.
+   */
   private static final int SHAKE_SENT_BYTES = 1_900 + 3 * HEADER_BYTES;
 
   private static final int SHAKE_RECEIVED_BYTES = 1_600 + 3 * HEADER_BYTES;
@@ -58,17 +60,17 @@ final class SimStream {
   private final SimHost target;
   private final Endpoint at;
   private final @Nullable NodeId expected;
-  private final Lane there;
-  private final Lane back;
+  private final Lane outbound;
+  private final Lane inbound;
   private State state = State.DIALLING;
   private @Nullable SimNode acceptor;
   private long usedNanos;
 
   /**
-   * A stream that is now dialled.
+   * Starts to connect.
    *
-   * @param port the dialler's, which nobody listens on
-   * @param expected who must answer; null for whoever does
+   * @param port the dialler's ephemeral port
+   * @param expected the required identity of the peer; null accepts any
    */
   SimStream(
       Simulation simulation,
@@ -84,8 +86,8 @@ final class SimStream {
     this.target = target;
     this.at = at;
     this.expected = expected;
-    this.there = new Lane(dialler.place(), target);
-    this.back = new Lane(target, dialler.place());
+    this.outbound = new Lane(dialler.place(), target);
+    this.inbound = new Lane(target, dialler.place());
     this.usedNanos = simulation.nowNanos();
     dial(0);
   }
@@ -106,13 +108,13 @@ final class SimStream {
     return usedNanos;
   }
 
-  /** Queues a packet of one of the two ends; drops it where too much is unread. */
+  /** Queues a packet from either end. Drops it if too many bytes are unread. */
   void send(SimNode from, byte[] bytes) {
     usedNanos = simulation.nowNanos();
-    (from == dialler ? there : back).send(from, bytes);
+    (from == dialler ? outbound : inbound).send(from, bytes);
   }
 
-  /** Ends it, for both ends. */
+  /** Closes both ends. */
   void close() {
     if (state == State.CLOSED) {
       return;
@@ -174,10 +176,10 @@ final class SimStream {
     }
     state = State.SHAKING;
     acceptor = node;
-    shake(node, 0, simulation.nowNanos());
+    handshake(node, 0, simulation.nowNanos());
   }
 
-  private void shake(SimNode node, int attempt, long sinceNanos) {
+  private void handshake(SimNode node, int attempt, long sinceNanos) {
     if (state != State.SHAKING) {
       return;
     }
@@ -193,7 +195,7 @@ final class SimStream {
       node.countSent(SHAKE_RECEIVED_BYTES);
     }
     if (to == SimNetwork.LOST || from == SimNetwork.LOST) {
-      after(there.rtoNanos(attempt), () -> shake(node, attempt + 1, sinceNanos));
+      after(outbound.rtoNanos(attempt), () -> handshake(node, attempt + 1, sinceNanos));
       return;
     }
     long pause = Math.max(0, node.heldUpUntilNanos() - simulation.nowNanos() - to);
@@ -211,16 +213,16 @@ final class SimStream {
     dialler.countReceived(SHAKE_RECEIVED_BYTES);
     SimStream other = node.streams().with(dialler.id());
     if (other != null) {
-      // Both dialled at once: the stream that was open first carries on.
+      // Both ends dialled at once. Keep the stream that opened first.
       close();
-      there.segments.forEach(segment -> other.send(dialler, segment.bytes));
+      outbound.segments.forEach(segment -> other.send(dialler, segment.bytes));
       return;
     }
     state = State.OPEN;
     dialler.streams().onOpen(node.id(), this);
     node.streams().onOpen(dialler.id(), this);
-    there.start(dialler, node, diallerAddress);
-    back.start(node, dialler, at);
+    outbound.start(dialler, node, diallerAddress);
+    inbound.start(node, dialler, at);
     checkIdle();
   }
 
@@ -237,7 +239,7 @@ final class SimStream {
     simulation.at(simulation.nowNanos() + nanos, action);
   }
 
-  /** A packet on its way. */
+  /** A packet in flight. */
   private static final class Segment {
     final byte[] bytes;
     final int size;
@@ -249,7 +251,7 @@ final class SimStream {
     }
   }
 
-  /** One direction. */
+  /** A single direction of the stream. */
   final class Lane {
     private final SimHost source;
     private final SimHost sink;
@@ -264,7 +266,7 @@ final class SimStream {
       this.sink = sink;
     }
 
-    /** The receiver has taken so many bytes. */
+    /** Records that the receiver has read some bytes. */
     void onRead(int bytes) {
       unreadBytes -= bytes;
     }

@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of one node: those it dialled and those it accepted, at most 64. */
+/** The inbound and outbound streams of one node, at most 64. */
 final class SimStreams {
   private static final int MAX_STREAMS = 64;
   private static final int FIRST_PORT = 32_768;
@@ -26,13 +26,13 @@ final class SimStreams {
     this.node = node;
   }
 
-  /** Over the open stream with that member, or one that is dialled. */
+  /** Sends over the open stream to a member, or dials a new one. */
   void send(NodeId to, Endpoint at, byte[] bytes) {
     SimStream stream = open.get(to);
     (stream != null ? stream : dial(at, to)).send(node, bytes);
   }
 
-  /** Over a stream that is dialled to whoever answers at that address. */
+  /** Sends to a seed address, accepting any identity at the other end. */
   void sendToSeed(Endpoint at, byte[] bytes) {
     for (SimStream stream : open.values()) {
       if (stream.isDialledBy(node) && stream.at().equals(at)) {
@@ -64,7 +64,6 @@ final class SimStreams {
     open.values().remove(stream);
   }
 
-  /** The node stopped. */
   void closeAll() {
     List.copyOf(dialling).forEach(SimStream::close);
     List.copyOf(open.values()).forEach(SimStream::close);

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Carries packets between nodes as datagrams: format, seal, network, receiver. */
+/** Encodes, encrypts and delivers datagrams between nodes. */
 final class SimWire {
-  /** IPv4 and UDP. */
+  /** The IPv4 and UDP headers. */
   private static final int HEADER_BYTES = 20 + 8;
 
   private final Simulation simulation;
@@ -30,12 +30,12 @@ final class SimWire {
     this.network = network;
   }
 
-  /** How many packets were sent, over streams too. */
+  /** Returns the number of packets sent, including those on streams. */
   long packets() {
     return packets;
   }
 
-  /** Of all nodes. */
+  /** Returns the bytes sent by all nodes. */
   long sentBytes() {
     return sentBytes;
   }
@@ -44,7 +44,7 @@ final class SimWire {
     sentBytes += bytes;
   }
 
-  /** Over every packet sent, its time, ends and content. */
+  /** Returns a hash of the time, endpoints and content of every packet sent. */
   long hash() {
     return hash;
   }
@@ -69,7 +69,7 @@ final class SimWire {
     }
   }
 
-  /** The bytes that travel, counted and hashed. */
+  /** Encodes and encrypts a packet, and adds it to the packet count and the hash. */
   byte[] pack(SimNode from, Endpoint to, List<Message> packet) {
     byte[] content = GossipCodec.encode(packet);
     if (content.length + PacketSeal.OVERHEAD_BYTES > PacketSeal.MAX_PACKET_BYTES) {
@@ -86,7 +86,7 @@ final class SimWire {
     return seal == null ? content : seal.seal(content);
   }
 
-  /** What such bytes say to a node; null where they do not open, which is counted there. */
+  /** Decrypts and decodes a packet. Returns null and counts a rejection if decryption fails. */
   @Nullable List<Message> unpack(SimNode to, byte[] bytes) {
     ByteBuffer content = ByteBuffer.wrap(bytes);
     PacketSeal seal = to.seal();
@@ -107,12 +107,12 @@ final class SimWire {
     }
   }
 
-  /** The size of such bytes with the seal that they have, or would have. */
+  /** Returns the size with encryption overhead, even if encryption is off. */
   static int sealedBytes(SimNode from, byte[] bytes) {
     return from.seal() == null ? bytes.length + PacketSeal.OVERHEAD_BYTES : bytes.length;
   }
 
-  /** One datagram on its way. */
+  /** A datagram in flight. */
   private final class Datagram implements Runnable {
     private final SimNode from;
     private final SimHost target;

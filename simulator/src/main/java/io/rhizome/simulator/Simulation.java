@@ -24,9 +24,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh under virtual time. All chance comes from one seed: of each source a stream of its own, so
- * that one more draw here does not shift those there. Every packet passes through the packet
- * format, both ways, and through the seal too after {@link #sealed}. Single-threaded.
+ * A mesh under virtual time. All randomness derives from one seed. Each source has its own random
+ * stream, so an extra draw in one does not affect the others. Every packet is encoded and decoded,
+ * and after {@link #sealed} also encrypted. Not thread-safe.
  */
 public final class Simulation {
   private static final int PORT = 7700;
@@ -49,21 +49,21 @@ public final class Simulation {
   private boolean traced = true;
   private byte @Nullable [] meshKey;
 
-  /** Sees packets as nodes read them. */
+  /** Observes received packets. */
   @FunctionalInterface
   public interface PacketObserver {
-    /** A node reads a packet that opened; called before the node acts on it. */
+    /** Called after a packet is decoded and before the node handles it. */
     void onPacket(SimNode reader, PacketSource from, List<Message> packet);
   }
 
-  /** Sees packets as nodes send them. */
+  /** Observes sent packets. */
   @FunctionalInterface
   public interface SendObserver {
-    /** A node sends a packet to an address, whether it will arrive or not. */
+    /** Called for each packet sent, even if it is then lost. */
     void onSend(SimNode from, Endpoint to, List<Message> packet);
   }
 
-  /** An empty mesh. */
+  /** Creates an empty mesh. */
   public Simulation(long seed, GossipConfig config) {
     this.seed = seed;
     this.config = config;
@@ -72,7 +72,7 @@ public final class Simulation {
     this.wire = new SimWire(this, network);
   }
 
-  /** What everything was drawn from. */
+  /** Returns the random seed. */
   public long seed() {
     return seed;
   }
@@ -82,45 +82,46 @@ public final class Simulation {
     return time.nowNanos();
   }
 
-  /** The network, to be made worse. */
+  /** Returns the network, for fault injection. */
   public SimNetwork network() {
     return network;
   }
 
   /**
-   * Nodes that start from now on seal what they send, each with its own real {@link PacketSeal}.
+   * Makes nodes that start after this call encrypt their packets, each with a real {@link
+   * PacketSeal}.
    */
   public void sealed() {
     meshKey = new byte[PacketSeal.KEY_BYTES];
     fork().nextBytes(meshKey);
   }
 
-  /** The latest life of each host as of now, in the order of their first start. */
+  /** Returns the latest node instance of each host, in order of first start. */
   public List<SimNode> nodes() {
     return List.copyOf(nodes.values());
   }
 
-  /** The latest life on the host of that name, if there was one. */
+  /** Returns the latest node instance on the named host, if any. */
   public Optional<SimNode> node(String host) {
     return Optional.ofNullable(nodes.get(host));
   }
 
-  /** The latest life of that node, if it ever started. */
+  /** Returns the latest instance of the node, if it ever started. */
   public Optional<SimNode> node(NodeId id) {
     return Optional.ofNullable(byId.get(id));
   }
 
-  /** Those of {@link #nodes()} that run. */
+  /** Returns the running nodes. */
   public List<SimNode> running() {
     return nodes.values().stream().filter(SimNode::isRunning).toList();
   }
 
-  /** Starts a host, or starts it again, with the boot epoch that follows the one on its disk. */
+  /** Starts or restarts a host with the next boot epoch from its disk. */
   public SimNode start(String host, NodeState state, List<Endpoint> seeds) {
     return start(host, disk(host).epoch() + 1, state, seeds);
   }
 
-  /** Starts a host with that boot epoch, as after its disk was lost or restored. */
+  /** Starts a host with the given boot epoch, which models a lost or restored disk. */
   public SimNode start(String host, int bootEpoch, NodeState state, List<Endpoint> seeds) {
     SimHost place = network.host(host);
     SimNode before = place.node;
@@ -136,7 +137,7 @@ public final class Simulation {
     return node;
   }
 
-  /** What a host keeps while its node does not run. */
+  /** Returns a host's disk. */
   public SimDisk disk(String host) {
     return network.host(host).disk;
   }
@@ -144,9 +145,9 @@ public final class Simulation {
   /**
    * Sets the monotonic clock of a host.
    *
-   * @param stepAhead how far it jumps ahead now, as after a suspend
-   * @param driftPpm how much it runs fast from now on, in parts per million; slow where negative
-   * @throws IllegalArgumentException for a step back, or a drift of a quarter or more
+   * @param stepAhead an immediate step forward, as after a suspend
+   * @param driftPpm the drift in parts per million; negative for a slow clock
+   * @throws IllegalArgumentException if the step is negative or the drift exceeds 25%
    */
   public void clock(String host, Duration stepAhead, long driftPpm) {
     SimHost place = network.host(host);
@@ -164,17 +165,17 @@ public final class Simulation {
     return new NodeState(endpointOf(host), new Endpoint(host, API_PORT), "", labels, List.of());
   }
 
-  /** Where a host of that name is reached. */
+  /** Returns the gossip address of the named host. */
   public static Endpoint endpointOf(String host) {
     return new Endpoint(host, PORT);
   }
 
-  /** Stops a node without a word. */
+  /** Stops a node without notifying its peers. */
   public void crash(SimNode node) {
     node.crash();
   }
 
-  /** Stops a node without a word and for good: nothing of it is kept, as if it had never been. */
+  /** Crashes a node permanently and removes it from its host. */
   public void forget(SimNode node) {
     node.crash();
     SimHost place = node.place();
@@ -184,14 +185,14 @@ public final class Simulation {
     }
   }
 
-  /** Lets a node say goodbye; it stops when it has. */
+  /** Starts a graceful leave. The node stops when the leave completes. */
   public void leave(SimNode node) {
     node.leave();
   }
 
   /**
-   * Takes a node's time away for a while, as a starved scheduler or a long collection of garbage
-   * does: its packets wait, and what was due is done late.
+   * Pauses a node, as CPU starvation or a long garbage collection would. Packets are buffered and
+   * timers fire late.
    */
   public void starve(SimNode node, Duration duration) {
     long until = time.nowNanos() + duration.toNanos();
@@ -200,8 +201,8 @@ public final class Simulation {
   }
 
   /**
-   * Holds back for a while all that a node sends and all that reaches it, as far as there is room,
-   * while its timers go on: slow processing of messages, as when Lifeguard was measured.
+   * Buffers a node's inbound and outbound packets, up to a limit, while its timers keep running.
+   * Models the slow message processing of the Lifeguard evaluation.
    */
   public void stall(SimNode node, Duration duration) {
     long until = time.nowNanos() + duration.toNanos();
@@ -209,12 +210,14 @@ public final class Simulation {
     at(until, node::resume);
   }
 
-  /** Lets that much time pass. */
+  /** Advances virtual time. */
   public void run(Duration duration) {
     events.runUntil(time.nowNanos() + duration.toNanos());
   }
 
-  /** Lets time pass until the condition holds, at most that much; whether it came to hold. */
+  /**
+   * Advances virtual time until the condition holds. Returns false if the limit is reached first.
+   */
   public boolean runUntil(Duration limit, BooleanSupplier condition) {
     long end = time.nowNanos() + limit.toNanos();
     while (!condition.getAsBoolean()) {
@@ -226,37 +229,37 @@ public final class Simulation {
     return true;
   }
 
-  /** Does that after so much time, before what else was scheduled later for the same moment. */
+  /** Schedules an action. Actions with the same time run in the order of scheduling. */
   public void after(Duration delay, Runnable action) {
     at(time.nowNanos() + delay.toNanos(), action);
   }
 
-  /** Tells of everything that a node notices, at the moment when it does. */
+  /** Registers a synchronous observer of membership events. */
   public void onEvent(BiConsumer<SimNode, SwimEvent> observer) {
     observers.add(observer);
   }
 
-  /** Tells of every packet that a node reads, at the moment when it does. */
+  /** Registers a synchronous observer of received packets. */
   public void onPacket(PacketObserver observer) {
     packetObservers.add(observer);
   }
 
-  /** Tells of every packet that a node sends, at the moment when it does. */
+  /** Registers a synchronous observer of sent packets. */
   public void onSend(SendObserver observer) {
     sendObservers.add(observer);
   }
 
-  /** What happened, line by line. */
+  /** Returns the trace, one line per membership event. */
   public List<String> trace() {
     return Collections.unmodifiableList(trace);
   }
 
-  /** Keeps no trace from now on: in a long run it would fill the memory. */
+  /** Disables the trace, which would fill the heap in a long run. */
   public void withoutTrace() {
     traced = false;
   }
 
-  /** How many packets were sent. */
+  /** Returns the number of packets sent. */
   public long packets() {
     return wire.packets();
   }
@@ -266,12 +269,12 @@ public final class Simulation {
     return wire.sentBytes();
   }
 
-  /** Over every packet sent, its time, ends and content. */
+  /** Returns a hash of the time, endpoints and content of every packet sent. */
   public long packetHash() {
     return wire.hash();
   }
 
-  /** How many events the queue has run. */
+  /** Returns the number of events executed. */
   public long events() {
     return events.executed();
   }

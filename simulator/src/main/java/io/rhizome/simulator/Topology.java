@@ -2,26 +2,25 @@
 package io.rhizome.simulator;
 
 /**
- * How far hosts are from one another. Hosts have numbers, from 0 in the order in which the network
- * first heard of them ({@link SimNetwork#number}). Symmetric and the same whenever asked, so that
- * nothing need be kept per pair.
+ * The latencies between hosts, which are identified by {@link SimNetwork#number}. Implementations
+ * are symmetric, pure functions, so no state per pair is needed.
  */
 @FunctionalInterface
 public interface Topology {
-  /** Latency one way in nanoseconds, before jitter. */
+  /** Returns the one-way latency without jitter. */
   long latencyNanos(int one, int other);
 
-  /** A local network: 0.1 to 1 ms, drawn by link. */
+  /** A local network with a random latency of 0.1 to 1 ms per link. */
   static Topology lan(long seed) {
     return drawn(seed, 100_000, 1_000_000);
   }
 
-  /** Some sites and homes: 0.5 to 20 ms, drawn by link. */
+  /** A wide-area network with a random latency of 0.5 to 20 ms per link. */
   static Topology wide(long seed) {
     return drawn(seed, 500_000, 20_000_000);
   }
 
-  /** Latencies drawn by link, uniform between two bounds in nanoseconds. */
+  /** Draws the latency of each link uniformly between two bounds. */
   static Topology drawn(long seed, long minNanos, long maxNanos) {
     if (minNanos < 0 || maxNanos <= minNanos) {
       throw new IllegalArgumentException(
@@ -35,9 +34,9 @@ public interface Topology {
   }
 
   /**
-   * Latencies as measured.
+   * Uses measured latencies.
    *
-   * @param nanos one row per host, one way, in nanoseconds; the upper half counts
+   * @param nanos one-way latencies, one row per host; only the upper triangle is read
    */
   static Topology matrix(long[][] nanos) {
     return (one, other) -> {
@@ -50,7 +49,9 @@ public interface Topology {
     };
   }
 
-  /** The finalizer of SplitMix64 (Steele, Lea, Flood, 2014): any bit moves all. */
+  /**
+   * The SplitMix64 finalizer (Steele, Lea, Flood, 2014). Each input bit affects all output bits.
+   */
   private static long mix(long value) {
     long z = value + 0x9e3779b97f4a7c15L;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;

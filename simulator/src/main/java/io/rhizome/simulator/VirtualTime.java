@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator;
 
-/** The one clock of a simulation, in nanoseconds from 0; only its event queue moves it. */
+/** The clock of a simulation, in nanoseconds from 0. Only the event queue advances it. */
 public final class VirtualTime {
   private long nowNanos;
 
-  /** A clock that shows 0. */
+  /** Creates a clock at time 0. */
   public VirtualTime() {}
 
-  /** Now. */
+  /** Returns the current virtual time. */
   public long nowNanos() {
     return nowNanos;
   }

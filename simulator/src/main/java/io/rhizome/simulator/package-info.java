@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Many nodes in one process under virtual time: the very state machines that ship, on a network
- * whose delays, losses and cuts are drawn from one seed. The same seed gives the same run, event by
- * event.
+ * Runs the production state machines of many nodes in one process under virtual time. Network
+ * delays, losses and cuts derive from one seed, so the same seed gives the same sequence of events.
  *
- * <p>Start reading at {@link io.rhizome.simulator.Simulation}. May use the core modules, the packet
- * format and the seal, nothing else.
+ * <p>Start reading at {@link io.rhizome.simulator.Simulation}. May depend only on the core modules,
+ * the packet codec and packet encryption.
  */
 @NullMarked
 package io.rhizome.simulator;

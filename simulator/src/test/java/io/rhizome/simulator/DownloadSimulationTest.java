@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The shipped {@link Download} over a network that loses packets, with a peer that lies, a peer
- * that dies, and a crash of the downloading node itself.
+ * Tests {@link Download} with packet loss, a peer that sends corrupt data, a peer that fails, and a
+ * crash of the downloading node.
  */
 class DownloadSimulationTest {
   private static final long SECOND = 1_000_000_000L;
@@ -30,7 +30,7 @@ class DownloadSimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void completesDespiteLossALiarADeathAndACrash(long seed) {
+  void completesDespiteLossCorruptionPeerFailureAndACrash(long seed) {
     Run run = new Run(seed);
     run.toTheEnd();
 
@@ -61,7 +61,10 @@ class DownloadSimulationTest {
     assertThat(run.mostOpenAtOnePeer).isLessThanOrEqualTo(CONFIG.maxPerPeer());
   }
 
-  /** One file, five peers: 0 lies, 1 dies and comes back, and the node crashes halfway. */
+  /**
+   * A download from five peers. Peer 0 sends corrupt data, peer 1 fails and returns, and the node
+   * crashes halfway.
+   */
   private static final class Run {
     final VirtualTime time = new VirtualTime();
     final EventQueue events = new EventQueue(time);
@@ -132,7 +135,10 @@ class DownloadSimulationTest {
       }
     }
 
-    /** What was written stays and is never asked for again; what was on its way is lost. */
+    /**
+     * Crashes the node. Written chunks are kept and never requested again; chunks in flight are
+     * lost.
+     */
     private void crash() {
       life++;
       open.clear();

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Fifty nodes. Every failure names its seed: run that seed again to see the same. */
+/** Tests membership with fifty nodes. Every failure reports the seed that reproduces it. */
 class MembershipSimulationTest {
   private static final int NODES = 50;
   private static final Duration JOIN = Duration.ofSeconds(60);
@@ -73,7 +73,7 @@ class MembershipSimulationTest {
   @ValueSource(longs = {38, 39, 40})
   void aSmallMeshKnowsAtOnceWhatAMemberHolds(long seed) {
     Simulation mesh = joined(seed, 4);
-    // Until what they said as they joined is told.
+    // Let the gossip caused by joining subside.
     mesh.run(Duration.ofMinutes(1));
     SimNode holder = mesh.nodes().get(2);
     holder.publish(state(holder, "tier", "gold", 2));
@@ -145,7 +145,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @CsvSource({"40, 2, 1", "41, 16, 2", "42, 32, 16"})
-  void starvedMembersBuryNoneOfTheHealthy(long seed, int starvedSeconds, int pauseSeconds) {
+  void starvedMembersCauseNoFalseDeaths(long seed, int starvedSeconds, int pauseSeconds) {
     Simulation mesh = joined(seed, NODES);
     List<SimNode> starved = mesh.nodes().subList(10, 18);
     int before = mesh.trace().size();
@@ -210,7 +210,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {21, 22})
-  void aRestartedNodeReplacesItsOldSelfWithNoGhost(long seed) {
+  void aRestartedNodeReplacesItsEarlierInstance(long seed) {
     Simulation mesh = joined(seed, NODES);
     SimNode old = mesh.nodes().get(12);
     old.publish(state(old, "life", "first", 20));
@@ -230,7 +230,9 @@ class MembershipSimulationTest {
     }
   }
 
-  /** A disk lost (epoch 1) or restored (epoch 5 again), whatever the mesh thinks of the node. */
+  /**
+   * Covers a lost disk (epoch 1) and a restored disk (epoch 5 again) for each status of the node.
+   */
   @ParameterizedTest
   @CsvSource({
     "CRASHED, 1",
@@ -291,7 +293,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {23})
-  void aNodeThatSaysGoodbyeHasLeftAndIsForgottenLater(long seed) {
+  void aLeavingNodeIsMarkedLeftAndLaterForgotten(long seed) {
     Simulation mesh = joined(seed, NODES);
     SimNode leaver = mesh.nodes().get(40);
     mesh.leave(leaver);
@@ -311,10 +313,10 @@ class MembershipSimulationTest {
     }
   }
 
-  /** It slept while one died, was forgotten, and one took back what it had said. */
+  /** During the pause, one member dies and is forgotten, and another withdraws published state. */
   @ParameterizedTest
   @ValueSource(longs = {33, 34})
-  void aNodeThatSleptPastTheForgettingBringsNothingBack(long seed) {
+  void aNodePausedPastTombstoneExpiryResurrectsNothing(long seed) {
     Simulation mesh = joined(seed, 10);
     SimNode sleeper = mesh.nodes().get(7);
     SimNode other = mesh.nodes().get(5);
@@ -346,9 +348,9 @@ class MembershipSimulationTest {
     }
   }
 
-  /** The first has no seed but itself: they know each other's addresses. */
+  /** The first node is its own only seed, so recovery relies on remembered addresses. */
   @Test
-  void aMeshThatSleptAsAWholeComesTogetherAgain() {
+  void convergesAfterAllNodesWerePaused() {
     long seed = 35;
     Simulation mesh = joined(seed, NODES);
     mesh.nodes().forEach(node -> mesh.starve(node, Duration.ofMinutes(20)));

@@ -125,7 +125,7 @@ class SimNetworkTest {
 
   @Test
   void aShareIsZeroToOne() {
-    assertThatThrownBy(() -> network.loss(30)).hasMessage("a share is 0 to 1, not 30.0");
+    assertThatThrownBy(() -> network.loss(30)).hasMessage("a share must be 0 to 1, not 30.0");
   }
 
   @Test

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes that know nothing of one another, so that only the test speaks: 10 ms apart. */
+/** Uses two nodes 10 ms apart that do not know each other, so only the test generates traffic. */
 class SimStreamTest {
   private static final long MILLI = 1_000_000;
   private static final Duration LATENCY = Duration.ofMillis(10);
@@ -41,7 +41,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aFirstPacketPaysTwoRoundTripsOfHandshakesAndItsOwnWay() {
+  void theFirstPacketTakesTwoAndAHalfRoundTrips() {
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(1));
     assertThat(readMillis).containsExactly(50L);
@@ -50,7 +50,7 @@ class SimStreamTest {
   }
 
   @Test
-  void theAddressOfWhoDialledCannotBeDialledBack() {
+  void theDiallersAddressAcceptsNoConnections() {
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(1));
     Endpoint back = senders.get(0).address();
@@ -172,7 +172,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aStarvedNodeTakesNoStreamUntilItGoesOn() {
+  void aStarvedNodeAcceptsNoStreamUntilItResumes() {
     mesh.starve(b, Duration.ofSeconds(4));
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(10));
@@ -180,7 +180,7 @@ class SimStreamTest {
   }
 
   @Test
-  void whatIsUnreadIsBounded() {
+  void unreadBytesAreBounded() {
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(1));
     mesh.starve(b, Duration.ofSeconds(10));
@@ -202,7 +202,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aSeedIsDialledWhoeverItIs() {
+  void aSeedMayHaveAnyIdentity() {
     a.streams().sendToSeed(b.endpoint(), packet(a, b, 1));
     mesh.run(Duration.ofSeconds(1));
     a.streams().sendToSeed(b.endpoint(), packet(a, b, 2));

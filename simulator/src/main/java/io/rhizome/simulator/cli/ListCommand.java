@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome sim list}. */
 @Command(
     name = "list",
-    description = "List the scenarios that come with it.",
+    description = "List the built-in scenarios.",
     mixinStandardHelpOptions = true)
 final class ListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

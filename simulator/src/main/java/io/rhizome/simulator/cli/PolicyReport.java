@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Says how policies compare: as a table, or as an object for each run and then each policy. */
+/**
+ * Prints a comparison of routing policies, as a table or as one JSON object per run and then per
+ * policy.
+ */
 final class PolicyReport {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String GAP = "  ";
@@ -27,7 +30,7 @@ final class PolicyReport {
     this.out = out;
   }
 
-  /** One run ended. */
+  /** Prints a finished run in JSON mode. */
   void onRun(PolicyRun run) {
     if (!json) {
       return;
@@ -46,7 +49,7 @@ final class PolicyReport {
     out.flush();
   }
 
-  /** All have ended. */
+  /** Prints the summary of all runs. */
   void onEnd(List<List<PolicyRun>> all) {
     List<PolicySummary> summaries =
         all.stream().map(runs -> PolicySummary.of(all.get(0), runs)).toList();
@@ -86,7 +89,7 @@ final class PolicyReport {
     put(value, "half", interval.half());
   }
 
-  /** JSON has no number without end, and none that is none. */
+  /** Writes null for infinity and NaN, which JSON cannot represent. */
   private static void put(ObjectNode line, String name, double value) {
     if (Double.isFinite(value)) {
       line.put(name, value);
@@ -128,7 +131,7 @@ final class PolicyReport {
 
   private static String text(String form, Interval interval) {
     if (!Double.isFinite(interval.mean())) {
-      return "endless";
+      return "infinite";
     }
     String half = form.replace("+", "");
     return String.format(Locale.ROOT, form, interval.mean())

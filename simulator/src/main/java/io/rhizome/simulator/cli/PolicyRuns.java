@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a scenario by each policy with each seed: of one seed, all meet the same requests, run times
- * and disturbances.
+ * Runs a scenario for each policy and seed. For a given seed, all policies get the same requests,
+ * service times and background load.
  */
 final class PolicyRuns {
   private final RoutingScenario scenario;
@@ -33,11 +33,11 @@ final class PolicyRuns {
   private final @Nullable Path csv;
 
   /**
-   * Nothing runs yet.
+   * Prepares the runs.
    *
-   * @param policies in the order in which they are compared
-   * @param sources a policy's routers
-   * @param csv a directory for a file for each run, with a line for each request; null for none
+   * @param policies the policies in order of comparison
+   * @param sources the router source of each policy
+   * @param csv the directory for CSV files, one per run with a line per request; null for none
    */
   PolicyRuns(
       RoutingScenario scenario,
@@ -52,23 +52,23 @@ final class PolicyRuns {
   }
 
   /**
-   * Runs them all.
+   * Executes all runs.
    *
-   * @param begins hears of each run before it begins
-   * @param ended hears of each when it has ended
+   * @param onStart called before each run
+   * @param onEnd called after each run
    * @return the runs of each policy, in order
    */
-  List<List<PolicyRun>> run(Seeds seeds, Consumer<String> begins, Consumer<PolicyRun> ended)
+  List<List<PolicyRun>> run(Seeds seeds, Consumer<String> onStart, Consumer<PolicyRun> onEnd)
       throws IOException {
     List<List<PolicyRun>> all = new ArrayList<>();
     policies.forEach(policy -> all.add(new ArrayList<>()));
     for (long seed : seeds.all().toArray()) {
       for (int i = 0; i < policies.size(); i++) {
         String policy = policies.get(i);
-        begins.accept("seed " + seed + ", " + policy);
-        PolicyRun run = PolicyRun.of(policy, seed, tally(policy, seed));
+        onStart.accept("seed " + seed + ", " + policy);
+        PolicyRun run = PolicyRun.of(policy, seed, runTrial(policy, seed));
         all.get(i).add(run);
-        ended.accept(run);
+        onEnd.accept(run);
       }
     }
     if (csv != null) {
@@ -80,7 +80,7 @@ final class PolicyRuns {
     return all;
   }
 
-  private RequestStatistics tally(String policy, long seed) throws IOException {
+  private RequestStatistics runTrial(String policy, long seed) throws IOException {
     RouterSource source = sources.get(policy);
     if (source == null) {
       throw new IllegalStateException("no routers of policy " + policy);
@@ -108,7 +108,7 @@ final class PolicyRuns {
     }
   }
 
-  /** A line for each run, those of one seed together. */
+  /** Formats one line per run, grouped by seed. */
   private static String table(List<List<PolicyRun>> all) {
     StringBuilder text = new StringBuilder("policy,seed,requests,failed,mean_ms,p50_ms,p99_ms\n");
     for (int i = 0; i < all.get(0).size(); i++) {
@@ -130,7 +130,7 @@ final class PolicyRuns {
     return text.toString();
   }
 
-  /** Empty for what has no end. */
+  /** Formats a latency; infinity becomes an empty field. */
   private static String finite(double millis) {
     return Double.isInfinite(millis) ? "" : String.format(Locale.ROOT, "%.3f", millis);
   }

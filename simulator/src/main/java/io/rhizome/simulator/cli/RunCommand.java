@@ -44,7 +44,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "FILE",
-      description = "The scenario as YAML, or the name of one of `rhizome sim list`.")
+      description = "A YAML scenario file, or a name from `rhizome sim list`.")
   String file = "";
 
   @Option(
@@ -59,22 +59,22 @@ final class RunCommand implements Callable<Integer> {
       names = "--csv",
       paramLabel = "DIR",
       description =
-          "Write a file per seed there, a line per virtual second; of routing, a file per seed and"
-              + " policy, a line per request, and one with a line per seed and policy.")
+          "Write CSV files to DIR. Gossip: one per seed, with a line per virtual second. Routing:"
+              + " one per seed and policy, with a line per request, plus a summary of all runs.")
   @Nullable Path csv;
 
   @Option(
       names = "--policy",
       paramLabel = "NAME|CLASS",
       description =
-          "Who chooses, in scenarios of kind routing: a router's name, a class on the class path"
-              + " that is one, or omniscient; with parameters as in prequal:probes=5. Again for"
-              + " each that is to be compared; without, hot_cold.")
+          "The policy for a routing scenario: a router name, a Router class on the class path,"
+              + " or omniscient. Add parameters as in prequal:probes=5. Repeat the option to"
+              + " compare policies; default hot_cold.")
   List<String> policies = List.of();
 
   @Option(
       names = "--json",
-      description = "Print one JSON object per seed; of routing, per seed and policy, then policy.")
+      description = "Print one JSON object per run. Routing scenarios add a summary per policy.")
   boolean json;
 
   @Override
@@ -89,7 +89,9 @@ final class RunCommand implements Callable<Integer> {
     if (!policies.isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "--policy is for scenarios of kind routing, and " + file + " is one of gossip");
+          "--policy is for scenarios of kind routing, and "
+              + file
+              + " is of kind gossip; remove the option");
     }
     return run((Scenario) found);
   }
@@ -132,7 +134,7 @@ final class RunCommand implements Callable<Integer> {
     return sources;
   }
 
-  /** Progress on standard error; the launcher knows whether that is a terminal. */
+  /** Reports progress on standard error if the launcher detected a terminal. */
   private Consumer<String> progress() {
     if (!Boolean.getBoolean("rhizome.terminal")) {
       return text -> {};
@@ -166,14 +168,14 @@ final class RunCommand implements Callable<Integer> {
     } else {
       String end =
           outcome.converged() == null
-              ? "all held"
-              : "all held, one view %.2f s after the faults"
+              ? "passed"
+              : "passed, converged %.2f s after the faults"
                   .formatted(outcome.converged().toMillis() / 1e3);
       out.printf(
           "%s, seed %d: %s (%d s, %d packets, %d false deaths, hash %x)%n",
           scenario.name(),
           outcome.seed(),
-          outcome.failure() == null ? end : "BROKEN " + outcome.failure(),
+          outcome.failure() == null ? end : "FAILED " + outcome.failure(),
           outcome.rows().size(),
           outcome.packets(),
           outcome.falseDeaths(),
@@ -182,7 +184,7 @@ final class RunCommand implements Callable<Integer> {
     out.flush();
   }
 
-  /** A text as part of a file's name: other characters than letters and digits may mean a path. */
+  /** Replaces characters that are unsafe in a file name, such as path separators. */
   static String fileName(String text) {
     return text.replaceAll("[^\\p{L}\\p{N}._=-]", "_");
   }

@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The scenarios that come with the simulator, and those of the user. */
+/** Loads built-in scenarios and scenario files. */
 final class ScenarioFiles {
-  /** In the order in which they are best read. */
+  /** The built-in scenarios, in suggested reading order. */
   static final List<String> NAMES =
       List.of(
           "one-way-link",
@@ -29,7 +29,7 @@ final class ScenarioFiles {
 
   private ScenarioFiles() {}
 
-  /** The scenario in that file, or else the shipped one of that name. */
+  /** Reads the scenario file if it exists, otherwise the built-in scenario of that name. */
   static AnyScenario find(String file) throws IOException {
     Path path = Path.of(file);
     if (Files.exists(path)) {
@@ -37,7 +37,7 @@ final class ScenarioFiles {
     }
     if (!NAMES.contains(file)) {
       throw new IOException(
-          file + ": no such file, and no scenario of that name; shipped are " + NAMES);
+          file + ": no such file or scenario; the built-in scenarios are " + NAMES);
     }
     try (InputStream in = ScenarioFiles.class.getResourceAsStream("/scenarios/" + file + ".yaml")) {
       if (in == null) {

@@ -7,12 +7,7 @@ import java.util.stream.LongStream;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * Seeds, written {@code 7} or {@code 1..30}.
- *
- * @param first the first
- * @param last the last, included
- */
+/** An inclusive range of seeds, written {@code 7} or {@code 1..30}. */
 record Seeds(long first, long last) {
   private static final Pattern FORM = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
 
@@ -20,7 +15,7 @@ record Seeds(long first, long last) {
     return LongStream.rangeClosed(first, last);
   }
 
-  /** Reads what a user wrote. */
+  /** Parses the value of {@code --seeds}. */
   static final class Converter implements ITypeConverter<Seeds> {
     @Override
     public Seeds convert(String text) {
@@ -31,7 +26,7 @@ record Seeds(long first, long last) {
       long first = Long.parseLong(matcher.group(1));
       long last = matcher.group(2) == null ? first : Long.parseLong(matcher.group(2));
       if (last < first) {
-        throw new TypeConversionException("the lower seed comes first: " + last + ".." + first);
+        throw new TypeConversionException("write the lower seed first: " + last + ".." + first);
       }
       return new Seeds(first, last);
     }

@@ -12,7 +12,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome sim}. Exit status: 0 all held, 1 something broke, 2 wrong usage. */
+/**
+ * {@code rhizome sim}. The exit status is 0 if all checks passed, 1 on failure and 2 on a usage
+ * error.
+ */
 @Command(
     name = "rhizome sim",
     description = "Run a mesh under virtual time.",
@@ -21,7 +24,7 @@ import picocli.CommandLine.Spec;
 public final class SimTool implements ToolProvider, Runnable {
   @Spec CommandSpec spec = CommandSpec.create();
 
-  /** Where a launcher finds it. */
+  /** Called by the service loader. */
   public SimTool() {}
 
   @Override
@@ -31,7 +34,7 @@ public final class SimTool implements ToolProvider, Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "which command? run or list");
+    throw new ParameterException(spec.commandLine(), "missing command; use run or list");
   }
 
   @Override
@@ -59,7 +62,7 @@ public final class SimTool implements ToolProvider, Runnable {
     return status;
   }
 
-  /** Runs it without the launcher. */
+  /** Runs the tool without the launcher. */
   public static void main(String[] args) {
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code rhizome sim}: runs scenarios from files and writes what came of them. The only part of the
- * simulator that opens files.
+ * {@code rhizome sim}: runs scenario files and writes the results. No other part of the simulator
+ * opens files.
  *
- * <p>Found by the launcher as the {@link java.util.spi.ToolProvider} named {@code sim}; start
- * reading at {@link io.rhizome.simulator.cli.SimTool}.
+ * <p>The launcher finds the command as the {@link java.util.spi.ToolProvider} named {@code sim}.
+ * Start reading at {@link io.rhizome.simulator.cli.SimTool}.
  */
 @NullMarked
 package io.rhizome.simulator.cli;

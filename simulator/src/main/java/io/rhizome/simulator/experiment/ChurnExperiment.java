@@ -10,13 +10,14 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * A mesh on very bad links that loses a part of its nodes every minute; each starts again a minute
- * later. Do those that run hold one another in use, and are the wrongly buried soon back?
+ * Measures membership under heavy packet loss and churn. A share of the nodes crashes every minute,
+ * and each restarts a minute later. Reports how many running nodes consider each other usable, and
+ * how quickly false deaths are refuted.
  */
 public final class ChurnExperiment implements Experiment {
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  /** A false death that stands for longer is permanent. */
+  /** A false death that lasts longer than this counts as permanent. */
   private static final Duration REFUTED_BY_THEN = Duration.ofSeconds(10);
 
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -25,27 +26,27 @@ public final class ChurnExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param loss share of packets lost
-   * @param churn share of the nodes that crash in a minute
-   * @param length of the churn, its first minute not measured
-   * @param tail without crashes but with loss, after which false deaths must be taken back
+   * @param nodes the mesh size
+   * @param loss the share of packets lost
+   * @param churn the share of nodes that crash per minute
+   * @param length the duration of the churn; the first minute is not measured
+   * @param tail a final period with loss but no crashes, in which false deaths must be refuted
    */
   public record Plan(int nodes, double loss, double churn, Duration length, Duration tail) {
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(1_000, 0.30, 0.05, Duration.ofMinutes(5), Duration.ofSeconds(30));
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(1_000, 0.30, 0.05, Duration.ofMinutes(2), Duration.ofSeconds(30));
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public ChurnExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -65,7 +66,7 @@ public final class ChurnExperiment implements Experiment {
       population.mesh().after(at.plus(MINUTE), () -> population.restart(down.removeFirst()));
     }
     population.mesh().run(MINUTE);
-    Share share = new Share(population);
+    ShareSampler share = new ShareSampler(population);
     population.every(SECOND, SECOND, share::sample);
     population.every(
         MINUTE,
@@ -75,7 +76,7 @@ public final class ChurnExperiment implements Experiment {
                 "share of pairs %.4f, lowest %.4f; false deaths %d"
                     .formatted(population.mutualShare(), share.lowest, falseDeaths.count())));
     population.mesh().run(plan.length().minus(MINUTE));
-    Share whileChurning = share.copy();
+    ShareSampler whileChurning = share.copy();
     population.mesh().run(plan.tail());
     List<Double> refuted = falseDeaths.refutedSeconds();
     return List.of(
@@ -94,14 +95,14 @@ public final class ChurnExperiment implements Experiment {
     down.addLast(victim);
   }
 
-  /** The share of pairs over time. */
-  private static final class Share {
+  /** Samples {@link Population#mutualShare} over time. */
+  private static final class ShareSampler {
     private final Population population;
     private double lowest = 1;
     private double sum;
     private long samples;
 
-    Share(Population population) {
+    ShareSampler(Population population) {
       this.population = population;
     }
 
@@ -112,8 +113,8 @@ public final class ChurnExperiment implements Experiment {
       samples++;
     }
 
-    Share copy() {
-      Share copy = new Share(population);
+    ShareSampler copy() {
+      ShareSampler copy = new ShareSampler(population);
       copy.lowest = lowest;
       copy.sum = sum;
       copy.samples = samples;

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Round trips between nodes that stand in clusters on the globe, as on the Internet: the great
- * circle at two thirds of the speed of light, times the detour that traffic between two regions and
- * between two nodes takes, plus what each node pays for its access. Detours are what makes a way
- * over a third node shorter than the direct one. Symmetric; the same seed gives the same matrix.
+ * A symmetric, seeded matrix of Internet-like round-trip times between nodes in geographic
+ * clusters. Each time is the great-circle distance at two thirds of the speed of light, multiplied
+ * by detour factors for the region pair and the node pair, plus each node's access delay. The
+ * detours cause violations of the triangle inequality.
  */
 final class ClusteredLatency {
   private static final int REGIONS = 12;
   private static final double REGION_SPREAD = 0.03;
-  // Half of the earth's circumference, there and back, at 200 km a millisecond.
+  // The round trip to the opposite side of the earth, at 200 km per millisecond.
   private static final double HALF_WAY_ROUND_MILLIS = 2 * 20_000 / 200.0;
   private static final double ACCESS_MEDIAN_MILLIS = 2;
   private static final double ACCESS_SIGMA = 0.7;
@@ -25,11 +25,11 @@ final class ClusteredLatency {
   private final double[][] nanos;
 
   /**
-   * How often, and how badly, a detour beats the direct way.
+   * The violations of the triangle inequality.
    *
-   * @param share of all triples of nodes, those where the longest of the three round trips exceeds
-   *     the sum of the two others
-   * @param medianExcess the longest over that sum, less one; the median over the violated triples
+   * @param share the share of node triples whose longest round trip exceeds the sum of the other
+   *     two
+   * @param medianExcess the median of {@code longest / sum - 1} over those triples
    */
   record Violations(double share, double medianExcess) {}
 
@@ -71,7 +71,7 @@ final class ClusteredLatency {
     return nanos[one][other];
   }
 
-  /** As seen in triples drawn at random. */
+  /** Estimates the violations from random triples. */
   Violations violations(Random random) {
     List<Double> excesses = new ArrayList<>();
     int nodes = nanos.length;

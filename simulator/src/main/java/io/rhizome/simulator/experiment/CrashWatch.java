@@ -10,9 +10,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * How a crash becomes known. An observer avoids the crashed where it does not reach it, suspects it
- * or holds it dead; the first does when one that did not begins to, all do at the first moment at
- * which each observer does.
+ * Measures the detection of a crash. An observer avoids the crashed node if it considers it
+ * unreachable, suspect or dead. "First" is the first time that an observer starts to do so; "all"
+ * is the first time that every observer does.
  */
 final class CrashWatch implements Population.Watch {
   private final Population population;
@@ -20,14 +20,14 @@ final class CrashWatch implements Population.Watch {
   private final long atNanos;
   private final BitSet observers = new BitSet();
   private final BitSet avoiding = new BitSet();
-  private final BitSet burying = new BitSet();
+  private final BitSet declaredDead = new BitSet();
   private final List<Double> deadSeconds = new ArrayList<>();
   private double avoidFirst = Double.NaN;
   private double avoidAll = Double.NaN;
   private double deadFirst = Double.NaN;
   private double deadAll = Double.NaN;
 
-  /** Crashes that node now. */
+  /** Crashes the node and starts measuring. */
   CrashWatch(Population population, int crashed) {
     this.population = population;
     this.crashed = crashed;
@@ -35,7 +35,7 @@ final class CrashWatch implements Population.Watch {
     population.crash(crashed);
     for (int observer : population.running()) {
       observers.set(observer);
-      look(observer);
+      sampleObserver(observer);
     }
     avoidFirst = Double.NaN;
     deadFirst = Double.NaN;
@@ -46,49 +46,51 @@ final class CrashWatch implements Population.Watch {
   @Override
   public void noticed(int observer, int subject, SwimEvent event) {
     if (subject == crashed && observers.get(observer)) {
-      look(observer);
+      sampleObserver(observer);
     }
   }
 
-  /** What crashes meanwhile observes no more. */
+  /** Stops counting an observer that has crashed itself. */
   @Override
   public void crashed(int number) {
     observers.clear(number);
     avoiding.clear(number);
-    burying.clear(number);
+    declaredDead.clear(number);
   }
 
-  /** Ends the watch, as when the crashed starts again. */
+  /** Stops measuring, for example before the node restarts. */
   void end() {
     population.unwatch(this);
   }
 
-  /** Seconds until the first observer avoided it; NaN where none did. */
+  /** Returns the time until the first observer avoided the node, or NaN if none did. */
   double avoidFirstSeconds() {
     return avoidFirst;
   }
 
-  /** Seconds until all avoided it at once; NaN where they did not. */
+  /** Returns the time until all observers avoided the node, or NaN if that never happened. */
   double avoidAllSeconds() {
     return avoidAll;
   }
 
-  /** Seconds until the first declared it dead; NaN where none did. */
+  /** Returns the time until the first observer declared the node dead, or NaN if none did. */
   double deadFirstSeconds() {
     return deadFirst;
   }
 
-  /** Seconds until all held it dead at once; NaN where they did not. */
+  /**
+   * Returns the time until all observers considered the node dead, or NaN if that never happened.
+   */
   double deadAllSeconds() {
     return deadAll;
   }
 
-  /** Seconds until each observer that did so held it dead for the first time, in that order. */
+  /** Returns the times at which observers declared the node dead, in ascending order. */
   List<Double> deadSeconds() {
     return List.copyOf(deadSeconds);
   }
 
-  private void look(int observer) {
+  private void sampleObserver(int observer) {
     SimNode node = population.node(observer);
     SimNode subject = population.node(crashed);
     Status status = node.statusOf(subject);
@@ -96,15 +98,15 @@ final class CrashWatch implements Population.Watch {
     boolean avoided =
         status != Status.ALIVE || node.reachability(subject).equals(Reachability.NONE);
     double seconds = (population.nowNanos() - atNanos) / 1e9;
-    if (dead && !burying.get(observer)) {
+    if (dead && !declaredDead.get(observer)) {
       deadSeconds.add(seconds);
     }
     avoidFirst = firstTime(avoidFirst, avoided && !avoiding.get(observer), seconds);
-    deadFirst = firstTime(deadFirst, dead && !burying.get(observer), seconds);
+    deadFirst = firstTime(deadFirst, dead && !declaredDead.get(observer), seconds);
     avoiding.set(observer, avoided);
-    burying.set(observer, dead);
+    declaredDead.set(observer, dead);
     avoidAll = firstTime(avoidAll, avoiding.equals(observers), seconds);
-    deadAll = firstTime(deadAll, burying.equals(observers), seconds);
+    deadAll = firstTime(deadAll, declaredDead.equals(observers), seconds);
   }
 
   private static double firstTime(double before, boolean now, double seconds) {

@@ -13,11 +13,11 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * A small mesh for a day, a part of which crashes every hour and is replaced at once by new
- * identities. Does a replaced one ever come back, and does anything grow?
+ * Runs a small mesh for a day. Every hour, some nodes crash and are immediately replaced by new
+ * identities. Measures whether replaced nodes reappear and whether heap or traffic grows.
  */
 public final class DayExperiment implements Experiment {
-  /** After which nobody may take a crashed node for alive, whatever it heard of it before. */
+  /** The time after a crash from which no node may consider the crashed node alive. */
   private static final Duration KNOWN_BY_THEN = Duration.ofMinutes(2);
 
   private final GossipConfig config;
@@ -25,36 +25,36 @@ public final class DayExperiment implements Experiment {
   private final Meter meter;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param loss share of packets lost
-   * @param replacedEvery one node in so many per period
-   * @param period between replacements
-   * @param quarters of the whole, each of the same length
-   * @param quarter that length
+   * @param nodes the mesh size
+   * @param loss the share of packets lost
+   * @param replacedEvery one in this many nodes is replaced per period
+   * @param period the time between replacements
+   * @param quarters the number of measurement intervals
+   * @param quarter the length of each interval
    */
   public record Plan(
       int nodes, double loss, int replacedEvery, Duration period, int quarters, Duration quarter) {
-    /** As required: 24 hours. */
+    /** Returns the full plan of 24 hours. */
     public static Plan full() {
       return new Plan(32, 0.01, 10, Duration.ofHours(1), 4, Duration.ofHours(6));
     }
 
-    /** A glance: two hours, with as many replaced per hour as in the whole day per six. */
+    /** Returns a plan of two hours with six times the replacement rate. */
     public static Plan quick() {
       return new Plan(32, 0.01, 10, Duration.ofMinutes(10), 4, Duration.ofMinutes(30));
     }
   }
 
-  /** An experiment of that plan with that configuration, on that machine. */
+  /** Creates the experiment. */
   public DayExperiment(GossipConfig config, Plan plan, Meter meter) {
     this.config = config;
     this.plan = plan;
     this.meter = meter;
   }
 
-  /** What one quarter cost. */
+  /** The resource usage of one interval. */
   private record Quarter(double heapBytes, double bytesPerSecond) {}
 
   @Override
@@ -103,13 +103,13 @@ public final class DayExperiment implements Experiment {
   }
 
   /**
-   * Counts each time a node takes one in use that has crashed: one that it had buried, or one that
-   * crashed so long ago that all must know.
+   * Counts how often a node re-adds a crashed member that it had declared dead, or whose crash is
+   * old enough for every node to know.
    */
   static final class Resurrections implements Population.Watch {
     private final Population population;
     private final Map<Integer, Long> crashedNanos = new LinkedHashMap<>();
-    private final Map<Integer, BitSet> buriedBy = new LinkedHashMap<>();
+    private final Map<Integer, BitSet> declaredDeadBy = new LinkedHashMap<>();
     private long count;
 
     Resurrections(Population population) {
@@ -121,25 +121,25 @@ public final class DayExperiment implements Experiment {
       return count;
     }
 
-    /** Crashes that node for good. */
+    /** Crashes the node permanently. */
     void crash(int number) {
       population.retire(number);
       crashedNanos.put(number, population.nowNanos());
-      buriedBy.put(number, new BitSet());
+      declaredDeadBy.put(number, new BitSet());
     }
 
     @Override
     public void noticed(int observer, int subject, SwimEvent event) {
-      BitSet buried = buriedBy.get(subject);
+      BitSet declaredDead = declaredDeadBy.get(subject);
       Long crashed = crashedNanos.get(subject);
-      if (buried == null || crashed == null) {
+      if (declaredDead == null || crashed == null) {
         return;
       }
       if (event instanceof SwimEvent.Died) {
-        buried.set(observer);
+        declaredDead.set(observer);
       } else if (event instanceof SwimEvent.Joined) {
         long age = population.nowNanos() - crashed;
-        if (buried.get(observer) || age > KNOWN_BY_THEN.toNanos()) {
+        if (declaredDead.get(observer) || age > KNOWN_BY_THEN.toNanos()) {
           count++;
         }
       }

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * One thing to measure under virtual time. The same seed gives the same readings, save those of
- * {@link Meter}. Single-threaded; several experiments may run at a time, each on its thread.
+ * A measurement under virtual time. The same seed gives the same readings, except those taken from
+ * a {@link Meter}. Not thread-safe, but different experiments may run in parallel.
  */
 public interface Experiment {
-  /** Runs it. */
+  /** Runs the experiment and returns its readings. */
   List<Reading> run(long seed, Consumer<String> progress);
 }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 
 /**
- * Counts each time a running node declares one dead that runs, among those that are counted, and
- * how long it holds to that.
+ * Counts how often a running node declares another running node dead, and measures the time until
+ * refutation.
  */
 final class FalseDeaths implements Population.Watch {
   private final Population population;
@@ -25,7 +25,7 @@ final class FalseDeaths implements Population.Watch {
 
   private record Death(SimNode observer, long atNanos) {}
 
-  /** From now on, among the numbers that the predicate holds for. */
+  /** Starts counting among the nodes whose numbers match the predicate. */
   FalseDeaths(Population population, IntPredicate counted) {
     this.population = population;
     this.counted = counted;
@@ -49,17 +49,16 @@ final class FalseDeaths implements Population.Watch {
     }
   }
 
-  /** How many events. */
   long count() {
     return count;
   }
 
-  /** How long each lasted that was taken back, in seconds, in that order. */
+  /** Returns the duration of each refuted false death, in order of refutation. */
   List<Double> refutedSeconds() {
     return List.copyOf(refutedSeconds);
   }
 
-  /** How many have lasted longer than that and still do, though both nodes run. */
+  /** Counts the unrefuted false deaths older than the limit whose two nodes are still running. */
   long standing(Duration longerThan) {
     long before = population.nowNanos() - longerThan.toNanos();
     return open.entrySet().stream()

@@ -5,9 +5,9 @@ import io.rhizome.gossip.GossipConfig;
 import io.rhizome.simulator.experiment.plain.PlainConfig;
 import java.util.List;
 
-/** The experiments by name, all with the one configuration that is published. */
+/** The gossip experiments by name. All use the default configuration. */
 public final class GossipCatalogue {
-  /** The names, those that take longest first. */
+  /** The experiment names, slowest first. */
   public static final List<String> NAMES =
       List.of(
           "hour",
@@ -25,11 +25,11 @@ public final class GossipCatalogue {
   private GossipCatalogue() {}
 
   /**
-   * An experiment that was not run yet.
+   * Creates an experiment.
    *
-   * @param name one of {@link #NAMES}, else {@link IllegalArgumentException}
-   * @param quick for a glance: fewer cells, hours and crashes
-   * @param meter the machine, for those that measure it
+   * @param quick true for fewer cells, hours and crashes
+   * @param meter measures real time and heap usage
+   * @throws IllegalArgumentException if the name is not in {@link #NAMES}
    */
   public static Experiment experiment(String name, boolean quick, Meter meter) {
     GossipConfig config = GossipConfig.defaults();

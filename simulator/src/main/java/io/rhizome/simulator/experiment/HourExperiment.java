@@ -10,41 +10,41 @@ import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
 /**
- * An hour of a mesh in a data centre: a little loss, every node changes its residency once a
- * minute, now and then one crashes and starts again a minute later. How fast is a crash known, is
- * anybody buried alive, and what does it cost?
+ * Runs a data-centre mesh for an hour with low packet loss. Every node changes its model residency
+ * once a minute. Occasionally a node crashes and restarts a minute later. Measures detection time,
+ * false deaths and traffic.
  */
 public final class HourExperiment implements Experiment {
-  /** Most that a crash may take to be known; also how long a node is down. */
+  /** The downtime of a crashed node, which is also the longest measurable detection time. */
   private static final Duration DOWN = Duration.ofSeconds(60);
 
-  /** From joined to quiet: what the joining left to be said is said. */
+  /** The time allowed for the gossip caused by joining to subside. */
   private static final Duration SETTLE = Duration.ofSeconds(60);
 
   private final GossipConfig config;
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param loss share of packets lost
-   * @param length of what is measured
-   * @param crashes spread over the length
+   * @param nodes the mesh size
+   * @param loss the share of packets lost
+   * @param length the measured duration
+   * @param crashes the number of crashes, evenly spaced
    */
   public record Plan(int nodes, double loss, Duration length, int crashes) {
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(1_000, 0.01, Duration.ofHours(1), 30);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(1_000, 0.01, Duration.ofMinutes(5), 10);
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public HourExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -111,7 +111,7 @@ public final class HourExperiment implements Experiment {
     return readings;
   }
 
-  /** What did not happen within the time that a node is down counts as that time. */
+  /** A crash that is not detected counts as the full downtime. */
   private static void add(
       List<Reading> readings,
       String name,

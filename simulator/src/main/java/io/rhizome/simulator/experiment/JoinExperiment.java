@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Very many nodes start at one moment and know one seed: how long until all see all? */
+/** Measures the convergence time when many nodes start simultaneously with a single seed node. */
 public final class JoinExperiment implements Experiment {
   private static final Duration STEP = Duration.ofMillis(100);
 
@@ -14,19 +14,19 @@ public final class JoinExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many, the seed included
-   * @param limit after which it is given up
+   * @param nodes the mesh size, including the seed node
+   * @param limit the timeout
    */
   public record Plan(int nodes, Duration limit) {
-    /** As required; there is no quicker way to see it. */
+    /** Returns the full plan. There is no quick variant. */
     public static Plan full() {
       return new Plan(2_000, Duration.ofMinutes(3));
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public JoinExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;

@@ -15,53 +15,53 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
 /**
- * A small mesh in which one link fails, in one direction, in both, or all links of a node but one.
- * How long from the first probe that fails until the node that probed knows a relay, and does
- * anybody bury anybody?
+ * Cuts links in a small mesh: one direction of a link, both directions, or all but one of a node's
+ * links. Measures false deaths and the time from the first failed probe until the prober knows a
+ * relay.
  */
 public final class LinksExperiment implements Experiment {
-  /** How long a failed link stays so; also what counts where no relay is found. */
+  /** The duration of a link failure, which is also the reading if no relay is found. */
   private static final Duration BROKEN = Duration.ofMinutes(5);
 
-  /** How long the mended link is given to be used again. */
+  /** The time allowed for a restored link to be used again. */
   private static final Duration MENDED = Duration.ofMinutes(1);
 
   private final GossipConfig config;
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param meshes of each kind of failure, each with a link of its own
+   * @param nodes the mesh size
+   * @param meshes the number of trials per kind of failure, each with a random link
    */
   public record Plan(int nodes, int meshes) {
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(20, 10);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(20, 3);
     }
   }
 
   private enum Failure {
-    /** Nothing passes from a to c. */
+    /** The link from a to c is cut. */
     ONE_WAY("one way"),
-    /** Nothing passes between a and c. */
+    /** The link between a and c is cut in both directions. */
     BOTH_WAYS("both ways"),
-    /** Nothing passes between c and anybody but b. */
+    /** All links of c are cut, except the link to b. */
     ALL_BUT_ONE("all but one");
 
-    private final String word;
+    private final String label;
 
-    Failure(String word) {
-      this.word = word;
+    Failure(String label) {
+      this.label = label;
     }
 
-    void strike(Population population, int a, int b, int c) {
+    void inject(Population population, int a, int b, int c) {
       SimNetwork network = population.mesh().network();
       if (this == ALL_BUT_ONE) {
         for (int other : population.running()) {
@@ -79,7 +79,7 @@ public final class LinksExperiment implements Experiment {
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public LinksExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -103,8 +103,8 @@ public final class LinksExperiment implements Experiment {
       progress.accept(
           "%s: a relay is known after %.2f s, at most %.2f s; deaths %d"
               .formatted(
-                  failure.word, Quantiles.median(relayed), Quantiles.worst(relayed), deathsHere));
-      String name = failure.word.replace(' ', '_');
+                  failure.label, Quantiles.median(relayed), Quantiles.worst(relayed), deathsHere));
+      String name = failure.label.replace(' ', '_');
       readings.add(new Reading("relay_" + name + "_s", Quantiles.worst(relayed)));
       readings.add(new Reading("link_deaths_" + name, deathsHere));
       if (failure != Failure.ALL_BUT_ONE) {
@@ -129,7 +129,7 @@ public final class LinksExperiment implements Experiment {
     int b = (c + 1) % plan.nodes() == a ? (c + 2) % plan.nodes() : (c + 1) % plan.nodes();
     population.mesh().run(Duration.ofSeconds(30));
     FalseDeaths deaths = new FalseDeaths(population, number -> true);
-    failure.strike(population, a, b, c);
+    failure.inject(population, a, b, c);
     IntPredicate canRelay = failure == Failure.ALL_BUT_ONE ? n -> n == b : n -> n != a && n != c;
     LinkWatch there = new LinkWatch(population, a, c, canRelay);
     LinkWatch back = new LinkWatch(population, c, a, canRelay);
@@ -142,7 +142,7 @@ public final class LinksExperiment implements Experiment {
     return new Trial(relayed, List.of(there.directSeconds(), back.directSeconds()), deaths.count());
   }
 
-  /** How one node finds a way to another. */
+  /** Measures when one node switches between the direct and a relayed path to another. */
   private static final class LinkWatch implements Population.Watch {
     private final Population population;
     private final int observer;
@@ -177,11 +177,11 @@ public final class LinksExperiment implements Experiment {
     }
 
     @Override
-    public void noticed(int who, int whom, SwimEvent event) {
-      if (who != observer || whom != subject) {
+    public void noticed(int eventObserver, int eventSubject, SwimEvent event) {
+      if (eventObserver != observer || eventSubject != subject) {
         return;
       }
-      Reachability now = population.node(who).reachability(population.node(whom));
+      Reachability now = population.node(eventObserver).reachability(population.node(eventSubject));
       if (relayNanos < 0 && mendedNanos < 0 && isRelay(now)) {
         relayNanos = population.nowNanos();
       } else if (mendedNanos >= 0 && directNanos < 0 && now.equals(Reachability.DIRECT)) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-/** What an experiment cannot know of by itself: the machine that it runs on. */
+/** Gives an experiment access to the real machine's clock and heap. */
 public interface Meter {
-  /** Real time from any fixed moment, in nanoseconds. */
+  /** Returns real time in nanoseconds, from an arbitrary origin. */
   long nanos();
 
-  /** Bytes of the heap in use after a full collection of garbage, which this call waits for. */
+  /** Runs a full garbage collection and returns the heap usage. */
   long liveHeapBytes();
 }

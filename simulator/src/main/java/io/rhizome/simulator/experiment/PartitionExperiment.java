@@ -12,37 +12,37 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A mesh falls into three parts for a while. In each, nodes change what they hold, one crashes for
- * good and one starts again. When the links are back, how long until all see one view with the
- * newest state, and is any node in it that does not run?
+ * Splits a mesh into three partitions. In each, nodes change their model residency, one node
+ * crashes permanently and one restarts. After healing, measures the time to converge on the newest
+ * state and counts ghosts: stopped nodes that are considered usable.
  */
 public final class PartitionExperiment implements Experiment {
   private static final int SIDES = 3;
   private static final Duration STEP = Duration.ofMillis(50);
 
-  /** How long the sides are given to come to one view. */
+  /** The timeout for convergence. */
   private static final Duration LIMIT = Duration.ofMinutes(3);
 
-  /** How long that view must then stand without a ghost. */
+  /** The period after convergence in which ghosts are still counted. */
   private static final Duration AFTERWARDS = Duration.ofMinutes(1);
 
   private final GossipConfig config;
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many, a third on each side
-   * @param length of the partition
+   * @param nodes the mesh size; each side has a third
+   * @param length the duration of the partition
    */
   public record Plan(int nodes, Duration length) {
-    /** As required; there is no quicker way to see it. */
+    /** Returns the full plan. There is no quick variant. */
     public static Plan full() {
       return new Plan(90, Duration.ofMinutes(10));
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public PartitionExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -57,13 +57,13 @@ public final class PartitionExperiment implements Experiment {
     population.mesh().run(Duration.ofMinutes(1));
     divide(population);
     for (int side = 0; side < SIDES; side++) {
-      int gone = SIDES + side;
-      int again = 2 * SIDES + side;
-      population.mesh().after(plan.length().dividedBy(4), () -> population.crash(again));
-      population.mesh().after(plan.length().dividedBy(2), () -> population.crash(gone));
+      int crashed = SIDES + side;
+      int restarted = 2 * SIDES + side;
+      population.mesh().after(plan.length().dividedBy(4), () -> population.crash(restarted));
+      population.mesh().after(plan.length().dividedBy(2), () -> population.crash(crashed));
       population
           .mesh()
-          .after(plan.length().multipliedBy(3).dividedBy(4), () -> population.restart(again));
+          .after(plan.length().multipliedBy(3).dividedBy(4), () -> population.restart(restarted));
     }
     population.mesh().run(plan.length());
     progress.accept("healed; share of pairs %.4f".formatted(population.mutualShare()));
@@ -73,27 +73,27 @@ public final class PartitionExperiment implements Experiment {
 
   private List<Reading> heal(Population population, Consumer<String> progress) {
     long healed = population.nowNanos();
-    Contact contact = new Contact(population);
+    FirstContact contact = new FirstContact(population);
     Ghosts ghosts = new Ghosts(population);
-    Busiest busiest = new Busiest(population);
+    PeakTraffic peak = new PeakTraffic(population);
     population.mesh().network().heal();
-    boolean one = isOneView(population);
-    while (!one && population.nowNanos() - healed < LIMIT.toNanos()) {
+    boolean converged = hasConverged(population);
+    while (!converged && population.nowNanos() - healed < LIMIT.toNanos()) {
       population.mesh().run(STEP);
-      busiest.sample();
-      one = isOneView(population);
+      peak.sample();
+      converged = hasConverged(population);
     }
     long done = population.nowNanos();
     long met = contact.atNanos < 0 ? healed : contact.atNanos;
     progress.accept(
-        "one view: %b after %.2f s, first packet after %.2f s"
-            .formatted(one, (done - healed) / 1e9, (met - healed) / 1e9));
+        "converged: %b after %.2f s, first packet after %.2f s"
+            .formatted(converged, (done - healed) / 1e9, (met - healed) / 1e9));
     population.mesh().run(AFTERWARDS);
     return List.of(
         new Reading("heal_s", (done - healed) / 1e9),
         new Reading("heal_after_contact_s", (done - met) / 1e9),
         new Reading("ghosts", ghosts.count + standingGhosts(population)),
-        new Reading("heal_peak_bytes_per_s", busiest.bytesPerSecond));
+        new Reading("heal_peak_bytes_per_s", peak.bytesPerSecond));
   }
 
   private void divide(Population population) {
@@ -110,8 +110,10 @@ public final class PartitionExperiment implements Experiment {
     }
   }
 
-  /** All hold all in use, in their newest life and with what they last said. */
-  private static boolean isOneView(Population population) {
+  /**
+   * Returns true if every node sees every other as usable, with its latest boot epoch and state.
+   */
+  private static boolean hasConverged(Population population) {
     if (!population.allInUse()) {
       return false;
     }
@@ -120,7 +122,7 @@ public final class PartitionExperiment implements Experiment {
       NodeState newest = node.view().member(node.id()).orElseThrow().state();
       for (int observer : population.running()) {
         Member seen = population.node(observer).view().members().get(node.id());
-        if (seen == null || isOldLife(seen, node) || !seen.state().equals(newest)) {
+        if (seen == null || isFromEarlierBoot(seen, node) || !seen.state().equals(newest)) {
           return false;
         }
       }
@@ -128,11 +130,11 @@ public final class PartitionExperiment implements Experiment {
     return true;
   }
 
-  private static boolean isOldLife(Member seen, SimNode node) {
+  private static boolean isFromEarlierBoot(Member seen, SimNode node) {
     return seen.incarnation() >>> 32 < node.bootEpoch();
   }
 
-  /** Pairs in which a running node holds in use what does not run. */
+  /** Counts the pairs in which a running node considers a stopped instance usable. */
   private static long standingGhosts(Population population) {
     long count = 0;
     for (int observer : population.running()) {
@@ -141,7 +143,7 @@ public final class PartitionExperiment implements Experiment {
         Member seen = population.node(observer).view().members().get(node.id());
         if (seen != null
             && seen.status().usable()
-            && (!population.isRunning(subject) || isOldLife(seen, node))) {
+            && (!population.isRunning(subject) || isFromEarlierBoot(seen, node))) {
           count++;
         }
       }
@@ -149,7 +151,7 @@ public final class PartitionExperiment implements Experiment {
     return count;
   }
 
-  /** Each time that somebody takes one in use that does not run. */
+  /** Counts how often a node adds a member that is not running. */
   private static final class Ghosts implements Population.Watch {
     private final Population population;
     private long count;
@@ -167,11 +169,11 @@ public final class PartitionExperiment implements Experiment {
     }
   }
 
-  /** The first packet from one side that is read on another. */
-  private static final class Contact {
+  /** Records when the first packet crosses between sides. */
+  private static final class FirstContact {
     private long atNanos = -1;
 
-    Contact(Population population) {
+    FirstContact(Population population) {
       population
           .mesh()
           .onPacket(
@@ -185,8 +187,8 @@ public final class PartitionExperiment implements Experiment {
     }
   }
 
-  /** The most that one node sent and received in a second. */
-  private static final class Busiest {
+  /** Tracks the highest traffic of any node in one second, sent plus received. */
+  private static final class PeakTraffic {
     private static final long SECOND_NANOS = 1_000_000_000;
 
     private final Population population;
@@ -194,7 +196,7 @@ public final class PartitionExperiment implements Experiment {
     private long nextNanos;
     private long bytesPerSecond;
 
-    Busiest(Population population) {
+    PeakTraffic(Population population) {
       this.population = population;
       this.before = new long[population.size()];
       this.nextNanos = population.nowNanos();

@@ -11,9 +11,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What plain SWIM makes of what {@link StarvedExperiment} does to a mesh. */
+/** Runs the faults of {@link StarvedExperiment} against plain SWIM. */
 final class PlainBaseline {
-  /** Members know each other from the start; probes find their phases. */
+  /** The time for probing to start. Members know each other from the beginning. */
   private static final Duration SETTLING = Duration.ofSeconds(5);
 
   private final PlainConfig config;
@@ -25,9 +25,9 @@ final class PlainBaseline {
   }
 
   /**
-   * Stalls those members at once, lets all run for the pause, and so on.
+   * Repeatedly stalls the given members together and then lets them run.
    *
-   * @return how often one that was never stalled declared another such dead
+   * @return how often a healthy member declared another healthy member dead
    */
   long falseDeaths(long seed, List<Integer> stalled, StarvedExperiment.Cell cell, int rounds) {
     long[] count = new long[1];
@@ -55,7 +55,7 @@ final class PlainBaseline {
   }
 
   /**
-   * Crashes one member; after how many seconds each that did so declared it dead, in that order.
+   * Crashes a member and returns the times until the others declared it dead, in ascending order.
    */
   List<Double> deadSeconds(long seed, int crashed, Duration down) {
     List<Double> seconds = new ArrayList<>();

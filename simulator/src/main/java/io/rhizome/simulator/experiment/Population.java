@@ -17,9 +17,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh with numbered nodes, and who of them holds whom in use (alive or suspect), kept up by what
- * the nodes notice: no moment is missed, and no view is searched. A number is an identity for good;
- * a restart is another life of it.
+ * A mesh of numbered nodes that tracks which nodes consider each other usable (alive or suspect).
+ * The relation is updated from membership events, so no change is missed and no view is scanned. A
+ * node keeps its number across restarts.
  */
 final class Population {
   private static final Duration JOIN_LIMIT = Duration.ofMinutes(5);
@@ -27,23 +27,25 @@ final class Population {
 
   private final Simulation mesh;
   private final List<Endpoint> seeds = new ArrayList<>();
-  private final List<@Nullable SimNode> lives = new ArrayList<>();
+  private final List<@Nullable SimNode> instances = new ArrayList<>();
   private final Map<NodeId, Integer> numbers = new LinkedHashMap<>();
-  private final List<BitSet> inUse = new ArrayList<>();
+  private final List<BitSet> usable = new ArrayList<>();
   private final BitSet running = new BitSet();
   private List<Watch> watches = List.of();
   private long mutual;
 
-  /** Is told of what nodes notice of one another, at that moment. */
+  /** A synchronous listener for membership events. */
   interface Watch {
-    /** A running node noticed something of another; {@link Population} knows of it already. */
+    /** Called for an event at a running node, after the {@link Population} has applied it. */
     void noticed(int observer, int subject, SwimEvent event);
 
-    /** A node runs no more. */
+    /** Called when a node crashes. */
     default void crashed(int number) {}
   }
 
-  /** Nobody yet, on a local network; nodes will be let in by the first so many. */
+  /**
+   * Creates an empty mesh on a local network. The first {@code seedNodes} nodes will be the seeds.
+   */
   Population(long seed, GossipConfig config, int seedNodes) {
     this.mesh = new Simulation(seed, config);
     mesh.withoutTrace();
@@ -54,7 +56,7 @@ final class Population {
     }
   }
 
-  /** That many nodes which all hold one another in use; they joined through the first. */
+  /** Returns a converged mesh whose nodes joined through node 0. */
   static Population joined(long seed, GossipConfig config, int nodes) {
     Population population = new Population(seed, config, 1);
     population.startMany(nodes);
@@ -70,14 +72,16 @@ final class Population {
     return mesh.nowNanos();
   }
 
-  /** How many numbers were given so far. */
+  /** Returns the number of identities created so far. */
   int size() {
-    return lives.size();
+    return instances.size();
   }
 
-  /** The latest life of that number; {@link IllegalStateException} where it was retired. */
+  /**
+   * Returns the latest instance of a node. Throws {@link IllegalStateException} if it was retired.
+   */
   SimNode node(int number) {
-    SimNode node = lives.get(number);
+    SimNode node = instances.get(number);
     if (node == null) {
       throw new IllegalStateException(host(number) + " was retired");
     }
@@ -88,7 +92,7 @@ final class Population {
     return running.get(number);
   }
 
-  /** The number of that identity; -1 where there is none. */
+  /** Returns the number of a node, or -1 if the id is unknown. */
   int number(NodeId id) {
     return numbers.getOrDefault(id, -1);
   }
@@ -98,18 +102,18 @@ final class Population {
     return running.stream().toArray();
   }
 
-  /** The next that runs after that number, in a circle; -1 where none runs. */
+  /** Returns the next running node, wrapping around, or -1 if none is running. */
   int runningAfter(int number) {
     int next = running.nextSetBit(number + 1);
     return next >= 0 ? next : running.nextSetBit(0);
   }
 
-  /** Whether that observer holds that subject in use. */
+  /** Returns true if the observer considers the subject usable. */
   boolean holdsInUse(int observer, int subject) {
-    return inUse.get(observer).get(subject);
+    return usable.get(observer).get(subject);
   }
 
-  /** Does that again and again, the first time after {@code first}. */
+  /** Runs an action periodically, starting after the delay {@code first}. */
   void every(Duration first, Duration period, Runnable action) {
     mesh.after(
         first,
@@ -135,34 +139,34 @@ final class Population {
     }
   }
 
-  /** Starts a new identity, to be let in by that node, and returns its number. */
+  /** Starts a new identity that joins through the given node, and returns its number. */
   int startNew(int seed) {
     return startNew(List.of(node(seed).endpoint()));
   }
 
-  private int startNew(List<Endpoint> letInBy) {
-    int number = lives.size();
+  private int startNew(List<Endpoint> seedAddresses) {
+    int number = instances.size();
     String host = host(number);
-    SimNode node = mesh.start(host, Simulation.stateOf(host), letInBy);
-    lives.add(node);
+    SimNode node = mesh.start(host, Simulation.stateOf(host), seedAddresses);
+    instances.add(node);
     numbers.put(node.id(), number);
-    inUse.add(new BitSet());
+    usable.add(new BitSet());
     running.set(number);
     return number;
   }
 
-  /** Starts another life of a number that does not run. */
+  /** Restarts a stopped node. */
   void restart(int number) {
     if (running.get(number)) {
-      throw new IllegalStateException(host(number) + " runs");
+      throw new IllegalStateException(host(number) + " is already running");
     }
-    inUse.get(number).clear();
+    usable.get(number).clear();
     String host = host(number);
-    lives.set(number, mesh.start(host, Simulation.stateOf(host), seeds));
+    instances.set(number, mesh.start(host, Simulation.stateOf(host), seeds));
     running.set(number);
   }
 
-  /** Stops a node without a word. */
+  /** Stops a node without notifying its peers. */
   void crash(int number) {
     if (!running.get(number)) {
       return;
@@ -175,27 +179,30 @@ final class Population {
     }
   }
 
-  /** Stops a node without a word, never to start again, and forgets it. */
+  /** Crashes a node permanently and discards its state. */
   void retire(int number) {
     crash(number);
     mesh.forget(node(number));
-    lives.set(number, null);
-    inUse.get(number).clear();
+    instances.set(number, null);
+    usable.get(number).clear();
   }
 
-  /** The share of the pairs of running nodes in which each holds the other in use. */
+  /** Returns the share of pairs of running nodes that consider each other usable. */
   double mutualShare() {
     long nodes = running.cardinality();
     return nodes < 2 ? 1 : mutual / (nodes * (nodes - 1) / 2.0);
   }
 
-  /** Whether each running node holds each other in use. */
+  /** Returns true if all running nodes consider each other usable. */
   boolean allInUse() {
     long nodes = running.cardinality();
     return mutual == nodes * (nodes - 1) / 2;
   }
 
-  /** Lets time pass until all hold all in use; {@link IllegalStateException} after five minutes. */
+  /**
+   * Advances time until {@link #allInUse} holds. Throws {@link IllegalStateException} after five
+   * minutes.
+   */
   void awaitAllInUse() {
     for (long i = 0; i < JOIN_LIMIT.dividedBy(JOIN_STEP); i++) {
       if (allInUse()) {
@@ -204,7 +211,7 @@ final class Population {
       mesh.run(JOIN_STEP);
     }
     throw new IllegalStateException(
-        "seed %d: %d nodes do not find one another within %s"
+        "seed %d: %d nodes did not converge within %s"
             .formatted(mesh.seed(), running.cardinality(), JOIN_LIMIT));
   }
 
@@ -212,12 +219,12 @@ final class Population {
     return "n" + number;
   }
 
-  /** With how many running others it is in use both ways. */
+  /** Counts the running nodes that are mutually usable with the given node. */
   private int partners(int number) {
     int count = 0;
-    BitSet held = inUse.get(number);
+    BitSet held = usable.get(number);
     for (int i = held.nextSetBit(0); i >= 0; i = held.nextSetBit(i + 1)) {
-      if (running.get(i) && inUse.get(i).get(number)) {
+      if (running.get(i) && usable.get(i).get(number)) {
         count++;
       }
     }
@@ -244,10 +251,10 @@ final class Population {
   }
 
   private void set(int observer, int subject, boolean value) {
-    BitSet held = inUse.get(observer);
+    BitSet held = usable.get(observer);
     if (held.get(subject) != value) {
       held.set(subject, value);
-      if (running.get(subject) && inUse.get(subject).get(observer)) {
+      if (running.get(subject) && usable.get(subject).get(observer)) {
         mutual += value ? 1 : -1;
       }
     }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Of a sample that is there as a whole, by the nearest rank; of an empty one, 0. */
+/** Nearest-rank quantiles of a sample. An empty sample yields 0. */
 final class Quantiles {
   private Quantiles() {}
 

@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A large mesh with a few nodes that are neither well nor dead, in the three ways of "Stable and
- * Consistent Membership at Scale with Rapid" (ATC 2018), one after another on meshes of their own:
- * most of their packets are lost both ways; they are deaf half of the time; they hear all and are
- * heard by nobody. Do the healthy lose one another, and how often does a faulty node change its
- * state in the view of a healthy one?
+ * Injects the three partial failures of "Stable and Consistent Membership at Scale with Rapid" (ATC
+ * 2018) into a few nodes: heavy loss in both directions, no inbound packets half of the time, and
+ * no outbound packets. Each runs on its own large mesh. Measures false deaths among healthy nodes,
+ * and how often a faulty node's status flaps in a healthy node's view.
  */
 public final class RapidExperiment implements Experiment {
   private static final double LOSS = 0.80;
@@ -25,19 +24,19 @@ public final class RapidExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param faulty how many of them
-   * @param length of each of the three
+   * @param nodes the mesh size
+   * @param faulty the number of faulty nodes
+   * @param length the duration of each kind of failure
    */
   public record Plan(int nodes, int faulty, Duration length) {
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(1_000, 10, Duration.ofMinutes(4));
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(1_000, 10, Duration.ofMinutes(2));
     }
@@ -46,34 +45,34 @@ public final class RapidExperiment implements Experiment {
   private enum Fault {
     LOSSY("lossy") {
       @Override
-      void strike(SimNetwork network, String host) {
+      void inject(SimNetwork network, String host) {
         network.lossIn(host, LOSS);
         network.lossOut(host, LOSS);
       }
     },
     DEAF_AT_TIMES("deaf") {
       @Override
-      void strike(SimNetwork network, String host) {
+      void inject(SimNetwork network, String host) {
         network.deaf(host, DEAF.toNanos(), DEAF_EVERY.toNanos());
       }
     },
     UNHEARD("unheard") {
       @Override
-      void strike(SimNetwork network, String host) {
+      void inject(SimNetwork network, String host) {
         network.mute(host, true);
       }
     };
 
-    private final String word;
+    private final String label;
 
-    Fault(String word) {
-      this.word = word;
+    Fault(String label) {
+      this.label = label;
     }
 
-    abstract void strike(SimNetwork network, String host);
+    abstract void inject(SimNetwork network, String host);
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public RapidExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -90,18 +89,18 @@ public final class RapidExperiment implements Experiment {
       FalseDeaths deaths = new FalseDeaths(population, number -> number < healthy);
       Flaps counted = new Flaps(population, healthy);
       for (int number = healthy; number < plan.nodes(); number++) {
-        fault.strike(population.mesh().network(), Population.host(number));
+        fault.inject(population.mesh().network(), Population.host(number));
       }
       population.mesh().run(plan.length());
       double minutes = plan.length().toSeconds() / 60.0;
       double worst = counted.worst() / minutes;
       progress.accept(
           "%s: state changes a minute at most %.2f, on average %.2f; healthy lost %d"
-              .formatted(fault.word, worst, counted.mean() / minutes, deaths.count()));
-      readings.add(new Reading("flaps_" + fault.word, worst));
-      readings.add(new Reading("flaps_mean_" + fault.word, counted.mean() / minutes));
-      readings.add(new Reading("in_use_flaps_" + fault.word, counted.worstInUse() / minutes));
-      readings.add(new Reading("healthy_lost_" + fault.word, deaths.count()));
+              .formatted(fault.label, worst, counted.mean() / minutes, deaths.count()));
+      readings.add(new Reading("flaps_" + fault.label, worst));
+      readings.add(new Reading("flaps_mean_" + fault.label, counted.mean() / minutes));
+      readings.add(new Reading("in_use_flaps_" + fault.label, counted.worstInUse() / minutes));
+      readings.add(new Reading("healthy_lost_" + fault.label, deaths.count()));
       flaps = Math.max(flaps, worst);
       lost += deaths.count();
     }
@@ -111,8 +110,8 @@ public final class RapidExperiment implements Experiment {
   }
 
   /**
-   * Changes of state of the faulty (alive, suspect, dead) in the views of the healthy, those with
-   * the lower numbers.
+   * Counts status changes of faulty nodes in the views of healthy nodes. Healthy nodes have the
+   * lower numbers.
    */
   private static final class Flaps implements Population.Watch {
     private final int healthy;
@@ -133,8 +132,9 @@ public final class RapidExperiment implements Experiment {
         return;
       }
       boolean inUse = event instanceof SwimEvent.Joined || event instanceof SwimEvent.Died;
-      boolean doubt = event instanceof SwimEvent.Suspected || event instanceof SwimEvent.Cleared;
-      if (inUse || doubt) {
+      boolean suspicion =
+          event instanceof SwimEvent.Suspected || event instanceof SwimEvent.Cleared;
+      if (inUse || suspicion) {
         changes[observer][subject - healthy]++;
       }
       if (inUse) {
@@ -142,17 +142,17 @@ public final class RapidExperiment implements Experiment {
       }
     }
 
-    /** Of the observer and the faulty node with the most. */
+    /** Returns the highest count of any pair of observer and faulty node. */
     int worst() {
       return worst(changes);
     }
 
-    /** The same, where only being in use or not counts as a state. */
+    /** Like {@link #worst()}, but counts only changes between usable and dead. */
     int worstInUse() {
       return worst(inUseChanges);
     }
 
-    /** Over all observers and all faulty nodes. */
+    /** Returns the mean count over all pairs of observer and faulty node. */
     double mean() {
       double sum = 0;
       long pairs = 0;

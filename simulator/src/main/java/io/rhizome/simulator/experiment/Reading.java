@@ -1,10 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-/**
- * One figure that an experiment found.
- *
- * @param name of it, its unit last
- * @param value as measured
- */
+/** A measured value. The name ends with the unit. */
 public record Reading(String name, double value) {}

@@ -10,8 +10,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Every node that runs changes what it holds once a period, one after another, evenly spread: it
- * loads the model, or unloads it. Each change is one record.
+ * Makes each running node load or unload a model once per period, at evenly spaced times. Each
+ * change publishes one record.
  */
 final class ResidencyLoad {
   private static final Duration PERIOD = Duration.ofMinutes(1);
@@ -27,7 +27,7 @@ final class ResidencyLoad {
     this.population = population;
   }
 
-  /** From now on. */
+  /** Starts the changes. */
   static ResidencyLoad begin(Population population) {
     ResidencyLoad load = new ResidencyLoad(population);
     Duration between = PERIOD.dividedBy(population.running().length);
@@ -35,7 +35,7 @@ final class ResidencyLoad {
     return load;
   }
 
-  /** Nothing changes any more. */
+  /** Stops the changes. */
   void end() {
     ended = true;
   }

@@ -11,31 +11,31 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * All nodes, or half of them, crash at one moment and start again at another, some time later:
- * before anybody noticed, while they are suspected, when they are buried. Ten seconds after that,
- * does anybody still hold one that runs for dead, or one in use whose former life that was?
+ * Crashes all or half of the nodes at once and restarts them together: before the crash is noticed,
+ * while they are suspected, or after they are declared dead. Ten seconds later, counts running
+ * nodes still considered dead and earlier instances still considered usable.
  */
 public final class RestartExperiment implements Experiment {
   private static final Duration GRACE = Duration.ofSeconds(10);
 
-  /** From joined to quiet. */
+  /** The time allowed for the gossip caused by joining to subside. */
   private static final Duration SETTLE = Duration.ofSeconds(30);
 
   private final GossipConfig config;
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param downs how long they are down, a mesh for each
+   * @param nodes the mesh size
+   * @param downs the downtimes to test, each on a new mesh
    */
   public record Plan(int nodes, List<Duration> downs) {
     public Plan {
       downs = List.copyOf(downs);
     }
 
-    /** As required; there is no quicker way to see it. */
+    /** Returns the full plan. There is no quick variant. */
     public static Plan full() {
       return new Plan(
           128,
@@ -47,7 +47,7 @@ public final class RestartExperiment implements Experiment {
     }
   }
 
-  /** An experiment of that plan with that configuration. */
+  /** Creates the experiment. */
   public RestartExperiment(GossipConfig config, Plan plan) {
     this.config = config;
     this.plan = plan;
@@ -97,7 +97,7 @@ public final class RestartExperiment implements Experiment {
     return population;
   }
 
-  /** Pairs in which a running node holds a running one for dead or gone. */
+  /** Counts the pairs in which a running node sees another running node as dead or left. */
   static long staleDeaths(Population population) {
     long count = 0;
     for (int observer : population.running()) {
@@ -111,7 +111,7 @@ public final class RestartExperiment implements Experiment {
     return count;
   }
 
-  /** Pairs in which a running node holds in use what is a former life of another. */
+  /** Counts the pairs in which a running node considers an earlier instance of another usable. */
   static long ghosts(Population population) {
     long count = 0;
     for (int observer : population.running()) {

@@ -7,34 +7,36 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** How fast the simulator itself is with the load of {@link HourExperiment}, all packets sealed. */
+/**
+ * Measures the speed of the simulator under the load of {@link HourExperiment}, with encryption.
+ */
 public final class SpeedExperiment implements Experiment {
   private final GossipConfig config;
   private final Plan plan;
   private final Meter meter;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param loss share of packets lost
-   * @param warmUp before it is measured
-   * @param window of virtual time, over which a speed is taken
-   * @param windows how many; the median is told
+   * @param nodes the mesh size
+   * @param loss the share of packets lost
+   * @param warmUp the time before measuring starts
+   * @param window the virtual time per measurement
+   * @param windows the number of measurements; the median is reported
    */
   public record Plan(int nodes, double loss, Duration warmUp, Duration window, int windows) {
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(1_000, 0.01, Duration.ofMinutes(1), Duration.ofMinutes(1), 5);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(1_000, 0.01, Duration.ofMinutes(1), Duration.ofSeconds(30), 3);
     }
   }
 
-  /** An experiment of that plan with that configuration, on that machine. */
+  /** Creates the experiment. */
   public SpeedExperiment(GossipConfig config, Plan plan, Meter meter) {
     this.config = config;
     this.plan = plan;

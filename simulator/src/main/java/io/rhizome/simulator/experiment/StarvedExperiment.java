@@ -10,27 +10,26 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * Some nodes process their messages late: for a while all that they send and all that reaches them
- * waits, while their timers go on; then all runs for a while, and so on (the interval experiment of
- * "Lifeguard: Local Health Awareness for More Accurate Failure Detection", DSN-W 2018). How often
- * do the healthy bury the healthy, here and with plain SWIM, and does that delay the burial of the
- * really dead?
+ * The interval experiment of "Lifeguard: Local Health Awareness for More Accurate Failure
+ * Detection" (DSN-W 2018). The inbound and outbound packets of some nodes are periodically held
+ * back while their timers keep running. Compares false deaths and crash detection time with plain
+ * SWIM.
  *
- * <p>Goals: counts of (observer, subject) deaths, neither ever starved, over all cells. Both see as
- * many rounds with the same nodes starved at the same moments, through drivers that hold packets
- * back alike.
+ * <p>False deaths are counted per pair of observer and subject, neither of which was starved, over
+ * all cells. Both protocols get the same rounds, starved nodes and timing, and their drivers buffer
+ * packets in the same way.
  *
- * <p>Why the timers go on: a process that stops as a whole harms nobody healthy with plain SWIM
- * either. It says that it suspects before its suspicion can end, and the refutation is everywhere
- * when it declares the death. Who goes on suspecting and burying while nothing goes out says both
- * at once, and those who hear the death first believe it.
+ * <p>Timers keep running because a fully paused process harms no healthy node even with plain SWIM:
+ * it sends a suspicion before that can expire, so the refutation spreads before the death is
+ * declared. A node whose timers run while its output is blocked sends suspicion and death together,
+ * and peers that receive the death first accept it.
  */
 public final class StarvedExperiment implements Experiment {
   private static final int[] STARVED = {1, 4, 8, 16, 32};
   private static final long[] STARVED_MILLIS = {128, 2_000, 16_000, 32_000};
   private static final long[] PAUSE_MILLIS = {64, 1_000, 16_000};
 
-  /** Nodes that are crashed to time it start again after that. */
+  /** The downtime of a node that is crashed to measure detection time. */
   private static final Duration DOWN = Duration.ofSeconds(60);
 
   private final GossipConfig config;
@@ -38,37 +37,40 @@ public final class StarvedExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param cells the cells of C x D x I
-   * @param cellLength of each, at least; whole rounds of starving and running are played
-   * @param crashes by which true detection is timed
+   * @param nodes the mesh size
+   * @param cells the combinations of starved nodes (C), duration (D) and interval (I)
+   * @param cellLength the duration of each cell, rounded up to whole rounds
+   * @param crashes the number of crashes for measuring detection time
    */
   public record Plan(int nodes, List<Cell> cells, Duration cellLength, int crashes) {
     public Plan {
       cells = List.copyOf(cells);
     }
 
-    /** As required. */
+    /** Returns the full plan. */
     public static Plan full() {
       return new Plan(128, cellsOf(1), Duration.ofMinutes(2), 30);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(128, cellsOf(4), Duration.ofMinutes(1), 10);
     }
   }
 
-  /** That many nodes at once are starved for so long, then run for so long. */
+  /**
+   * A parameter combination: {@code starved} nodes stall for {@code starvedFor}, then run for
+   * {@code pause}.
+   */
   public record Cell(int starved, Duration starvedFor, Duration pause) {}
 
   /**
-   * An experiment of that plan.
+   * Creates the experiment.
    *
-   * @param config of our membership
-   * @param baseline of plain SWIM
+   * @param config the settings of Rhizome's protocol
+   * @param baseline the settings of plain SWIM
    */
   public StarvedExperiment(GossipConfig config, PlainConfig baseline, Plan plan) {
     this.config = config;
@@ -124,7 +126,7 @@ public final class StarvedExperiment implements Experiment {
     return starved;
   }
 
-  /** How many rounds last as long as a cell at least. */
+  /** Returns the number of rounds needed to cover the cell length. */
   private int rounds(Cell cell) {
     long round = cell.starvedFor().plus(cell.pause()).toNanos();
     return (int) ((plan.cellLength().toNanos() + round - 1) / round);
@@ -180,12 +182,15 @@ public final class StarvedExperiment implements Experiment {
     return new Detection(Quantiles.median(first), Quantiles.median(each), Quantiles.median(all));
   }
 
-  /** What did not happen within the time that a node is down counts as that time. */
+  /** A crash that is not detected counts as the full downtime. */
   private static double within(double seconds) {
     return Double.isNaN(seconds) ? DOWN.toSeconds() : seconds;
   }
 
-  /** All cells, or one in so many: such that each C and each I comes with each D in turn. */
+  /**
+   * Returns one in {@code oneIn} of the cells, chosen so that the values of C and I rotate over the
+   * values of D.
+   */
   private static List<Cell> cellsOf(int oneIn) {
     List<Cell> cells = new ArrayList<>();
     for (int c = 0; c < STARVED.length; c++) {

@@ -5,36 +5,39 @@ import io.rhizome.simulator.SimNode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Bytes per second that nodes send and receive, from one moment to another. */
+/** Measures the bytes per second that nodes send and receive. */
 final class TrafficMeter {
-  /** A life of less says more about its start than about the node. */
-  private static final double SHORTEST_LIFE_SECONDS = 60;
+  /**
+   * Instances that ran for less time are excluded from the worst rate, as startup dominates their
+   * traffic.
+   */
+  private static final double MIN_UPTIME_SECONDS = 60;
 
   private final Population population;
-  private final Map<SimNode, Life> lives = new LinkedHashMap<>();
+  private final Map<SimNode, Baseline> baselines = new LinkedHashMap<>();
   private double endedBytes;
   private double endedSeconds;
   private double worstEnded;
 
-  private record Life(long bytes, long atNanos) {}
+  private record Baseline(long bytes, long atNanos) {}
 
   /**
-   * What was found.
+   * Traffic rates in bytes per second.
    *
-   * @param mean all bytes over all seconds that nodes ran
-   * @param worst of one life of one node
+   * @param mean the total bytes divided by the total uptime
+   * @param worst the highest rate of any node instance
    */
   record Rates(double mean, double worst) {}
 
-  /** From now on. */
+  /** Starts measuring. */
   TrafficMeter(Population population) {
     this.population = population;
     startAnew();
   }
 
-  /** Forgets what was; from now on. */
+  /** Resets the measurement. */
   void startAnew() {
-    lives.clear();
+    baselines.clear();
     endedBytes = 0;
     endedSeconds = 0;
     worstEnded = 0;
@@ -43,29 +46,29 @@ final class TrafficMeter {
     }
   }
 
-  /** A life began, or begins to count. */
+  /** Starts measuring a node instance. */
   void begins(int number) {
     SimNode node = population.node(number);
-    lives.put(node, new Life(bytes(node), population.nowNanos()));
+    baselines.put(node, new Baseline(bytes(node), population.nowNanos()));
   }
 
-  /** A life ends now; what it cost is kept, the life is not. */
+  /** Adds an instance's traffic to the totals and releases the instance. */
   void ends(int number) {
     SimNode node = population.node(number);
-    Life life = lives.remove(node);
-    if (life != null) {
-      endedBytes += bytes(node) - life.bytes();
-      endedSeconds += seconds(life);
-      worstEnded = Math.max(worstEnded, rate(node, life));
+    Baseline baseline = baselines.remove(node);
+    if (baseline != null) {
+      endedBytes += bytes(node) - baseline.bytes();
+      endedSeconds += seconds(baseline);
+      worstEnded = Math.max(worstEnded, rate(node, baseline));
     }
   }
 
-  /** Up to now. */
+  /** Returns the rates since the last reset. */
   Rates rates() {
     double bytes = endedBytes;
     double seconds = endedSeconds;
     double worst = worstEnded;
-    for (Map.Entry<SimNode, Life> entry : lives.entrySet()) {
+    for (Map.Entry<SimNode, Baseline> entry : baselines.entrySet()) {
       bytes += bytes(entry.getKey()) - entry.getValue().bytes();
       seconds += seconds(entry.getValue());
       worst = Math.max(worst, rate(entry.getKey(), entry.getValue()));
@@ -73,13 +76,13 @@ final class TrafficMeter {
     return new Rates(seconds == 0 ? 0 : bytes / seconds, worst);
   }
 
-  private double rate(SimNode node, Life life) {
-    double seconds = seconds(life);
-    return seconds < SHORTEST_LIFE_SECONDS ? 0 : (bytes(node) - life.bytes()) / seconds;
+  private double rate(SimNode node, Baseline baseline) {
+    double seconds = seconds(baseline);
+    return seconds < MIN_UPTIME_SECONDS ? 0 : (bytes(node) - baseline.bytes()) / seconds;
   }
 
-  private double seconds(Life life) {
-    return (population.nowNanos() - life.atNanos()) / 1e9;
+  private double seconds(Baseline baseline) {
+    return (population.nowNanos() - baseline.atNanos()) / 1e9;
   }
 
   private static long bytes(SimNode node) {

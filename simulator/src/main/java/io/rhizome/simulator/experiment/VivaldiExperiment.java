@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * How well nodes estimate round trips that they never measured: on a clustered matrix that breaks
- * the triangle inequality, every measurement off by 10%; and on the three of serf's own tests. Each
- * node probes one other a second, as the failure detector does, and meets it once a round.
+ * Measures the accuracy of Vivaldi's round-trip estimates. Uses a clustered matrix that violates
+ * the triangle inequality, with 10% measurement noise, and the three topologies of Serf's tests.
+ * Like the failure detector, each node probes one peer per second and every peer once per cycle.
  */
 public final class VivaldiExperiment implements Experiment {
   private static final double JITTER = 0.10;
@@ -27,24 +27,24 @@ public final class VivaldiExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param nodes how many
-   * @param length how long they probe, in virtual time
+   * @param nodes the mesh size
+   * @param length the duration of probing, in virtual time
    */
   public record Plan(int nodes, Duration length) {
-    /** As required; it takes seconds. */
+    /** Returns the full plan, which runs in seconds. */
     public static Plan full() {
       return new Plan(1_000, Duration.ofMinutes(10));
     }
   }
 
   /** Round trips in nanoseconds. */
-  private interface Truth {
+  private interface RttMatrix {
     double between(int one, int other);
   }
 
-  /** An experiment of that plan. */
+  /** Creates the experiment. */
   public VivaldiExperiment(Plan plan) {
     this.plan = plan;
   }
@@ -65,25 +65,26 @@ public final class VivaldiExperiment implements Experiment {
         new Reading("vivaldi_p90", quantile(errors, 0.9)),
         new Reading("vivaldi_violated_share", violations.share()),
         new Reading("vivaldi_violation_excess", violations.medianExcess()),
-        new Reading("vivaldi_within_stated_error", honest(nodes, matrix::nanos)),
-        new Reading("vivaldi_grid", small(seed, VivaldiExperiment::grid)),
-        new Reading("vivaldi_split", small(seed, VivaldiExperiment::split)),
-        new Reading("vivaldi_random", small(seed, VivaldiExperiment::random)));
+        new Reading("vivaldi_within_stated_error", shareWithinError(nodes, matrix::nanos)),
+        new Reading("vivaldi_grid", smallMeshError(seed, VivaldiExperiment::grid)),
+        new Reading("vivaldi_split", smallMeshError(seed, VivaldiExperiment::split)),
+        new Reading("vivaldi_random", smallMeshError(seed, VivaldiExperiment::random)));
   }
 
   /** Rounds of a second in which every node probes the next of a shuffled list of the others. */
-  private static Vivaldi[] learn(int count, Truth truth, int rounds, double jitter, Random random) {
+  private static Vivaldi[] learn(
+      int count, RttMatrix truth, int rounds, double jitter, Random random) {
     Vivaldi[] nodes = new Vivaldi[count];
     NodeId[] ids = new NodeId[count];
-    Rota[] rotas = new Rota[count];
+    ProbeOrder[] orders = new ProbeOrder[count];
     for (int i = 0; i < count; i++) {
       nodes[i] = new Vivaldi(new Random(random.nextLong()));
       ids[i] = NodeId.of(ByteBuffer.allocate(NodeId.BYTES).putInt(i).array());
-      rotas[i] = new Rota(i, count, new Random(random.nextLong()));
+      orders[i] = new ProbeOrder(i, count, new Random(random.nextLong()));
     }
     for (int round = 0; round < rounds; round++) {
       for (int i = 0; i < count; i++) {
-        int peer = rotas[i].next();
+        int peer = orders[i].next();
         double noise = Math.max(0.1, 1 + jitter * random.nextGaussian());
         long rtt = Math.max(1, Math.round(truth.between(i, peer) * noise));
         nodes[i].observe(ids[peer], nodes[peer].coordinate(), rtt);
@@ -92,13 +93,13 @@ public final class VivaldiExperiment implements Experiment {
     return nodes;
   }
 
-  /** Whom a node probes: everybody once, in an order drawn anew each time. */
-  private static final class Rota {
+  /** The probe order of a node: every peer once, reshuffled for each cycle. */
+  private static final class ProbeOrder {
     private final int[] others;
     private final Random random;
     private int left;
 
-    Rota(int self, int count, Random random) {
+    ProbeOrder(int self, int count, Random random) {
       this.random = random;
       this.others = new int[count - 1];
       for (int i = 0; i < others.length; i++) {
@@ -116,7 +117,7 @@ public final class VivaldiExperiment implements Experiment {
     }
   }
 
-  private static List<Double> errors(Vivaldi[] nodes, Truth truth) {
+  private static List<Double> errors(Vivaldi[] nodes, RttMatrix truth) {
     List<Double> errors = new ArrayList<>(nodes.length * nodes.length / 2);
     for (int i = 0; i < nodes.length; i++) {
       for (int j = 0; j < i; j++) {
@@ -129,7 +130,7 @@ public final class VivaldiExperiment implements Experiment {
   }
 
   /** The share of pairs whose true round trip lies within the error that the estimate states. */
-  private static double honest(Vivaldi[] nodes, Truth truth) {
+  private static double shareWithinError(Vivaldi[] nodes, RttMatrix truth) {
     long within = 0;
     long pairs = 0;
     for (int i = 0; i < nodes.length; i++) {
@@ -149,27 +150,27 @@ public final class VivaldiExperiment implements Experiment {
   }
 
   /** Mean relative error, over several seeds, at the size of serf's tests and without noise. */
-  private static double small(long seed, Function<Random, Truth> made) {
+  private static double smallMeshError(long seed, Function<Random, RttMatrix> made) {
     double sum = 0;
     for (int i = 0; i < SMALL_SEEDS; i++) {
       Random random = new Random(seed + i);
-      Truth truth = made.apply(random);
+      RttMatrix truth = made.apply(random);
       List<Double> errors = errors(learn(SMALL_NODES, truth, SMALL_ROUNDS, 0, random), truth);
       sum += errors.stream().mapToDouble(Double::doubleValue).average().orElse(0);
     }
     return sum / SMALL_SEEDS;
   }
 
-  private static Truth grid(Random unused) {
+  private static RttMatrix grid(Random unused) {
     return (i, j) -> 10 * MILLI * StrictMath.hypot(i % 5 - j % 5, i / 5 - j / 5);
   }
 
-  private static Truth split(Random unused) {
+  private static RttMatrix split(Random unused) {
     int half = SMALL_NODES / 2;
     return (i, j) -> (i <= half) == (j <= half) ? MILLI : 11 * MILLI;
   }
 
-  private static Truth random(Random random) {
+  private static RttMatrix random(Random random) {
     double[][] millis = new double[SMALL_NODES][SMALL_NODES];
     for (int i = 0; i < SMALL_NODES; i++) {
       for (int j = 0; j < i; j++) {

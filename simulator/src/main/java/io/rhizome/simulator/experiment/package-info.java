@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What gossip is measured by: meshes of the classes that ship, under virtual time, in the weather
- * that each experiment names. An experiment measures and does not judge: the bars are its caller's.
+ * Experiments that run the production gossip classes under virtual time and injected faults. An
+ * experiment only measures; its caller compares the readings with targets.
  *
  * <p>Start reading at {@link io.rhizome.simulator.experiment.Experiment}, then {@link
- * io.rhizome.simulator.experiment.Population}. May use the simulator and what that may use.
+ * io.rhizome.simulator.experiment.Population}. May depend on the simulator and its dependencies.
  */
 @NullMarked
 package io.rhizome.simulator.experiment;

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What must come to hold once nothing goes wrong any more: all that run see each other alive and in
- * the state that each says of itself, and nobody has anybody else in use.
+ * The liveness condition after all faults have ended: running nodes see each other alive and in
+ * their latest state, and consider no stopped node usable.
  */
 public final class Convergence {
   private Convergence() {}
 
-  /** The first disagreement in order of hosts; empty where the mesh has come together. */
+  /** Returns the first disagreement in host order, or empty if the mesh has converged. */
   public static Optional<String> disagreement(Simulation mesh) {
     List<SimNode> nodes = mesh.nodes();
     List<Member> selves = new ArrayList<>();
@@ -42,11 +42,12 @@ public final class Convergence {
     String who = observer.host() + " sees " + subject.host();
     if (!subject.isRunning()) {
       return status != null && status.usable()
-          ? Optional.of(who + " as " + status + ", which stopped")
+          ? Optional.of(who + " as " + status + ", but it has stopped")
           : Optional.empty();
     }
     if (status != Status.ALIVE) {
-      return Optional.of(who + " as " + (status == null ? "nobody" : status) + ", which runs");
+      return Optional.of(
+          who + " as " + (status == null ? "unknown" : status) + ", but it is running");
     }
     if (observer.incarnationOf(subject.id()) != self.incarnation()) {
       return Optional.of(who + " in an old incarnation");

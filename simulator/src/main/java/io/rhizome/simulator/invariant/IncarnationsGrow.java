@@ -11,26 +11,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In one life of an observer the incarnation that it knows of a member never goes back, until it
- * has forgotten the member.
+ * Checks that the incarnation an observer knows for a member never decreases, unless the observer
+ * restarts or forgets the member.
  */
 final class IncarnationsGrow implements Invariant {
-  /** By observer, then subject. */
+  /** The last seen incarnations, by observer and then subject. */
   private final SortedMap<NodeId, Seen> seen = new TreeMap<>();
 
   private static final class Seen {
-    final SimNode life;
+    final SimNode instance;
     final SortedMap<NodeId, Long> incarnations = new TreeMap<>();
 
-    Seen(SimNode life) {
-      this.life = life;
+    Seen(SimNode instance) {
+      this.instance = instance;
     }
   }
 
   @Override
   public Optional<String> onEvent(Simulation mesh, SimNode observer, SwimEvent event) {
     return event instanceof SwimEvent.OfMember about
-        ? look(observer, seenBy(observer), about.id())
+        ? checkSubject(observer, seenBy(observer), about.id())
         : Optional.empty();
   }
 
@@ -39,7 +39,7 @@ final class IncarnationsGrow implements Invariant {
     for (SimNode observer : mesh.running()) {
       Seen known = seenBy(observer);
       for (SimNode subject : mesh.nodes()) {
-        Optional<String> broken = look(observer, known, subject.id());
+        Optional<String> broken = checkSubject(observer, known, subject.id());
         if (broken.isPresent()) {
           return broken;
         }
@@ -48,7 +48,7 @@ final class IncarnationsGrow implements Invariant {
     return Optional.empty();
   }
 
-  private static Optional<String> look(SimNode observer, Seen known, NodeId subject) {
+  private static Optional<String> checkSubject(SimNode observer, Seen known, NodeId subject) {
     long now = observer.incarnationOf(subject);
     if (now == 0) {
       known.incarnations.remove(subject);
@@ -65,7 +65,7 @@ final class IncarnationsGrow implements Invariant {
 
   private Seen seenBy(SimNode observer) {
     Seen known = seen.get(observer.id());
-    if (known == null || known.life != observer) {
+    if (known == null || known.instance != observer) {
       known = new Seen(observer);
       seen.put(observer.id(), known);
     }

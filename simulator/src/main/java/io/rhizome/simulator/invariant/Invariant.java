@@ -6,19 +6,19 @@ import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import java.util.Optional;
 
-/** Something that holds at every moment. One instance per simulation. */
+/** A safety property that must hold at all times. Each simulation needs its own instance. */
 public interface Invariant {
   /**
-   * Looks at what a node just noticed, at a cost that does not grow with the mesh.
+   * Checks a single event, at a cost independent of the mesh size.
    *
-   * @return what is wrong, if anything
+   * @return the violation, if any
    */
   Optional<String> onEvent(Simulation mesh, SimNode observer, SwimEvent event);
 
   /**
-   * Looks at everything.
+   * Checks the whole mesh.
    *
-   * @return what is wrong, if anything
+   * @return the violation, if any
    */
   Optional<String> check(Simulation mesh);
 }

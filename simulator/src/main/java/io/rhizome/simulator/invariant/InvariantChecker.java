@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Holds a simulation to its invariants: after every event in part, every virtual second in full.
- * What breaks ends the run with an {@link InvariantViolation}, thrown by {@link Simulation#run}.
+ * Checks invariants incrementally after each event and fully every virtual second. A violation
+ * makes {@link Simulation#run} throw an {@link InvariantViolation}.
  */
 public final class InvariantChecker {
   private static final Duration FULL_CHECK = Duration.ofSeconds(1);
@@ -34,25 +34,25 @@ public final class InvariantChecker {
     mesh.after(FULL_CHECK, checker::checkAll);
   }
 
-  /** What every membership keeps, whatever goes wrong. */
+  /** Returns the invariants of the membership protocol, which hold under any faults. */
   public static List<Invariant> membership() {
     return List.of(new IncarnationsGrow(), new NoResurrection());
   }
 
   private void onEvent(SimNode observer, SwimEvent event) {
     for (Invariant invariant : invariants) {
-      demand(invariant.onEvent(mesh, observer, event));
+      failIfPresent(invariant.onEvent(mesh, observer, event));
     }
   }
 
   private void checkAll() {
     for (Invariant invariant : invariants) {
-      demand(invariant.check(mesh));
+      failIfPresent(invariant.check(mesh));
     }
     mesh.after(FULL_CHECK, this::checkAll);
   }
 
-  private void demand(Optional<String> broken) {
+  private void failIfPresent(Optional<String> broken) {
     if (broken.isPresent()) {
       throw new InvariantViolation(broken.get(), mesh.nowNanos(), origin);
     }

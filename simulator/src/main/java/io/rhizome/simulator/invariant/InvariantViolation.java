@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.invariant;
 
-/** Something that must hold did not; the message says what, when, and how to see it again. */
+/** A failed check. The message has the violation, its time and the command that replays the run. */
 public final class InvariantViolation extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final long seed;
 
-  /** What broke, at that moment of virtual time. */
+  /** Creates a violation at the given virtual time. */
   public InvariantViolation(String what, long atNanos, Origin origin) {
     super(
-        "at %.3f s: %s (seed %d, commit %s; again with: %s)"
+        "at %.3f s: %s (seed %d, commit %s; replay with: %s)"
             .formatted(atNanos / 1e9, what, origin.seed(), origin.commit(), origin.replay()));
     this.seed = origin.seed();
   }
@@ -21,14 +21,14 @@ public final class InvariantViolation extends RuntimeException {
   }
 
   /**
-   * What it takes to see a run again.
+   * The inputs needed to replay a run.
    *
    * @param file the scenario
-   * @param seed of the run
-   * @param commit of the code; {@code unknown} where the build does not tell
+   * @param seed the random seed
+   * @param commit the commit of the build, or {@code unknown}
    */
   public record Origin(String file, long seed, String commit) {
-    /** The command. */
+    /** Returns the command that replays the run. */
     public String replay() {
       return "rhizome sim run " + file + " --seeds " + seed;
     }

@@ -12,29 +12,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is gone stays gone. Who saw a member say goodbye never has it in use again unless it was
- * started anew; and nobody takes in a member that stopped more than two minutes ago, which is
- * longer than any of the living may hold what is stale in good faith.
+ * Checks that stopped members do not reappear. A node that saw a member leave must not consider it
+ * usable again unless it restarted. No node may add a member that stopped more than two minutes
+ * ago, which is longer than stale state may legitimately survive.
  */
 final class NoResurrection implements Invariant {
   private static final long GRACE_NANOS = 120_000_000_000L;
 
-  /** By observer, then who said goodbye: when it was heard. */
-  private final SortedMap<NodeId, Goodbyes> heard = new TreeMap<>();
+  /** The times at which leaves were observed, by observer and then member. */
+  private final SortedMap<NodeId, Departures> departures = new TreeMap<>();
 
-  private static final class Goodbyes {
-    final SimNode life;
+  private static final class Departures {
+    final SimNode instance;
     final SortedMap<NodeId, Long> atNanos = new TreeMap<>();
 
-    Goodbyes(SimNode life) {
-      this.life = life;
+    Departures(SimNode instance) {
+      this.instance = instance;
     }
   }
 
   @Override
   public Optional<String> onEvent(Simulation mesh, SimNode observer, SwimEvent event) {
     if (event instanceof SwimEvent.Departed departed) {
-      goodbyes(observer).atNanos.put(departed.id(), mesh.nowNanos());
+      departuresSeenBy(observer).atNanos.put(departed.id(), mesh.nowNanos());
     } else if (event instanceof SwimEvent.Joined joined) {
       return onJoined(mesh, observer, joined.id());
     }
@@ -44,18 +44,18 @@ final class NoResurrection implements Invariant {
   private Optional<String> onJoined(Simulation mesh, SimNode observer, NodeId id) {
     SimNode subject = mesh.node(id).orElse(null);
     if (subject == null) {
-      return Optional.of(observer.host() + " took in a member that never was: " + id);
+      return Optional.of(observer.host() + " added a member that never existed: " + id);
     }
     if (!subject.isRunning() && mesh.nowNanos() - subject.stoppedNanos() > GRACE_NANOS) {
       return Optional.of(
-          "%s took in %s, which stopped %.1f s before"
+          "%s added %s, which stopped %.1f s before"
               .formatted(
                   observer.host(),
                   subject.host(),
                   (mesh.nowNanos() - subject.stoppedNanos()) / 1e9));
     }
-    @Nullable Long goodbye = goodbyes(observer).atNanos.remove(id);
-    if (goodbye != null && subject.startedNanos() < goodbye) {
+    @Nullable Long departure = departuresSeenBy(observer).atNanos.remove(id);
+    if (departure != null && subject.startedNanos() < departure) {
       return returned(observer, subject);
     }
     return Optional.empty();
@@ -64,11 +64,11 @@ final class NoResurrection implements Invariant {
   @Override
   public Optional<String> check(Simulation mesh) {
     for (SimNode observer : mesh.running()) {
-      Goodbyes known = goodbyes(observer);
-      for (var goodbye : known.atNanos.entrySet()) {
-        SimNode subject = mesh.node(goodbye.getKey()).orElseThrow();
+      Departures known = departuresSeenBy(observer);
+      for (var departure : known.atNanos.entrySet()) {
+        SimNode subject = mesh.node(departure.getKey()).orElseThrow();
         Status status = observer.statusOf(subject);
-        if (status != null && status.usable() && subject.startedNanos() < goodbye.getValue()) {
+        if (status != null && status.usable() && subject.startedNanos() < departure.getValue()) {
           return returned(observer, subject);
         }
       }
@@ -77,15 +77,14 @@ final class NoResurrection implements Invariant {
   }
 
   private static Optional<String> returned(SimNode observer, SimNode subject) {
-    return Optional.of(
-        observer.host() + " has " + subject.host() + " in use again after its goodbye");
+    return Optional.of(observer.host() + " considers " + subject.host() + " usable after it left");
   }
 
-  private Goodbyes goodbyes(SimNode observer) {
-    Goodbyes known = heard.get(observer.id());
-    if (known == null || known.life != observer) {
-      known = new Goodbyes(observer);
-      heard.put(observer.id(), known);
+  private Departures departuresSeenBy(SimNode observer) {
+    Departures known = departures.get(observer.id());
+    if (known == null || known.instance != observer) {
+      known = new Departures(observer);
+      departures.put(observer.id(), known);
     }
     return known;
   }

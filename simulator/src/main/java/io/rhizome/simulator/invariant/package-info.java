@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What must hold in every simulated mesh, whatever goes wrong, and what must hold once nothing goes
- * wrong any more. May use the simulator and the value types of gossip.
+ * The safety and liveness properties of a simulated mesh. May depend on the simulator and gossip's
+ * value types.
  *
  * <p>Start reading at {@link io.rhizome.simulator.invariant.InvariantChecker}.
  */

@@ -15,9 +15,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All know the truth: all nodes with workers hold the model, all are well, within reach, and where
- * they are said to stand. That a node has loaded it, where it had it on disk only, others know once
- * they hear of it.
+ * Gives every node a correct view: all nodes with workers hold the model, and all nodes are
+ * healthy, reachable and in their configured region. Only the announcement that a cold holder has
+ * loaded the model arrives with a delay.
  */
 final class AccurateKnowledge implements NodeKnowledge {
   private static final long VERSION = 1;
@@ -26,7 +26,7 @@ final class AccurateKnowledge implements NodeKnowledge {
   private final List<Place> places = new ArrayList<>();
   private final RouteRules rules;
 
-  /** Of which nodes each observer knows that they have loaded it. */
+  /** The nodes known to have loaded the model, by observer. */
   private final List<BitSet> loaded = new ArrayList<>();
 
   private final Map<BitSet, Holders> known = new LinkedHashMap<>();
@@ -44,18 +44,18 @@ final class AccurateKnowledge implements NodeKnowledge {
     }
   }
 
-  /** Those who know the same share one index. */
+  /** Updates an observer's holder index. Observers with equal knowledge share one index. */
   private void renew(int observer) {
     BitSet now = loaded.get(observer);
     Holders same = known.get(now);
     if (same == null) {
-      same = made(now);
+      same = buildHolders(now);
       known.put((BitSet) now.clone(), same);
     }
     holders[observer] = same;
   }
 
-  private Holders made(BitSet loadedSince) {
+  private Holders buildHolders(BitSet loadedSince) {
     List<NodeId> warm = new ArrayList<>();
     List<NodeId> cold = new ArrayList<>();
     for (int i = 0; i < holders.length; i++) {

@@ -4,17 +4,18 @@ package io.rhizome.simulator.routing;
 import java.util.SplittableRandom;
 
 /**
- * Others' work on a node's machine: takes a random share of it, another after exponential times.
+ * Background load that takes a random share of a node's machine. The share changes at exponentially
+ * distributed intervals.
  *
- * @param minShare the least that it takes
- * @param maxShare the most, below 1
- * @param meanNanos for how long on average; 0 for no antagonist
+ * @param minShare the minimum share
+ * @param maxShare the maximum share, below 1
+ * @param meanNanos the mean interval; 0 for no background load
  */
 public record Antagonist(double minShare, double maxShare, long meanNanos) {
-  /** Nobody. */
+  /** No background load. */
   public static final Antagonist NONE = new Antagonist(0, 0, 0);
 
-  /** What it leaves on average. */
+  /** Returns the mean share of the machine that is left to the node. */
   public double meanLeft() {
     return 1 - (minShare + maxShare) / 2;
   }

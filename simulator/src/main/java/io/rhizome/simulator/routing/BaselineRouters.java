@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The built-in routers beside hot_cold, each with the parameters that are tried of it. */
+/** The built-in routers other than hot_cold, with the parameter grids used to tune them. */
 final class BaselineRouters {
   private BaselineRouters() {}
 
-  /** By name; each list begins with the defaults. */
+  /** Returns the grids by router name. Each starts with the defaults. */
   static SortedMap<String, List<RoutingPolicy>> grids() {
     SortedMap<String, List<RoutingPolicy>> grids = new TreeMap<>();
     for (String plain : List.of("random", "round_robin", "weighted", "power_of_two")) {

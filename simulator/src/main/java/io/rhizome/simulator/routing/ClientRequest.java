@@ -4,14 +4,14 @@ package io.rhizome.simulator.routing;
 import io.rhizome.scheduler.Request;
 
 /**
- * One request of a client.
+ * A simulated client request.
  *
- * @param number in the order of arrival, from 0
- * @param entry the number of the node that it enters at
- * @param request what is asked
- * @param arrivedNanos when
- * @param deadlineNanos when the client stops waiting
- * @param workNanos how long it runs on an undisturbed worker of speed 1, wherever that is
+ * @param number the sequence number in arrival order, from 0
+ * @param entry the number of the entry node
+ * @param request the request as routers see it
+ * @param arrivedNanos the arrival time
+ * @param deadlineNanos the time at which the client stops waiting
+ * @param workNanos the service time on an undisturbed worker of speed 1
  */
 public record ClientRequest(
     long number,

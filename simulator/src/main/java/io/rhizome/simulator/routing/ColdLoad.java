@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whether a node has the model loaded; else the first request that needs it here has it loaded, and
- * all wait for that one load, which goes on where nobody waits any more.
+ * Loads the model on demand at one node. The first request starts the load and later ones wait for
+ * it. The load continues even if all requests stop waiting.
  */
 final class ColdLoad {
-  /** How many may wait, as in a daemon. */
+  /** The maximum number of waiting requests, as in the daemon. */
   static final int MAX_WAITING = 1_024;
 
   private final RoutedNode node;
@@ -18,7 +18,6 @@ final class ColdLoad {
   private boolean loaded;
   private boolean loading;
 
-  /** That of that node, which has it loaded from the start or on disk only. */
   ColdLoad(RoutedNode node, boolean loaded) {
     this.node = node;
     this.loaded = loaded;
@@ -28,7 +27,7 @@ final class ColdLoad {
     return loaded;
   }
 
-  /** Runs that once the model is loaded, for which it is loaded if it is not. */
+  /** Offers the run once the model is loaded, and starts the load if necessary. */
   void await(SimulatedRun run) {
     if (loaded) {
       node.offer(run);
@@ -40,7 +39,7 @@ final class ColdLoad {
     }
   }
 
-  /** That one does not wait any more; says whether it did. */
+  /** Removes a waiting run. Returns false if it was not waiting. */
   boolean leave(SimulatedRun run) {
     return waiting.remove(run);
   }
@@ -50,7 +49,7 @@ final class ColdLoad {
       return;
     }
     loading = true;
-    node.mesh.watch().onLoad(node.number);
+    node.mesh.observer().onLoad(node.number);
     long due = node.now() + node.mesh.setup().loadNanos();
     node.mesh.queue().at(due, () -> node.act(this::ended));
   }
@@ -66,7 +65,7 @@ final class ColdLoad {
     runs.forEach(node::offer);
   }
 
-  /** Its node's process ended. */
+  /** Drops all waiting runs when the node is killed. */
   void clear() {
     waiting.clear();
   }

@@ -5,10 +5,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients ask that know nothing of each other: requests come at random moments, at random
- * entries, and take an exponential or always the same time to run. All of it is drawn in one order
- * whatever becomes of the requests, so that routers that are compared, and real nodes and simulated
- * ones, meet the same. Single-threaded.
+ * Generates an open-loop workload: Poisson arrivals at random entry nodes, with exponential or
+ * constant service times. The sequence does not depend on the outcome of requests, so all routers
+ * get the same workload, on real and on simulated nodes. Not thread-safe.
  */
 public final class Demand {
   private final RequestGenerator.Plan plan;
@@ -21,20 +20,20 @@ public final class Demand {
   private double atNanos;
 
   /**
-   * One request.
+   * A generated request.
    *
-   * @param number in the order of arrival, from 0
-   * @param entry the number of the node that it enters at
-   * @param atNanos when
-   * @param workNanos how long it runs on an undisturbed worker of speed 1
+   * @param number the sequence number in arrival order, from 0
+   * @param entry the number of the entry node
+   * @param atNanos the arrival time
+   * @param workNanos the service time on an undisturbed worker of speed 1
    */
   public record Item(long number, int entry, long atNanos, double workNanos) {}
 
   /**
-   * Those of that plan.
+   * Creates the workload for a plan.
    *
-   * @param serviceNanos mean run time
-   * @param fromNanos none comes before that
+   * @param serviceNanos the mean service time
+   * @param fromNanos the earliest arrival time
    */
   public Demand(long seed, RequestGenerator.Plan plan, long serviceNanos, long fromNanos) {
     RandomStreams streams = new RandomStreams(seed);
@@ -50,7 +49,7 @@ public final class Demand {
     this.atNanos = fromNanos;
   }
 
-  /** The next one; null where no more come. */
+  /** Returns the next request, or null at the end of the workload. */
   public @Nullable Item next() {
     double perSecond = plan.perSecond().at(Math.round(atNanos));
     atNanos += RandomStreams.exponential(gaps) * 1e9 / perSecond;

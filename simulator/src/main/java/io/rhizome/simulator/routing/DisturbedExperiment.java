@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * How long the slowest hundredth takes where servers differ and are disturbed, by hot_cold, by one
- * that knows all, and by every other built-in router, each with the parameters that suit it best.
+ * Compares p99 latency on heterogeneous servers with background load, for hot_cold, the omniscient
+ * router and every other built-in router with its best parameters.
  *
- * <p>Every server is an entry too, as every node is a door. Rivals are tuned with other seeds than
- * they are measured with. Failed requests count as slowest.
+ * <p>Every server is also an entry node. Baselines are tuned and measured with different seeds.
+ * Failed requests count as infinitely slow.
  */
 public final class DisturbedExperiment implements Experiment {
   static final String HOT_COLD = "hot_cold";
@@ -25,24 +25,24 @@ public final class DisturbedExperiment implements Experiment {
   private static final double P99 = 0.99;
   private static final double PER_MILLI = 1e6;
 
-  /** Tuning must not see the seeds that count. */
+  /** The offset that separates tuning seeds from measurement seeds. */
   private static final long TUNING_SEED = 1_000_000;
 
   private final Plan plan;
 
   /**
-   * What is run.
+   * The parameters of the experiment.
    *
-   * @param percent load in percent of the mean effective capacity
-   * @param servers half of them half as fast
-   * @param workers of each
-   * @param serviceMillis mean run time on an undisturbed fast worker; exponential
-   * @param disturbance what others take of each
-   * @param rttMicros between any two
-   * @param warmUpSeconds before anything counts
-   * @param tunedSeconds that count while parameters are chosen, with one seed
-   * @param countedSeconds that count
-   * @param seeds how many
+   * @param percent the load in percent of the mean effective capacity
+   * @param servers the number of servers; half of them run at half speed
+   * @param workers the workers per server
+   * @param serviceMillis the mean of the exponential service time on an undisturbed fast worker
+   * @param disturbance the background load on each server
+   * @param rttMicros the round trip between any two servers
+   * @param warmUpSeconds the time before measuring starts
+   * @param tunedSeconds the measured duration of a tuning run, which uses one seed
+   * @param countedSeconds the measured duration of a final run
+   * @param seeds the number of seeds
    */
   public record Plan(
       int percent,
@@ -55,12 +55,12 @@ public final class DisturbedExperiment implements Experiment {
       int tunedSeconds,
       int countedSeconds,
       int seeds) {
-    /** At that load. */
+    /** Returns the full plan for a load level. */
     public static Plan full(int percent) {
       return new Plan(percent, 100, 4, 100, disturbed(), 500, 20, 20, 60, 6);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick(int percent) {
       return new Plan(percent, 100, 4, 100, disturbed(), 500, 20, 4, 12, 2);
     }
@@ -70,7 +70,7 @@ public final class DisturbedExperiment implements Experiment {
     }
   }
 
-  /** Of that plan. */
+  /** Creates the experiment. */
   public DisturbedExperiment(Plan plan) {
     this.plan = plan;
   }
@@ -179,7 +179,7 @@ public final class DisturbedExperiment implements Experiment {
     return readings;
   }
 
-  /** Seed by seed, as all met the same requests. */
+  /** Computes ratios paired by seed, since equal seeds give equal workloads. */
   private static Interval ratio(List<Double> own, List<Double> others) {
     List<Double> ratios = new ArrayList<>();
     for (int i = 0; i < own.size(); i++) {

@@ -15,9 +15,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A mesh in which each node believes something else: about who holds what, who is there, who
- * reaches whom and through whom. Only what policy says is the same everywhere, and where nodes
- * stand, save that some do not know it of some.
+ * Gives each node a different random view of holders, members, reachability and relays. Policy and
+ * node locations are consistent, although some locations are unknown to some nodes.
  */
 final class InconsistentKnowledge implements NodeKnowledge {
   static final int TENANTS = 6;
@@ -74,7 +73,7 @@ final class InconsistentKnowledge implements NodeKnowledge {
     return new RouteRules(zones, tiers, random.nextInt(3) == 0 ? random.nextInt(LEVELS) : 0);
   }
 
-  /** From now on that node believes something else. */
+  /** Draws a new view for the observer. */
   void renew(int observer) {
     SortedMap<Long, List<NodeId>> held = new TreeMap<>();
     for (int node = 0; node < nodes; node++) {
@@ -100,7 +99,7 @@ final class InconsistentKnowledge implements NodeKnowledge {
     };
   }
 
-  /** Where that node stands in truth. */
+  /** Returns the true location of a node. */
   Place place(int node) {
     return places[node];
   }

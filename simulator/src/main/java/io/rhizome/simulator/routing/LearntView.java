@@ -9,15 +9,15 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import java.util.Optional;
 
-/** What one node has from gossip and policy, and what requests have taught it, at one moment. */
+/** A node's view at one instant, combining gossip, policy and feedback from earlier requests. */
 final class LearntView implements ClusterView {
   private final RoutedNode node;
-  private final NodeKnowledge beliefs;
+  private final NodeKnowledge knowledge;
   private final long nowNanos;
 
   LearntView(RoutedNode node) {
     this.node = node;
-    this.beliefs = node.mesh.beliefs();
+    this.knowledge = node.mesh.knowledge();
     this.nowNanos = node.now();
   }
 
@@ -33,16 +33,16 @@ final class LearntView implements ClusterView {
 
   @Override
   public Holders holders(String model) {
-    return beliefs.holders(node.number, model);
+    return knowledge.holders(node.number, model);
   }
 
   @Override
   public Optional<NodeView> node(NodeId id) {
     int number = RoutingMesh.number(id);
     if (number == node.number) {
-      return Optional.of(NodeView.here(id, node.load(), beliefs.place(number, number)));
+      return Optional.of(NodeView.here(id, node.load(), knowledge.place(number, number)));
     }
-    return beliefs.uses(node.number, number) ? Optional.of(peer(id, number)) : Optional.empty();
+    return knowledge.uses(node.number, number) ? Optional.of(peer(id, number)) : Optional.empty();
   }
 
   private NodeView peer(NodeId id, int number) {
@@ -50,10 +50,10 @@ final class LearntView implements ClusterView {
         nowNanos,
         NodeView.unheard(
             id,
-            beliefs.suspects(node.number, number),
-            beliefs.reachability(node.number, number),
+            knowledge.suspects(node.number, number),
+            knowledge.reachability(node.number, number),
             node.mesh.setup().rtt().nanos(node.number, number),
-            beliefs.place(node.number, number)));
+            knowledge.place(node.number, number)));
   }
 
   @Override
@@ -63,6 +63,6 @@ final class LearntView implements ClusterView {
 
   @Override
   public RouteRules rules(Request request) {
-    return beliefs.rules(request);
+    return knowledge.rules(request);
   }
 }

@@ -10,7 +10,10 @@ import io.rhizome.scheduler.Router;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Whoever has the least in flight of all, ties by chance: what not to do with old knowledge. */
+/**
+ * Picks the node with the fewest requests in flight and breaks ties randomly. Demonstrates herding
+ * on stale load data.
+ */
 public final class LeastLoaded implements Router {
   @Override
   public String name() {

@@ -12,8 +12,8 @@ import io.rhizome.scheduler.RouteRules;
 import java.util.Optional;
 
 /**
- * Shows the loads of all to all, renewed every so often: the periodic update model of M.
- * Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
+ * A periodically refreshed snapshot of all loads, visible to all nodes. Implements the periodic
+ * update model of M. Mitzenmacher, "How Useful Is Old Information?", IEEE TPDS 11(1), 2000.
  */
 final class LoadBoard {
   private final RoutingMesh mesh;
@@ -21,9 +21,9 @@ final class LoadBoard {
   private final Load[] loads;
 
   /**
-   * A board.
+   * Creates a board.
    *
-   * @param periodNanos how often it is renewed; 0 for at every look
+   * @param periodNanos the refresh period; 0 for always current
    */
   LoadBoard(RoutingMesh mesh, long periodNanos) {
     this.mesh = mesh;
@@ -40,7 +40,7 @@ final class LoadBoard {
     }
   }
 
-  /** As a node sees it now. */
+  /** Returns a node's current view of the board. */
   ClusterView view(RoutedNode node) {
     return new BoardView(node.id, mesh.time().nowNanos());
   }
@@ -66,7 +66,7 @@ final class LoadBoard {
 
     @Override
     public Holders holders(String model) {
-      return mesh.beliefs().holders(RoutingMesh.number(self), model);
+      return mesh.knowledge().holders(RoutingMesh.number(self), model);
     }
 
     @Override

@@ -4,18 +4,18 @@ package io.rhizome.simulator.routing;
 import java.util.SplittableRandom;
 
 /**
- * Least loaded by a periodic board, derived apart from the simulator: a uniformized Markov chain of
- * queue lengths, whose mean gives the mean time in system by Little's law. Shares no code with it
- * but the source of randomness.
+ * An independent model of least-loaded routing with a periodic load board, used to cross-check the
+ * simulator. A uniformized Markov chain gives the mean queue length, and Little's law the mean time
+ * in system. Shares only the source of randomness with the simulator.
  */
 final class LoadBoardChain {
   private LoadBoardChain() {}
 
   /**
-   * Mean time in system, in mean run times.
+   * Returns the mean time in system, in mean service times.
    *
-   * @param rho load of each server
-   * @param age how often the board is renewed, in mean run times; 0 for always true
+   * @param rho the utilization of each server
+   * @param age the board's refresh period in mean service times; 0 for always current
    */
   static double meanTime(
       SplittableRandom random, int servers, double rho, double age, double warmUp, double counted) {
@@ -56,7 +56,7 @@ final class LoadBoardChain {
     return area / counted / (rho * servers);
   }
 
-  /** Puts those of the least value in front; says how many. */
+  /** Writes the indexes of the minimum values to {@code least} and returns their count. */
   private static int leastOf(int[] values, int[] least) {
     int count = 0;
     int min = Integer.MAX_VALUE;

@@ -7,39 +7,44 @@ import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 
-/** What each node has from gossip and policy, be it true or not. Nodes go by their numbers. */
+/**
+ * The information, possibly wrong, that each node has from gossip and policy. Nodes are identified
+ * by number.
+ */
 public interface NodeKnowledge {
-  /** Who holds that model, as that node thinks. */
+  /** Returns the holders of a model in the observer's view. */
   Holders holders(int observer, String model);
 
-  /** Whether it takes that node for a member that may be used. */
+  /** Returns true if the observer considers the node a usable member. */
   default boolean uses(int observer, int node) {
     return true;
   }
 
-  /** Whether it suspects it. */
+  /** Returns true if the observer suspects the node. */
   default boolean suspects(int observer, int node) {
     return false;
   }
 
-  /** How it thinks to reach it. */
+  /** Returns the node's reachability in the observer's view. */
   default Reachability reachability(int observer, int node) {
     return Reachability.DIRECT;
   }
 
-  /** Where it thinks that it stands. */
+  /** Returns the node's location in the observer's view. */
   default Place place(int observer, int node) {
     return Place.UNKNOWN;
   }
 
-  /** What policy says of such a request. */
+  /** Returns the policy rules for a request. */
   default RouteRules rules(Request request) {
     return RouteRules.NONE;
   }
 
-  /** That node started, with what lies on its disk. */
+  /** Called when a node starts or restarts. */
   default void onStarted(int node) {}
 
-  /** That observer, which may be the node itself, hears that it has loaded the model. */
+  /**
+   * Called when the observer, possibly the node itself, learns that the node has loaded the model.
+   */
   default void onLoaded(int observer, int node) {}
 }

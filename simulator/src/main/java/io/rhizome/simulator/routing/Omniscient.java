@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * What no router can be: it sees, without delay, what every node has, what is on the way there, how
- * much is left of each run and how fast the node is at present, and takes the node where a request
- * of mean run time would end first, the way there and back included.
+ * An oracle that no real router can match. It sees every node's queue, requests in transit,
+ * remaining work and current speed without delay. It picks the node on which a request of mean
+ * service time would finish first, including the round trip.
  */
 public final class Omniscient implements Router {
   private final RoutingMesh mesh;
 
-  /** One that sees that mesh. */
+  /** Creates an oracle for the mesh. */
   public Omniscient(RoutingMesh mesh) {
     this.mesh = mesh;
   }
@@ -59,7 +59,7 @@ public final class Omniscient implements Router {
     return rest >= enough ? rest : rest + waitNanos(node, workers);
   }
 
-  /** How long until a worker would be free for one more. */
+  /** Returns the time until a worker would be free for another request. */
   private static double waitNanos(RoutedNode node, Workers workers) {
     List<WorkerTask> running = workers.running();
     int ahead = node.expected.size();
@@ -77,7 +77,7 @@ public final class Omniscient implements Router {
     return free[0];
   }
 
-  /** Replaces the least by that. */
+  /** Replaces the smallest element and keeps the array sorted. */
   private static void put(double[] sorted, double value) {
     int i = 1;
     while (i < sorted.length && sorted[i] < value) {

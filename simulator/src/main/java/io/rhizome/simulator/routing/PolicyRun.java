@@ -2,16 +2,16 @@
 package io.rhizome.simulator.routing;
 
 /**
- * What became of the requests of one seed by one policy.
+ * The result of one policy with one seed.
  *
- * @param policy as it was asked for
- * @param seed of all that was drawn
- * @param requests that counted
- * @param failed those of them without an answer
- * @param meanMillis mean latency of the answered
- * @param p50Millis median latency of all, those that failed counting as endless
- * @param p99Millis 99th percentile likewise; infinite where more than a hundredth failed
- * @param hash of which request ended when: alike where two runs were
+ * @param policy the policy as the user wrote it
+ * @param seed the random seed
+ * @param requests the number of measured requests
+ * @param failed the number of measured requests that failed
+ * @param meanMillis the mean latency of successful requests
+ * @param p50Millis the median latency, counting failures as infinite
+ * @param p99Millis the 99th percentile; infinite if more than 1% failed
+ * @param hash a hash of all completion times, equal for identical runs
  */
 public record PolicyRun(
     String policy,
@@ -26,7 +26,7 @@ public record PolicyRun(
   private static final double P50 = 0.5;
   private static final double P99 = 0.99;
 
-  /** What that found. */
+  /** Summarizes the statistics of a run. */
   public static PolicyRun of(String policy, long seed, RequestStatistics found) {
     return new PolicyRun(
         policy,
@@ -39,7 +39,7 @@ public record PolicyRun(
         found.hash());
   }
 
-  /** How many failed, of a hundred. */
+  /** Returns the percentage of failed requests. */
   public double failedPercent() {
     return requests == 0 ? 0 : 100.0 * failed / requests;
   }

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * One policy over all seeds, and against the first one seed by seed: as both met the same requests,
- * run times and disturbances, what these do to both is in neither difference.
+ * The results of a policy over all seeds, and its differences from the first policy. Differences
+ * are paired by seed, which cancels the variation in requests, service times and background load.
  *
- * @param policy as it was asked for
- * @param p50Millis median latency
- * @param p99Millis 99th percentile
- * @param failedPercent how many failed, of a hundred
- * @param p50Beyond by how much the median is above the first one's, in milliseconds
- * @param p99Beyond by how much the 99th percentile is above the first one's, in milliseconds
+ * @param policy the policy as the user wrote it
+ * @param p50Millis the median latency
+ * @param p99Millis the 99th percentile
+ * @param failedPercent the percentage of failed requests
+ * @param p50Beyond the median minus that of the first policy, in milliseconds
+ * @param p99Beyond the 99th percentile minus that of the first policy, in milliseconds
  */
 public record PolicySummary(
     String policy,
@@ -24,11 +24,11 @@ public record PolicySummary(
     Interval p50Beyond,
     Interval p99Beyond) {
   /**
-   * Of these runs.
+   * Summarizes the runs of a policy.
    *
-   * @param first those of the policy that others are compared with
-   * @param own those of this policy, by the same seeds in the same order
-   * @throws IllegalArgumentException where they are not
+   * @param first the runs of the reference policy
+   * @param own the runs of this policy
+   * @throws IllegalArgumentException unless both have the same seeds in the same order
    */
   public static PolicySummary of(List<PolicyRun> first, List<PolicyRun> own) {
     if (!seeds(first).equals(seeds(own)) || own.isEmpty()) {

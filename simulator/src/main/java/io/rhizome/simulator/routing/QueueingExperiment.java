@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Is the simulator believable? Mean times in system, in mean run times, against what is known of
- * them: M/M/1 and M/M/c by formula, choices by boards of different ages by computed values.
+ * Validates the simulator against queueing theory. Compares the mean time in system, in mean
+ * service times, with the M/M/1 and M/M/c formulas and with computed values for stale load boards.
  *
- * <p>One entry with all knowledge; nodes that take all that comes, in line; no way between them.
+ * <p>There is one entry node, which sees the board. Servers have unbounded FIFO queues, and the
+ * network has no delay.
  */
 public final class QueueingExperiment implements Experiment {
   private static final double RHO = 0.9;
@@ -21,10 +22,9 @@ public final class QueueingExperiment implements Experiment {
   private static final Request REQUEST = Request.entering("m", 0, 1).once();
 
   /**
-   * Mean time in system by random choice and by two choices, for boards of age 0, 10, 20 and 40
-   * mean run times: 100 servers, each loaded to 0.9. Random is M/M/1 whatever the board says; two
-   * choices as computed for anchors.md, which agrees with M. Mitzenmacher, "How Useful Is Old
-   * Information?", IEEE TPDS 11(1), 2000.
+   * The board ages in mean service times, followed by the reference mean times in system for two
+   * choices among 100 servers at utilization 0.9. The computed values agree with M. Mitzenmacher,
+   * "How Useful Is Old Information?", IEEE TPDS 11(1), 2000. Random choice is M/M/1 at any age.
    */
   private static final int[] AGES = {0, 10, 20, 40};
 
@@ -33,26 +33,26 @@ public final class QueueingExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param servers that choices are among
-   * @param warmUp mean run times before anything is counted
-   * @param counted mean run times counted, for each seed
-   * @param seeds how many
+   * @param servers the number of servers
+   * @param warmUp the warm-up duration, in mean service times
+   * @param counted the measured duration per seed, in mean service times
+   * @param seeds the number of seeds
    */
   public record Plan(int servers, int warmUp, int counted, int seeds) {
-    /** For a standard error of about a hundredth at random choice. */
+    /** Returns the full plan, which has a standard error of about 1% for random choice. */
     public static Plan full() {
       return new Plan(100, 1_500, 9_000, 4);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(100, 1_000, 5_000, 1);
     }
   }
 
-  /** Of that plan. */
+  /** Creates the experiment. */
   public QueueingExperiment(Plan plan) {
     this.plan = plan;
   }
@@ -67,13 +67,14 @@ public final class QueueingExperiment implements Experiment {
       random += found / AGES.length;
       readings.add(new Reading("random_t" + age, found));
     }
-    // Random choice does not look at the board: the four are one sample of M/M/1.
-    worst = Math.max(worst, told(progress, readings, "mm1", random, 1 / (1 - RHO)));
+    // Random choice ignores the board, so the four runs form one M/M/1 sample.
+    worst = Math.max(worst, reportError(progress, readings, "mm1", random, 1 / (1 - RHO)));
     double mmc = mean(seed, RoutingPolicy.of("random"), plan.servers() * 2 / 5, 4, 0);
-    worst = Math.max(worst, told(progress, readings, "mm4", mmc, erlang(4)));
+    worst = Math.max(worst, reportError(progress, readings, "mm4", mmc, erlang(4)));
     for (int i = 0; i < AGES.length; i++) {
       double two = mean(seed, RoutingPolicy.of("power_of_two"), plan.servers(), 1, AGES[i]);
-      worst = Math.max(worst, told(progress, readings, "two_t" + AGES[i], two, TWO_CHOICES[i]));
+      worst =
+          Math.max(worst, reportError(progress, readings, "two_t" + AGES[i], two, TWO_CHOICES[i]));
     }
     for (int age : AGES) {
       leastLoaded(seed, age, readings, progress);
@@ -82,7 +83,7 @@ public final class QueueingExperiment implements Experiment {
     return readings;
   }
 
-  /** No bar: the two derivations stand beside each other. */
+  /** Reports the simulated and the Markov-chain result side by side, without a target. */
   private void leastLoaded(long seed, int age, List<Reading> readings, Consumer<String> progress) {
     double events =
         mean(seed, RoutingPolicy.of(RoutingPolicy.LEAST_LOADED), plan.servers(), 1, age);
@@ -101,7 +102,7 @@ public final class QueueingExperiment implements Experiment {
         "least loaded, T=%d: %.2f by events, %.2f by chain".formatted(age, events, chain));
   }
 
-  private static double told(
+  private static double reportError(
       Consumer<String> progress, List<Reading> readings, String name, double found, double known) {
     double error = Math.abs(found / known - 1);
     readings.add(new Reading(name, found));
@@ -109,16 +110,16 @@ public final class QueueingExperiment implements Experiment {
     return error;
   }
 
-  /** Over the seeds, in mean run times. */
+  /** Returns the time in system averaged over the seeds, in mean service times. */
   private double mean(long seed, RoutingPolicy policy, int servers, int workers, int age) {
     double sum = 0;
     for (int i = 0; i < plan.seeds(); i++) {
-      sum += one(seed + i, policy, servers, workers, age);
+      sum += runSeed(seed + i, policy, servers, workers, age);
     }
     return sum / plan.seeds();
   }
 
-  private double one(long seed, RoutingPolicy policy, int servers, int workers, int age) {
+  private double runSeed(long seed, RoutingPolicy policy, int servers, int workers, int age) {
     List<Setup.Spec> nodes =
         new ArrayList<>(Collections.nCopies(servers, new Setup.Spec(workers, 1, Antagonist.NONE)));
     nodes.add(new Setup.Spec(0, 1, Antagonist.NONE));
@@ -126,8 +127,9 @@ public final class QueueingExperiment implements Experiment {
         new Setup(nodes, (from, to) -> 0, 0, 0, false, 0, SERVICE_NANOS, age * SERVICE_NANOS);
     long from = plan.warmUp() * SERVICE_NANOS;
     long until = from + plan.counted() * SERVICE_NANOS;
-    RequestStatistics tally = new RequestStatistics(from, until);
-    RoutingMesh mesh = new RoutingMesh(seed, setup, new AccurateKnowledge(setup), policy, tally);
+    RequestStatistics statistics = new RequestStatistics(from, until);
+    RoutingMesh mesh =
+        new RoutingMesh(seed, setup, new AccurateKnowledge(setup), policy, statistics);
     List<Double> weights = new ArrayList<>(Collections.nCopies(servers, 0.0));
     weights.add(1.0);
     double perSecond = RHO * servers * workers;
@@ -135,7 +137,7 @@ public final class QueueingExperiment implements Experiment {
         new RequestGenerator.Plan(REQUEST, weights, now -> perSecond, until, Long.MAX_VALUE, true);
     RequestGenerator unused = new RequestGenerator(mesh, arrivals, seed);
     mesh.queue().runUntil(until + 1_000 * SERVICE_NANOS);
-    return tally.meanNanos() / SERVICE_NANOS;
+    return statistics.meanNanos() / SERVICE_NANOS;
   }
 
   /** Mean time in system of M/M/c at that load, in mean run times (Erlang C). */

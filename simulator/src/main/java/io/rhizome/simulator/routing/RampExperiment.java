@@ -12,18 +12,18 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Load from three quarters of what servers are promised to far above it (B. Wydrowski et al., "Load
- * is not what you should balance: Introducing Prequal", NSDI 2024, section 5.1): what others leave
- * unused of the machines is to be found, and nothing may fail before that is used up.
+ * Ramps the load from 75% of the servers' allocation to far above it (B. Wydrowski et al., "Load is
+ * not what you should balance: Introducing Prequal", NSDI 2024, section 5.1). A router should find
+ * the machines' spare capacity and fail no request until that is exhausted.
  *
- * <p>A machine does {@value #MACHINE} times what the server is promised; others take of it what
- * they happen to need, never the promised part.
+ * <p>A machine has {@value #MACHINE} times the allocated capacity. Background load takes a varying
+ * share of it, but never the allocation.
  */
 public final class RampExperiment implements Experiment {
   /** Nine steps, each a ninth above the one before. */
   static final double[] STEPS = {0.75, 0.83, 0.93, 1.03, 1.14, 1.27, 1.41, 1.57, 1.74};
 
-  /** From worst to best, as the paper has them, and the one that grew out of the last. */
+  /** The paper's routers from worst to best, followed by hot_cold, which derives from Prequal. */
   static final List<String> ORDER = List.of("random", "weighted", "c3", "prequal", "hot_cold");
 
   private static final double MACHINE = 3;
@@ -34,16 +34,16 @@ public final class RampExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * What is run.
+   * The parameters of the experiment.
    *
-   * @param servers how many
-   * @param workers of each
-   * @param serviceMillis mean run time on what is promised
-   * @param disturbance others' share of the machines
-   * @param warmUpSeconds before anything counts, in each step
-   * @param countedSeconds that count, in each
-   * @param seeds how many
-   * @param lastSeeds how many of the last step, by which the policies are ordered
+   * @param servers the number of servers
+   * @param workers the workers per server
+   * @param serviceMillis the mean service time at the allocated speed
+   * @param disturbance the background load on each machine
+   * @param warmUpSeconds the warm-up time per step
+   * @param countedSeconds the measured time per step
+   * @param seeds the number of seeds per step
+   * @param lastSeeds the number of seeds for the last step, which ranks the policies
    */
   public record Plan(
       int servers,
@@ -54,18 +54,18 @@ public final class RampExperiment implements Experiment {
       int countedSeconds,
       int seeds,
       int lastSeeds) {
-    /** With what is left for a server between 1.2 times what is promised and 3 times. */
+    /** Returns the full plan, which leaves each server 1.2 to 3 times its allocation. */
     public static Plan full() {
       return new Plan(100, 4, 100, new Antagonist(0, 0.6, 10 * SECOND), 10, 20, 2, 5);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(40, 4, 100, new Antagonist(0, 0.6, 10 * SECOND), 5, 8, 1, 3);
     }
   }
 
-  /** Of that plan. */
+  /** Creates the experiment. */
   public RampExperiment(Plan plan) {
     this.plan = plan;
   }
@@ -86,11 +86,11 @@ public final class RampExperiment implements Experiment {
             256,
             service,
             Setup.NO_BOARD);
-    double promised = (double) plan.servers() * plan.workers() * SECOND / service;
+    double allocated = (double) plan.servers() * plan.workers() * SECOND / service;
     return new Trial(
         setup,
         Collections.nCopies(plan.servers(), 1.0),
-        step * promised,
+        step * allocated,
         false,
         5 * SECOND,
         plan.warmUpSeconds() * SECOND,
@@ -108,9 +108,9 @@ public final class RampExperiment implements Experiment {
         long failedHere = 0;
         List<Double> p99s = new ArrayList<>();
         for (int i = 0; i < (isLast ? plan.lastSeeds() : plan.seeds()); i++) {
-          RequestStatistics tally = trial(step).run(seed + i, RoutingPolicy.of(name));
-          failedHere += tally.failed();
-          p99s.add(tally.quantileNanos(P99) / PER_MILLI);
+          RequestStatistics statistics = trial(step).run(seed + i, RoutingPolicy.of(name));
+          failedHere += statistics.failed();
+          p99s.add(statistics.quantileNanos(P99) / PER_MILLI);
         }
         failed += failedHere;
         Interval p99 = Interval.of(p99s);

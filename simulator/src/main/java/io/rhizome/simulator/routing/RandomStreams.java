@@ -5,9 +5,9 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * One stream of randomness for each purpose, all from one seed: what one draws more or less moves
- * no other, so that two routers meet the same requests, the same run times and the same
- * disturbances.
+ * Derives an independent random stream for each purpose from one seed. Extra draws from one stream
+ * do not affect the others, so different routers get the same requests, service times and
+ * background load.
  */
 final class RandomStreams {
   private final long seed;
@@ -16,7 +16,7 @@ final class RandomStreams {
     this.seed = seed;
   }
 
-  /** The stream of that purpose and number, from its beginning. */
+  /** Returns a new generator at the start of the stream for this purpose and number. */
   SplittableRandom of(String purpose, int number) {
     long hash = seed * 0x9e3779b97f4a7c15L + number;
     for (int i = 0; i < purpose.length(); i++) {
@@ -25,7 +25,7 @@ final class RandomStreams {
     return new SplittableRandom(hash);
   }
 
-  /** Exponential of mean 1. */
+  /** Draws from the exponential distribution with mean 1. */
   static double exponential(RandomGenerator random) {
     return -StrictMath.log(1 - random.nextDouble());
   }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Three regions far apart, one of which gets more than it can do: does what is too much go where
- * there is room, and nothing else? Against an oracle that knows all without delay.
+ * Overloads one of three distant regions. Only the excess load should spill over to the others.
+ * Compares hot_cold with the omniscient router.
  */
 public final class RegionsExperiment implements Experiment {
   private static final int REGIONS = 3;
@@ -20,17 +20,17 @@ public final class RegionsExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * What is run.
+   * The parameters of the experiment.
    *
-   * @param servers of each region
-   * @param workers of each server
-   * @param serviceMillis mean run time; exponential
-   * @param apartMillis round trip between regions
-   * @param hot what the hot region gets, of its capacity
-   * @param cool what each other gets, of its
-   * @param warmUpSeconds before anything counts
-   * @param countedSeconds that count
-   * @param seeds how many
+   * @param servers the servers per region
+   * @param workers the workers per server
+   * @param serviceMillis the mean of the exponential service time
+   * @param apartMillis the round trip between regions
+   * @param hot the load of the overloaded region, relative to its capacity
+   * @param cool the load of each other region, relative to its capacity
+   * @param warmUpSeconds the time before measuring starts
+   * @param countedSeconds the measured duration
+   * @param seeds the number of seeds
    */
   public record Plan(
       int servers,
@@ -42,18 +42,18 @@ public final class RegionsExperiment implements Experiment {
       int warmUpSeconds,
       int countedSeconds,
       int seeds) {
-    /** One region with half as much again as it can do. */
+    /** Returns the full plan, with one region at 150% of its capacity. */
     public static Plan full() {
       return new Plan(10, 4, 100, 120, 1.5, 0.4, 15, 120, 6);
     }
 
-    /** A glance. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
       return new Plan(10, 4, 100, 120, 1.5, 0.4, 5, 30, 2);
     }
   }
 
-  /** Of that plan. */
+  /** Creates the experiment. */
   public RegionsExperiment(Plan plan) {
     this.plan = plan;
   }

@@ -4,7 +4,7 @@ package io.rhizome.simulator.routing;
 import io.rhizome.scheduler.Request;
 import java.util.List;
 
-/** Brings a {@link Demand} into a mesh. */
+/** Feeds the requests of a {@link Demand} into a mesh. */
 public final class RequestGenerator {
   private final RoutingMesh mesh;
   private final Plan plan;
@@ -12,14 +12,14 @@ public final class RequestGenerator {
   private long count;
 
   /**
-   * What comes.
+   * The parameters of a workload.
    *
-   * @param request what is asked, by each
-   * @param entryWeights how many come in at each node, in proportion
-   * @param perSecond how many at that moment
-   * @param untilNanos when they stop coming
-   * @param deadlineNanos after how long clients stop waiting; {@link Long#MAX_VALUE} for never
-   * @param exponential whether run times are; else all are the mean
+   * @param request the request that every client sends
+   * @param entryWeights the relative arrival rate at each node
+   * @param perSecond the total arrival rate
+   * @param untilNanos the time at which arrivals stop
+   * @param deadlineNanos the client timeout; {@link Long#MAX_VALUE} for none
+   * @param exponential true for exponential service times, false for constant ones
    */
   public record Plan(
       Request request,
@@ -33,21 +33,21 @@ public final class RequestGenerator {
     }
   }
 
-  /** How many come. */
+  /** An arrival rate that may vary over time. */
   public interface Rate {
-    /** A second at that moment; above 0. */
+    /** Returns the requests per second at the given time, which must be positive. */
     double at(long nowNanos);
   }
 
-  /** Those of that plan into that mesh, from now on. */
+  /** Starts sending requests to the mesh. */
   public RequestGenerator(RoutingMesh mesh, Plan plan, long seed) {
     this.mesh = mesh;
     this.plan = plan;
     this.demand = new Demand(seed, plan, mesh.setup().serviceNanos(), mesh.nowNanos());
-    plan();
+    scheduleNext();
   }
 
-  private void plan() {
+  private void scheduleNext() {
     Demand.Item next = demand.next();
     if (next != null) {
       mesh.queue().at(next.atNanos(), () -> enter(next));
@@ -60,7 +60,7 @@ public final class RequestGenerator {
         new ClientRequest(
             item.number(), item.entry(), plan.request(), now, deadline(now), item.workNanos());
     count++;
-    plan();
+    scheduleNext();
     mesh.enter(call);
   }
 
@@ -69,7 +69,7 @@ public final class RequestGenerator {
     return nanos == Long.MAX_VALUE ? nanos : now + nanos;
   }
 
-  /** How many came so far. */
+  /** Returns the number of requests sent so far. */
   public long count() {
     return count;
   }

@@ -6,11 +6,11 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells of each request that counts when it ends, as a line of CSV. */
+/** Writes a CSV line for each measured request when it ends. */
 public final class RequestLines implements RequestObserver {
   /**
-   * What the columns are: its number in the order of arrival, the same by any policy; the node that
-   * it entered at; when; its run time at full speed; how long until it ended, and how.
+   * The columns: sequence number (the same for every policy), entry node, arrival time, service
+   * time at full speed, latency and outcome.
    */
   public static final String HEADER = "request,entry,arrived_ms,work_ms,latency_ms,end";
 
@@ -19,7 +19,7 @@ public final class RequestLines implements RequestObserver {
   private final long fromNanos;
   private final Consumer<String> out;
 
-  /** Of those that come at that moment or later; {@code out} gets lines without their ends. */
+  /** Reports requests that arrive at or after {@code fromNanos}. Lines have no terminator. */
   public RequestLines(long fromNanos, Consumer<String> out) {
     this.fromNanos = fromNanos;
     this.out = out;

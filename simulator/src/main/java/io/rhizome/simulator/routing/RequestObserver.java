@@ -5,21 +5,21 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 
-/** Sees all that happens to requests: for those who count, and those who check. */
+/** Observes request events, for statistics and invariant checks. */
 public interface RequestObserver {
-  /** The bytes of a request are at that node, which a peer sent them to. */
+  /** Called when a node receives a request's payload from a peer. */
   default void onPayload(int node, Request request, ClientRequest call) {}
 
-  /** It begins to run there, or waits for it. */
+  /** Called when a node starts or queues a local attempt. */
   default void onRun(int node, Request request, ClientRequest call) {}
 
-  /** A node begins to load the model. */
+  /** Called when a node starts loading the model. */
   default void onLoad(int node) {}
 
   /**
-   * The client has its answer, or an error.
+   * Called when the client receives a response or an error.
    *
-   * @param failure null for an answer
+   * @param failure null on success
    */
   default void onEnded(long nowNanos, ClientRequest call, Failure.@Nullable Kind failure) {}
 }

@@ -5,8 +5,8 @@ import io.rhizome.scheduler.Failure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How requests ended that came in within a window: how long answered ones took, how many failed;
- * and of all requests whether each ended once.
+ * Collects latencies and failures of the requests that arrive in a time window. Also counts all
+ * completions, to check that each request ends once.
  */
 public final class RequestStatistics implements RequestObserver {
   private final long fromNanos;
@@ -17,7 +17,7 @@ public final class RequestStatistics implements RequestObserver {
   private long loads;
   private long hash = 7;
 
-  /** Counts those that come in from that moment to before that. */
+  /** Measures requests that arrive in [fromNanos, toNanos). */
   public RequestStatistics(long fromNanos, long toNanos) {
     this.fromNanos = fromNanos;
     this.toNanos = toNanos;
@@ -47,32 +47,32 @@ public final class RequestStatistics implements RequestObserver {
     return answered;
   }
 
-  /** All of the window. */
+  /** Returns the number of requests in the window. */
   public long requests() {
     return answered.size() + failed;
   }
 
-  /** Those of the window that got no answer. */
+  /** Returns the number of failed requests in the window. */
   public long failed() {
     return failed;
   }
 
-  /** How many requests ended, whenever they came in. */
+  /** Returns the number of completions, including those outside the window. */
   public long ends() {
     return ends;
   }
 
-  /** How often a node loaded the model for requests, whenever that was. */
+  /** Returns the number of on-demand model loads, including those outside the window. */
   public long loads() {
     return loads;
   }
 
-  /** Mean of the answered, in nanoseconds. */
+  /** Returns the mean latency of successful requests. */
   public double meanNanos() {
     return answered.mean();
   }
 
-  /** A quantile of all of the window, those that failed counting as endless; in nanoseconds. */
+  /** Returns a latency quantile for the window, counting failures as infinite. */
   public double quantileNanos(double share) {
     long all = requests();
     long rank = (long) StrictMath.ceil(share * all);
@@ -81,7 +81,7 @@ public final class RequestStatistics implements RequestObserver {
         : answered.quantile((double) rank / answered.size());
   }
 
-  /** Of which request ended when: alike where two runs were. */
+  /** Returns a hash of all completion times, which is equal for identical runs. */
   public long hash() {
     return hash;
   }

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One node: what it knows, who chooses there, and what runs there. A restart makes another. */
+/**
+ * A node of a routing simulation, with its peer state, router and workers. A restart creates a new
+ * instance.
+ */
 final class RoutedNode {
   final RoutingMesh mesh;
   final int number;
@@ -28,7 +31,7 @@ final class RoutedNode {
   final Workers workers;
   final List<SimulatedRequest> open = new ArrayList<>();
 
-  /** Jobs decided for this node that have not begun to run, for those who know all. */
+  /** The tasks routed to this node that have not started. Read by {@link Omniscient}. */
   final List<WorkerTask> expected = new ArrayList<>();
 
   private final ColdLoad model;
@@ -59,12 +62,10 @@ final class RoutedNode {
     return mesh.time().nowNanos();
   }
 
-  /** What it knows at this moment. */
   ClusterView view() {
     return mesh.board() == null ? new LearntView(this) : mesh.board().view(this);
   }
 
-  /** How busy it is. */
   Load load() {
     if (admission != null) {
       return admission.load(now());
@@ -76,24 +77,24 @@ final class RoutedNode {
     return new Load(present, slots, ahead * service / slots, service);
   }
 
-  /** What its router says beside that, with that model in mind; null for nothing. */
+  /** Returns the router payload that accompanies a load report for the model, or null. */
   @Nullable RouterWord word(String model) {
     return RouterWord.of(router, now(), model, id);
   }
 
-  /** A peer's router said that. */
+  /** Handles the payload of a peer's router. */
   void heard(NodeId peer, String model, @Nullable RouterWord word) {
     if (word != null) {
       peers.onWord(now(), peer, model, word);
     }
   }
 
-  /** An attempt at a peer broke, or was given up for want of an answer. */
+  /** Records a broken or timed-out attempt at a peer. */
   void doubt(int peer, boolean connection) {
     boolean unused = peers.onFailure(now(), mesh.node(peer).id, connection);
   }
 
-  /** Asks these for their load, unless they were asked just now. */
+  /** Sends load probes to the nodes that were not probed recently. */
   void ask(List<NodeId> nodes, String model) {
     peers.toAsk(now(), nodes).forEach(peer -> ask(peer, model));
   }
@@ -101,10 +102,11 @@ final class RoutedNode {
   private void ask(NodeId node, String model) {
     int peer = RoutingMesh.number(node);
     long askedAt = now();
-    mesh.send(this, peer, there -> there.tell(this, model, askedAt), () -> doubt(peer, false));
+    mesh.send(
+        this, peer, there -> there.replyToProbe(this, model, askedAt), () -> doubt(peer, false));
   }
 
-  private void tell(RoutedNode asker, String model, long askedAt) {
+  private void replyToProbe(RoutedNode asker, String model, long askedAt) {
     Load load = load();
     RouterWord word = word(model);
     mesh.send(
@@ -117,12 +119,12 @@ final class RoutedNode {
         () -> {});
   }
 
-  /** What has to be done a few times a second. */
+  /** Runs periodic work. Called several times per second. */
   void tick() {
     peers.onTick(now()).forEach(peer -> ask(peer, ""));
   }
 
-  /** Something is to run here, for which the model may have to be loaded. */
+  /** Runs an attempt locally, loading the model first if {@code cold} is set. */
   void run(SimulatedRun run, boolean cold) {
     if (cold) {
       model.await(run);
@@ -133,22 +135,22 @@ final class RoutedNode {
     }
   }
 
-  /** Something is to run here, where the model is loaded. */
+  /** Submits a run to admission control. The model must be loaded. */
   void offer(SimulatedRun run) {
     if (admission == null) {
       run.begin();
     } else {
-      follow(admission.offer(now(), run.ticket()));
+      applyChange(admission.offer(now(), run.ticket()));
     }
   }
 
   void ended(SimulatedRun run, long ranNanos) {
     if (admission != null) {
-      follow(admission.onEnd(now(), run.ticket(), ranNanos));
+      applyChange(admission.onEnd(now(), run.ticket(), ranNanos));
     }
   }
 
-  /** Whether it only waited, and does no more. */
+  /** Cancels a queued run. Returns false if it was not queued. */
   boolean cancel(SimulatedRun run) {
     if (model.leave(run)) {
       return true;
@@ -156,18 +158,18 @@ final class RoutedNode {
     return admission == null ? workers.cancel(run.job()) : admission.cancel(run.ticket());
   }
 
-  private static void follow(Admission.Change<SimulatedRun> change) {
+  private static void applyChange(Admission.Change<SimulatedRun> change) {
     change.refused().forEach(out -> out.ticket().work().failed(Failure.Kind.OVERLOADED, out.why()));
     change.expired().forEach(out -> out.work().failed(Failure.Kind.EXPIRED, "waited too long"));
     change.run().forEach(ticket -> ticket.work().begin());
   }
 
-  /** Does that now, or once it is no longer hung. */
-  void act(Runnable what) {
+  /** Runs an action now, or defers it while the node is hung. */
+  void act(Runnable action) {
     if (hung) {
-      held.add(what);
+      held.add(action);
     } else {
-      what.run();
+      action.run();
     }
   }
 
@@ -180,7 +182,7 @@ final class RoutedNode {
     }
   }
 
-  /** Its process ends, with all that it did. */
+  /** Kills the node and fails its open requests. */
   void kill() {
     down = true;
     held.clear();

@@ -4,19 +4,19 @@ package io.rhizome.simulator.routing;
 import io.rhizome.simulator.experiment.Experiment;
 import java.util.List;
 
-/** The experiments on routing by name; their plans are the scenarios that are published. */
+/** The routing experiments by name, with the plans behind the published results. */
 public final class RoutingCatalogue {
-  /** The names, those that take longest first. */
+  /** The experiment names, slowest first. */
   public static final List<String> NAMES =
       List.of("disturbed_90", "disturbed_70", "queueing", "ramp", "regions", "wild");
 
   private RoutingCatalogue() {}
 
   /**
-   * An experiment that was not run yet.
+   * Creates an experiment.
    *
-   * @param name one of {@link #NAMES}, else {@link IllegalArgumentException}
-   * @param quick for a glance: fewer seeds and requests
+   * @param quick true for fewer seeds and requests
+   * @throws IllegalArgumentException if the name is not in {@link #NAMES}
    */
   public static Experiment experiment(String name, boolean quick) {
     return switch (name) {

@@ -8,11 +8,9 @@ import io.rhizome.scheduler.RouteRules;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Watches that no request gets where policy forbids it, turns in circles, or ends late or twice.
- */
+/** Counts requests that reach a node forbidden by policy, loop, end late or end twice. */
 final class RoutingInvariants implements RequestObserver {
-  private final InconsistentKnowledge world;
+  private final InconsistentKnowledge knowledge;
   private final BitSet ended = new BitSet();
   private long forbidden;
   private long loops;
@@ -22,14 +20,14 @@ final class RoutingInvariants implements RequestObserver {
   private long relayed;
   private long hash = 7;
 
-  RoutingInvariants(InconsistentKnowledge world) {
-    this.world = world;
+  RoutingInvariants(InconsistentKnowledge knowledge) {
+    this.knowledge = knowledge;
   }
 
   @Override
   public void onPayload(int node, Request request, ClientRequest call) {
-    RouteRules rules = world.rules(request);
-    if (rules.objectionToPass(world.place(node)) != null) {
+    RouteRules rules = knowledge.rules(request);
+    if (rules.objectionToPass(knowledge.place(node)) != null) {
       forbidden++;
     }
     NodeId here = RoutingMesh.id(node);
@@ -41,7 +39,7 @@ final class RoutingInvariants implements RequestObserver {
 
   @Override
   public void onRun(int node, Request request, ClientRequest call) {
-    if (world.rules(request).objectionToRun(world.place(node)) != null) {
+    if (knowledge.rules(request).objectionToRun(knowledge.place(node)) != null) {
       forbidden++;
     }
   }
@@ -56,17 +54,17 @@ final class RoutingInvariants implements RequestObserver {
     hash = (hash ^ nowNanos) * 0x100000001b3L + call.number();
   }
 
-  /** Times that bytes came to, or ran at, a node where they must not be. */
+  /** Returns how often a request reached or ran on a forbidden node. */
   long forbidden() {
     return forbidden;
   }
 
-  /** Times that a request came where it had been, or farther than it may. */
+  /** Returns how often a request revisited a node or exceeded its hop limit. */
   long loops() {
     return loops;
   }
 
-  /** Requests that ended after their deadline, or not at all, of that many. */
+  /** Returns how many of {@code all} requests ended after their deadline or never. */
   long late(long all) {
     return late + all - ended.cardinality();
   }
@@ -79,7 +77,7 @@ final class RoutingInvariants implements RequestObserver {
     return answered;
   }
 
-  /** Times that bytes were handed to a relay. */
+  /** Returns how often a request was sent to a relay. */
   long relayed() {
     return relayed;
   }

@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes, links and time of one simulation of requests. Nodes go by their numbers, from 0.
+ * The nodes, links and clock of a routing simulation. Nodes are numbered from 0.
  *
- * <p>The same seed, setup and calls give the same events. Single-threaded.
+ * <p>The same seed, setup and calls give the same events. Not thread-safe.
  */
 public final class RoutingMesh {
   private static final long TICK_NANOS = 250_000_000L;
@@ -24,28 +24,32 @@ public final class RoutingMesh {
   private final VirtualTime time = new VirtualTime();
   private final EventQueue queue = new EventQueue(time);
   private final Setup setup;
-  private final NodeKnowledge beliefs;
+  private final NodeKnowledge knowledge;
   private final RouterSource routers;
-  private final RequestObserver watch;
+  private final RequestObserver observer;
   private final RandomStreams streams;
   private final SimulatedLinks links;
   private final RoutedNode[] nodes;
   private final @Nullable LoadBoard board;
   private int started;
 
-  /** Where nodes get their routers. */
+  /** A factory for the nodes' routers. */
   public interface RouterSource {
-    /** The router of that node, which just started in that mesh. */
+    /** Creates the router for a node that is starting. */
     Router router(RoutingMesh mesh, int node);
   }
 
-  /** A mesh at moment 0. */
+  /** Creates a mesh at time 0. */
   public RoutingMesh(
-      long seed, Setup setup, NodeKnowledge beliefs, RouterSource routers, RequestObserver watch) {
+      long seed,
+      Setup setup,
+      NodeKnowledge knowledge,
+      RouterSource routers,
+      RequestObserver observer) {
     this.setup = setup;
-    this.beliefs = beliefs;
+    this.knowledge = knowledge;
     this.routers = routers;
-    this.watch = watch;
+    this.observer = observer;
     this.streams = new RandomStreams(seed);
     this.links = new SimulatedLinks(time, queue, setup, streams.of("links", 0));
     this.nodes = new RoutedNode[setup.nodes().size()];
@@ -63,7 +67,7 @@ public final class RoutingMesh {
   }
 
   private RoutedNode started(int number) {
-    beliefs.onStarted(number);
+    knowledge.onStarted(number);
     return new RoutedNode(
         this, number, routers.router(this, number), streams.of("router", started++));
   }
@@ -87,7 +91,7 @@ public final class RoutingMesh {
     return NodeId.of(ByteBuffer.allocate(NodeId.BYTES).putLong(number + 1L).array());
   }
 
-  /** Of all its nodes, whether they run or not. */
+  /** Returns the ids of all nodes, including stopped ones. */
   SortedSet<NodeId> ids() {
     SortedSet<NodeId> ids = new TreeSet<>();
     for (int i = 0; i < nodes.length; i++) {
@@ -108,22 +112,22 @@ public final class RoutingMesh {
     return time;
   }
 
-  /** What is still to happen. */
+  /** Returns the event queue. */
   public EventQueue queue() {
     return queue;
   }
 
-  /** Now. */
+  /** Returns the current virtual time. */
   public long nowNanos() {
     return time.nowNanos();
   }
 
-  NodeKnowledge beliefs() {
-    return beliefs;
+  NodeKnowledge knowledge() {
+    return knowledge;
   }
 
-  RequestObserver watch() {
-    return watch;
+  RequestObserver observer() {
+    return observer;
   }
 
   @Nullable LoadBoard board() {
@@ -134,29 +138,29 @@ public final class RoutingMesh {
     return nodes[number];
   }
 
-  /** Whether that node runs. */
+  /** Returns true if the node is running. */
   public boolean isUp(int number) {
     return !nodes[number].down;
   }
 
-  /** A client's request comes in; where its entry is down, it fails at once. */
+  /** Submits a client request, which fails immediately if its entry node is down. */
   public void enter(ClientRequest call) {
     RoutedNode node = nodes[call.entry()];
     if (node.down) {
-      watch.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);
+      observer.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);
     } else {
       node.act(() -> SimulatedRequest.begin(node, call));
     }
   }
 
-  /** Kills that node's process. */
+  /** Kills a node. */
   public void kill(int number) {
     if (!nodes[number].down) {
       nodes[number].kill();
     }
   }
 
-  /** Starts it anew, knowing nothing; for one that runs, nothing happens. */
+  /** Restarts a killed node with empty state. Does nothing if the node is running. */
   public void restart(int number) {
     if (nodes[number].down) {
       double speed = nodes[number].workers.speed();
@@ -165,27 +169,27 @@ public final class RoutingMesh {
     }
   }
 
-  /** Stops that node's process, sockets open, or lets it go on. */
+  /** Suspends or resumes a node. Its connections stay open. */
   public void hang(int number, boolean now) {
     nodes[number].hang(now);
   }
 
-  /** Loses all that goes from there to there, or no more. */
+  /** Cuts or restores one direction of a link. */
   public void cut(int from, int to, boolean now) {
     links.cut(from, to, now);
   }
 
-  /** That node has loaded the model: it knows so at once, and each other once it hears of it. */
+  /** Announces that a node has loaded the model. Other nodes learn of it after the link delay. */
   void announceLoaded(RoutedNode node) {
-    beliefs.onLoaded(node.number, node.number);
+    knowledge.onLoaded(node.number, node.number);
     for (int i = 0; i < nodes.length; i++) {
       if (i != node.number) {
-        send(node, i, there -> beliefs.onLoaded(there.number, node.number), () -> {});
+        send(node, i, receiver -> knowledge.onLoaded(receiver.number, node.number), () -> {});
       }
     }
   }
 
-  /** Brings something to a node; where nobody listens there, the sender hears that. */
+  /** Sends a message. If the receiver is down, runs {@code refused} at the sender. */
   void send(RoutedNode from, int to, Consumer<RoutedNode> arrival, Runnable refused) {
     from.act(
         () ->
@@ -193,23 +197,23 @@ public final class RoutingMesh {
                 from.number,
                 to,
                 () -> {
-                  RoutedNode there = nodes[to];
-                  if (there.down) {
-                    reset(there, from, refused);
+                  RoutedNode receiver = nodes[to];
+                  if (receiver.down) {
+                    reset(receiver, from, refused);
                   } else {
-                    there.act(() -> arrival.accept(there));
+                    receiver.act(() -> arrival.accept(receiver));
                   }
                 }));
   }
 
-  /** Tells a node that a connection is gone. */
-  void reset(RoutedNode gone, RoutedNode to, Runnable heard) {
+  /** Delivers a connection reset. */
+  void reset(RoutedNode from, RoutedNode to, Runnable onReset) {
     links.send(
-        gone.number,
+        from.number,
         to.number,
         () -> {
           if (!to.down) {
-            to.act(heard);
+            to.act(onReset);
           }
         });
   }

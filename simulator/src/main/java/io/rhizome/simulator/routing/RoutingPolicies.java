@@ -14,19 +14,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Every policy that may be compared: the routers that a {@code Route} may name, built in or found
- * on the class path; any class there that is a router; and those of the simulator that know all.
+ * Resolves the policies that can be compared: built-in and plug-in routers by name, any router
+ * class on the class path, and the simulator's reference routers.
  */
 public final class RoutingPolicies {
-  private static final List<String> KNOW_ALL =
+  private static final List<String> REFERENCE_ROUTERS =
       List.of(RoutingPolicy.OMNISCIENT, RoutingPolicy.LEAST_LOADED);
 
   private final Routers routers;
 
   /**
-   * Looks at the class path.
+   * Discovers the routers on the class path.
    *
-   * @throws IllegalArgumentException where a router that is there cannot be used, saying why
+   * @throws IllegalArgumentException if one of them is unusable
    */
   public RoutingPolicies() {
     try {
@@ -37,19 +37,19 @@ public final class RoutingPolicies {
     }
   }
 
-  /** The names that there are. */
+  /** Returns the available policy names. */
   public SortedSet<String> names() {
     SortedSet<String> names = new TreeSet<>(routers.names());
-    names.addAll(KNOW_ALL);
+    names.addAll(REFERENCE_ROUTERS);
     return names;
   }
 
   /**
-   * The policy of that name, of that class, or of either with parameters.
+   * Resolves a policy name or class name with optional parameters.
    *
    * @param text such as {@code prequal}, {@code prequal:probes=5,quantile=0.9} or {@code
    *     com.example.MyRouter}
-   * @throws IllegalArgumentException saying what is wrong with it, and what there is
+   * @throws IllegalArgumentException if the policy is unknown or a parameter is invalid
    */
   public RoutingMesh.RouterSource find(String text) {
     int colon = text.indexOf(':');
@@ -60,18 +60,18 @@ public final class RoutingPolicies {
         int equals = pair.indexOf('=');
         if (equals < 1) {
           throw new IllegalArgumentException(
-              "'%s' is no parameter; write for example %s:probes=5".formatted(pair, name));
+              "'%s' is not a parameter; write for example %s:probes=5".formatted(pair, name));
         }
         parameters.put(pair.substring(0, equals), pair.substring(equals + 1));
       }
     }
-    if (KNOW_ALL.contains(name)) {
-      return knowingAll(name, parameters);
+    if (REFERENCE_ROUTERS.contains(name)) {
+      return referenceRouter(name, parameters);
     }
     return name.indexOf('.') < 0 ? named(name, parameters) : ofClass(name, parameters);
   }
 
-  private static RoutingMesh.RouterSource knowingAll(
+  private static RoutingMesh.RouterSource referenceRouter(
       String name, SortedMap<String, String> parameters) {
     if (!parameters.isEmpty()) {
       throw new IllegalArgumentException("'" + name + "' has no parameters");
@@ -106,11 +106,11 @@ public final class RoutingPolicies {
       throw new IllegalArgumentException(
           "'%s' needs a public constructor without arguments".formatted(name), e);
     }
-    Router unused = made(constructor).with(parameters);
-    return (mesh, node) -> made(constructor).with(parameters);
+    Router unused = instantiate(constructor).with(parameters);
+    return (mesh, node) -> instantiate(constructor).with(parameters);
   }
 
-  private static Router made(Constructor<? extends Router> constructor) {
+  private static Router instantiate(Constructor<? extends Router> constructor) {
     try {
       return constructor.newInstance();
     } catch (InvocationTargetException e) {

@@ -8,12 +8,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * A router as a {@code Route} would name it, or one of the simulator's that know all.
- *
- * @param name its name
- * @param parameters its parameters
- */
+/** The name and parameters of a built-in router or of one of the simulator's reference routers. */
 public record RoutingPolicy(String name, SortedMap<String, String> parameters)
     implements RoutingMesh.RouterSource {
   static final String OMNISCIENT = "omniscient";
@@ -25,12 +20,12 @@ public record RoutingPolicy(String name, SortedMap<String, String> parameters)
     parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
   }
 
-  /** With the parameters that it has by default. */
+  /** Returns the policy with default parameters. */
   public static RoutingPolicy of(String name) {
     return new RoutingPolicy(name, Collections.emptySortedMap());
   }
 
-  /** The same with one parameter more. */
+  /** Returns a copy with an additional parameter. */
   RoutingPolicy with(String parameter, double value) {
     SortedMap<String, String> more = new TreeMap<>(parameters);
     String text = value == StrictMath.rint(value) ? String.valueOf((long) value) : "" + value;

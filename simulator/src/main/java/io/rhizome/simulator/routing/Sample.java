@@ -3,7 +3,7 @@ package io.rhizome.simulator.routing;
 
 import java.util.Arrays;
 
-/** Durations in nanoseconds, all of them. */
+/** A complete sample of durations in nanoseconds. */
 final class Sample {
   private long[] nanos = new long[1_024];
   private int size;
@@ -23,12 +23,12 @@ final class Sample {
     return size;
   }
 
-  /** Mean in nanoseconds; 0 of none. */
+  /** Returns the mean, or 0 if the sample is empty. */
   double mean() {
     return size == 0 ? 0 : sum / size;
   }
 
-  /** By the nearest rank, in nanoseconds; 0 of none. */
+  /** Returns the nearest-rank quantile, or 0 if the sample is empty. */
   long quantile(double share) {
     if (size == 0) {
       return 0;

@@ -4,18 +4,17 @@ package io.rhizome.simulator.routing;
 import java.util.List;
 
 /**
- * A mesh as it is built.
+ * The configuration of a routing mesh.
  *
- * @param nodes who is in it
- * @param rtt round trips between them
- * @param jitter a message takes up to that share longer, each time anew
- * @param loss share of messages that a packet is lost of
- * @param admission whether receivers refuse what they have no room for; without, all waits in line
- * @param queueCapacity requests that may wait for room at a node
- * @param serviceNanos mean run time on an undisturbed worker of speed 1
- * @param board every so often all loads are shown to all; 0 for at every moment; negative where
- *     nodes know of each other what they heard
- * @param loadNanos how long a node takes to load the model where it has it on disk only
+ * @param nodes the nodes, by number
+ * @param rtt the round trips between nodes
+ * @param jitter the maximum extra delay of a message, as a share of the latency
+ * @param loss the share of messages that need a retransmission
+ * @param admission true to enable admission control; otherwise queues are unbounded
+ * @param queueCapacity the maximum number of queued requests per node
+ * @param serviceNanos the mean service time on an undisturbed worker of speed 1
+ * @param board the refresh period of the load board; 0 for always current, negative for no board
+ * @param loadNanos the time to load the model from disk
  */
 public record Setup(
     List<Spec> nodes,
@@ -27,14 +26,14 @@ public record Setup(
     long serviceNanos,
     long board,
     long loadNanos) {
-  /** Nodes know of each other what they heard. */
+  /** Disables the load board, so that nodes learn loads only from messages. */
   public static final long NO_BOARD = -1;
 
   public Setup {
     nodes = List.copyOf(nodes);
   }
 
-  /** One in which all have the model loaded from the start. */
+  /** Creates a setup in which all nodes start with the model loaded. */
   public Setup(
       List<Spec> nodes,
       Rtt rtt,
@@ -47,34 +46,34 @@ public record Setup(
     this(nodes, rtt, jitter, loss, admission, queueCapacity, serviceNanos, board, 0);
   }
 
-  /** Whether some have the model on disk only: then it may be loaded on demand. */
+  /** Returns true if any node starts cold, which enables loading on demand. */
   boolean loadsOnDemand() {
     return nodes.stream().anyMatch(Spec::cold);
   }
 
   /** Round trips. */
   public interface Rtt {
-    /** Between those two, in nanoseconds; 0 from a node to itself. */
+    /** Returns the round trip between two nodes; 0 from a node to itself. */
     long nanos(int from, int to);
   }
 
   /**
-   * One node.
+   * The configuration of a node.
    *
-   * @param workers what it runs at once; 0 where it runs nothing
-   * @param speed of each worker
-   * @param disturbance others' work there
-   * @param region where it stands; empty for nowhere in particular
-   * @param cold whether it starts with the model on disk only
+   * @param workers the number of concurrent runs; 0 for a node that only routes
+   * @param speed the speed of each worker
+   * @param disturbance the background load
+   * @param region the region name, or empty
+   * @param cold true if the node starts with the model on disk only
    */
   public record Spec(
       int workers, double speed, Antagonist disturbance, String region, boolean cold) {
-    /** One that has the model loaded. */
+    /** Describes a node with the model loaded. */
     public Spec(int workers, double speed, Antagonist disturbance, String region) {
       this(workers, speed, disturbance, region, false);
     }
 
-    /** One that has the model loaded and stands nowhere in particular. */
+    /** Describes a node with the model loaded and no region. */
     public Spec(int workers, double speed, Antagonist disturbance) {
       this(workers, speed, disturbance, "");
     }

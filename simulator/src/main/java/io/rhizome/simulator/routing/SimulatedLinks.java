@@ -6,9 +6,9 @@ import io.rhizome.simulator.VirtualTime;
 import java.util.BitSet;
 import java.util.SplittableRandom;
 
-/** Carries messages between nodes: each takes its time, or is lost where a link is cut. */
+/** Delivers messages between nodes after a delay, and drops them on cut links. */
 final class SimulatedLinks {
-  /** What a lost packet costs the connection that carried it. */
+  /** The delay that a lost packet adds to a message. */
   private static final long RETRANSMIT_NANOS = 200_000_000L;
 
   private final VirtualTime time;
@@ -25,12 +25,12 @@ final class SimulatedLinks {
     this.cut = new BitSet(setup.nodes().size() * setup.nodes().size());
   }
 
-  /** From now on nothing gets from there to there, or does again. */
+  /** Cuts or restores one direction of a link. */
   void cut(int from, int to, boolean now) {
     cut.set(from * setup.nodes().size() + to, now);
   }
 
-  /** Brings something there. */
+  /** Runs {@code arrival} after the link delay, unless the link is cut. */
   void send(int from, int to, Runnable arrival) {
     if (cut.get(from * setup.nodes().size() + to)) {
       return;

@@ -19,8 +19,8 @@ import io.rhizome.scheduler.Step;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request at one node: runs its attempts there or sends them to peers, and tells whoever sent the
- * request how it ended.
+ * A request at one node. Runs attempts locally or forwards them, and reports the outcome to the
+ * sender.
  */
 final class SimulatedRequest implements DispatchDriver.Port {
   private static final long NEVER = Long.MAX_VALUE;
@@ -63,7 +63,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
     node.open.add(this);
   }
 
-  /** A client's request at that node. */
+  /** Starts a client request at its entry node. */
   static void begin(RoutedNode node, ClientRequest call) {
     WorkerTask job = new WorkerTask(call.workNanos());
     new SimulatedRequest(node, call, call.request(), job, call.deadlineNanos(), null)
@@ -93,7 +93,10 @@ final class SimulatedRequest implements DispatchDriver.Port {
     return new Remote(step, jobAt(node.mesh.node(RoutingMesh.number(step.holder()))));
   }
 
-  /** The job for an attempt: that which came with the request, unless another attempt had it. */
+  /**
+   * Returns the task for an attempt. Reuses the task that came with the request unless another
+   * attempt has used it.
+   */
   private WorkerTask jobAt(RoutedNode holder) {
     if (job.line == holder.expected && driver.isIdle()) {
       return job;
@@ -138,7 +141,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
     close();
     Remote from = sender;
     if (from == null) {
-      node.mesh.watch().onEnded(node.now(), call, failure == null ? null : failure.kind());
+      node.mesh.observer().onEnded(node.now(), call, failure == null ? null : failure.kind());
       return;
     }
     Load load = node.load();
@@ -164,7 +167,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
     }
   }
 
-  /** Ends the request, since the node that sent it does not want the answer any more. */
+  /** Ends the request because its sender cancelled it. */
   private void cancelled() {
     if (!ended) {
       driver.end();
@@ -172,13 +175,13 @@ final class SimulatedRequest implements DispatchDriver.Port {
     }
   }
 
-  /** Ends the request, since the process of its node ended. */
+  /** Ends the request because its node was killed. */
   void die() {
     ended = true;
     driver.end();
     Remote from = sender;
     if (from == null) {
-      node.mesh.watch().onEnded(node.now(), call, Failure.Kind.BROKEN);
+      node.mesh.observer().onEnded(node.now(), call, Failure.Kind.BROKEN);
     } else {
       node.mesh.reset(node, from.origin(), () -> from.broken(Failure.Kind.BROKEN));
     }
@@ -211,7 +214,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
     @Override
     protected void begin() {
-      node.mesh.watch().onRun(node.number, request, call);
+      node.mesh.observer().onRun(node.number, request, call);
       node.run(run, cold);
     }
 
@@ -262,7 +265,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
           node,
           peer,
           to -> {
-            node.mesh.watch().onPayload(to.number, onward, call);
+            node.mesh.observer().onPayload(to.number, onward, call);
             long deadline = deadlineNanos == NEVER ? NEVER : to.now() + step.timeoutNanos();
             SimulatedRequest arrived = new SimulatedRequest(to, call, onward, run, deadline, this);
             there = arrived;

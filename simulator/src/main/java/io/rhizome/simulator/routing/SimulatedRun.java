@@ -5,7 +5,7 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.Ticket;
 
-/** One attempt on a node's own workers: through admission, then run. */
+/** A local attempt, which passes admission control and then runs on a worker. */
 final class SimulatedRun {
   private final RoutedNode node;
   private final SimulatedRequest.Local attempt;
@@ -35,7 +35,7 @@ final class SimulatedRun {
     return job;
   }
 
-  /** Gives it to the workers. */
+  /** Submits the task to the workers. */
   void begin() {
     job.end = this::ran;
     node.workers.run(job);
@@ -50,7 +50,7 @@ final class SimulatedRun {
     attempt.failed(new Failure(kind, why));
   }
 
-  /** Nobody waits for it: what did not begin does not. */
+  /** Cancels the run unless it has started. */
   void cancel() {
     boolean unused = node.cancel(this);
   }

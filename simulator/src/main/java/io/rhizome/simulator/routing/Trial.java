@@ -7,16 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One scenario for any router: a mesh, what comes in, and from when on it counts.
+ * A mesh, workload and measurement window that can be run with any router.
  *
  * @param setup the mesh
- * @param entryWeights where requests come in, in proportion
- * @param perSecond how many
- * @param repeatable whether they may run twice. What may run only once is never sent twice: so
- *     routers alone are compared
- * @param deadlineNanos after how long clients stop waiting
- * @param warmUpNanos before anything is counted
- * @param countedNanos for how long it is
+ * @param entryWeights the relative arrival rate at each node
+ * @param perSecond the total arrival rate
+ * @param repeatable true if requests are idempotent; otherwise none is sent twice, which isolates
+ *     the effect of the router
+ * @param deadlineNanos the client timeout
+ * @param warmUpNanos the time before measuring starts
+ * @param countedNanos the measured duration
  */
 public record Trial(
     Setup setup,
@@ -33,7 +33,7 @@ public record Trial(
     entryWeights = List.copyOf(entryWeights);
   }
 
-  /** What comes. */
+  /** Returns the workload. */
   public RequestGenerator.Plan plan() {
     return new RequestGenerator.Plan(
         repeatable ? REQUEST : REQUEST.once(),
@@ -44,44 +44,44 @@ public record Trial(
         true);
   }
 
-  /** No request comes at or after that. */
+  /** Returns the time at which arrivals stop. */
   private long untilNanos() {
     return warmUpNanos + countedNanos;
   }
 
-  /** Those that come while it counts; empty. */
+  /** Returns empty statistics for the measurement window. */
   public RequestStatistics tally() {
     return new RequestStatistics(warmUpNanos, untilNanos());
   }
 
-  /** What becomes of the requests by that policy. */
+  /** Runs the trial with a policy. */
   public RequestStatistics run(long seed, RoutingMesh.RouterSource policy) {
     return run(seed, seed, policy, new RequestObserver() {});
   }
 
   /**
-   * The same, with more to draw by and to see.
+   * Runs the trial with separate seeds and an additional observer.
    *
-   * @param demandSeed of the requests
-   * @param meshSeed of all else
-   * @param beside sees all that happens too
+   * @param demandSeed the seed for the workload
+   * @param meshSeed the seed for everything else
    */
   public RequestStatistics run(
-      long demandSeed, long meshSeed, RoutingMesh.RouterSource policy, RequestObserver beside) {
+      long demandSeed, long meshSeed, RoutingMesh.RouterSource policy, RequestObserver observer) {
     RequestStatistics tally = tally();
-    RequestObserver both = new Both(tally, beside);
+    RequestObserver both = new CompositeObserver(tally, observer);
     RoutingMesh mesh = new RoutingMesh(meshSeed, setup, new AccurateKnowledge(setup), policy, both);
     RequestGenerator arrivals = new RequestGenerator(mesh, plan(), demandSeed);
     mesh.queue().runUntil(untilNanos() + deadlineNanos + SLACK_NANOS);
     if (tally.ends() != arrivals.count()) {
       throw new IllegalStateException(
-          "%s, seed %d: %d came, %d ended"
+          "%s, seed %d: %d requests arrived, but %d ended"
               .formatted(policy, demandSeed, arrivals.count(), tally.ends()));
     }
     return tally;
   }
 
-  private record Both(RequestObserver first, RequestObserver second) implements RequestObserver {
+  private record CompositeObserver(RequestObserver first, RequestObserver second)
+      implements RequestObserver {
     @Override
     public void onPayload(int node, Request request, ClientRequest call) {
       first.onPayload(node, request, call);

@@ -11,14 +11,14 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Random requests in random meshes: policies, inconsistent views, nodes that die, hang and come
- * back, links that are cut one way, lost packets. Does any byte get where policy forbids it, does
- * any request turn in circles or end late?
+ * Fuzzes routing with random requests, meshes, policies, inconsistent views, crashes, hangs,
+ * restarts, one-way cuts and packet loss. Counts policy violations, routing loops and missed
+ * deadlines.
  */
 public final class WildExperiment implements Experiment {
   private static final long MILLI = 1_000_000L;
 
-  /** In the order in which meshes take them. */
+  /** The routers, assigned to meshes in rotation. */
   private static final List<String> POLICIES =
       List.of(
           "hot_cold",
@@ -38,24 +38,24 @@ public final class WildExperiment implements Experiment {
   private final Plan plan;
 
   /**
-   * How much of it.
+   * The parameters of the experiment.
    *
-   * @param meshes each with another topology, policy and router
-   * @param requests in each
+   * @param meshes the number of meshes, each with its own topology, policy and router
+   * @param requests the requests per mesh
    */
   public record Plan(int meshes, int requests) {
-    /** 100,000 requests. */
+    /** Returns the full plan of 100,000 requests. */
     public static Plan full() {
       return new Plan(400, 250);
     }
 
-    /** A glance: a quarter. */
+    /** Returns a quarter of the full plan. */
     public static Plan quick() {
       return new Plan(100, 250);
     }
   }
 
-  /** Of that plan. */
+  /** Creates the experiment. */
   public WildExperiment(Plan plan) {
     this.plan = plan;
   }
@@ -70,14 +70,14 @@ public final class WildExperiment implements Experiment {
     long relayed = 0;
     long hash = 7;
     for (int mesh = 0; mesh < plan.meshes(); mesh++) {
-      RoutingInvariants wardens = new Life(seed, mesh).live();
-      forbidden += wardens.forbidden();
-      loops += wardens.loops();
-      late += wardens.late(plan.requests());
-      twice += wardens.twice();
-      answered += wardens.answered();
-      relayed += wardens.relayed();
-      hash = hash * 31 + wardens.hash();
+      RoutingInvariants invariants = new MeshRun(seed, mesh).execute();
+      forbidden += invariants.forbidden();
+      loops += invariants.loops();
+      late += invariants.late(plan.requests());
+      twice += invariants.twice();
+      answered += invariants.answered();
+      relayed += invariants.relayed();
+      hash = hash * 31 + invariants.hash();
     }
     progress.accept(
         "wild: %d requests, %d answered, %d times through a relay, hash %x"
@@ -87,29 +87,29 @@ public final class WildExperiment implements Experiment {
         new Reading("wild_answered", answered),
         new Reading("wild_relayed", relayed),
         new Reading("wild_twice", twice),
-        // What a double holds exactly.
+        // Keep 32 bits, which a double represents exactly.
         new Reading("wild_hash", hash & 0xffff_ffffL),
         new Reading("forbidden", forbidden),
         new Reading("loops", loops),
         new Reading("late", late));
   }
 
-  /** One mesh from its beginning until all has ended. */
-  private final class Life {
+  /** The run of a single mesh until all requests have ended. */
+  private final class MeshRun {
     private final SplittableRandom random;
     private final int nodes;
-    private final InconsistentKnowledge world;
-    private final RoutingInvariants wardens;
+    private final InconsistentKnowledge knowledge;
+    private final RoutingInvariants invariants;
     private final RoutingMesh mesh;
     private final int entries;
     private int victim = -1;
 
-    Life(long seed, int number) {
+    MeshRun(long seed, int number) {
       random = new RandomStreams(seed).of("wild", number);
       nodes = 3 + random.nextInt(10);
       entries = 1 + nodes / 2;
-      world = new InconsistentKnowledge(nodes, random.split());
-      wardens = new RoutingInvariants(world);
+      knowledge = new InconsistentKnowledge(nodes, random.split());
+      invariants = new RoutingInvariants(knowledge);
       long[] rtts = random.longs((long) nodes * nodes, 0, 40 * MILLI).toArray();
       List<Setup.Spec> specs = new ArrayList<>();
       for (int i = 0; i < nodes; i++) {
@@ -127,10 +127,10 @@ public final class WildExperiment implements Experiment {
               10 * MILLI,
               Setup.NO_BOARD);
       RoutingPolicy policy = RoutingPolicy.of(POLICIES.get(number % POLICIES.size()));
-      mesh = new RoutingMesh(random.nextLong(), setup, world, policy, wardens);
+      mesh = new RoutingMesh(random.nextLong(), setup, knowledge, policy, invariants);
     }
 
-    RoutingInvariants live() {
+    RoutingInvariants execute() {
       long at = 0;
       for (int i = 0; i < plan.requests(); i++) {
         at += random.nextLong(12 * MILLI);
@@ -141,7 +141,7 @@ public final class WildExperiment implements Experiment {
         mesh.queue().at(moment, this::disturb);
       }
       mesh.queue().runUntil(at + 4_000 * MILLI);
-      return wardens;
+      return invariants;
     }
 
     private ClientRequest drawCall(int number, long at) {
@@ -165,7 +165,7 @@ public final class WildExperiment implements Experiment {
           work);
     }
 
-    /** A client whose entry does not answer goes to the next. */
+    /** Submits a request, using the next entry node if its own is down. */
     private void enter(ClientRequest call) {
       if (call.entry() == victim) {
         int next = (call.entry() + 1) % entries;
@@ -183,11 +183,11 @@ public final class WildExperiment implements Experiment {
     }
 
     /**
-     * One node at a time dies, or hangs unless clients wait for it: those end by their own clocks.
-     * Links and beliefs change at any time.
+     * Changes views and links, and kills or hangs one node at a time. Entry nodes never hang,
+     * because only the client's own timer could end their requests.
      */
     private void disturb() {
-      world.renew(random.nextInt(nodes));
+      knowledge.renew(random.nextInt(nodes));
       mesh.cut(random.nextInt(nodes), random.nextInt(nodes), random.nextInt(3) > 0);
       for (int i = 0; i < 2; i++) {
         mesh.cut(random.nextInt(nodes), random.nextInt(nodes), false);

@@ -4,17 +4,17 @@ package io.rhizome.simulator.routing;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One run of a request on a node's workers. Its identity counts. */
+/** An execution of a request on a node's workers. Compared by identity. */
 final class WorkerTask {
-  /** What is told when it ends. */
+  /** A completion callback. */
   interface End {
-    /** It ran for that long. */
+    /** Called with the execution time when the task finishes. */
     void ended(long ranNanos);
   }
 
   final double workNanos;
 
-  /** The jobs that are expected where it is to run, itself among them until it begins. */
+  /** The target node's list of expected tasks, which contains this task until it starts. */
   @Nullable List<WorkerTask> line;
 
   @Nullable End end;
@@ -23,22 +23,22 @@ final class WorkerTask {
   int epoch;
 
   /**
-   * A run that has not begun.
+   * Creates a task.
    *
-   * @param workNanos how long it takes on an undisturbed worker of speed 1
+   * @param workNanos the service time on an undisturbed worker of speed 1
    */
   WorkerTask(double workNanos) {
     this.workNanos = workNanos;
     this.leftNanos = workNanos;
   }
 
-  /** It is to run there. */
+  /** Adds this task to a node's expected tasks. */
   void expect(List<WorkerTask> jobs) {
     line = jobs;
     jobs.add(this);
   }
 
-  /** It begins, or never will. */
+  /** Removes this task from the expected tasks, when it starts or is abandoned. */
   void unexpect() {
     List<WorkerTask> jobs = line;
     if (jobs != null) {

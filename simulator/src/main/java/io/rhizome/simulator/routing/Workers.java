@@ -9,8 +9,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * An executor: some workers of one speed, which may change while they work, and the jobs that wait
- * for them in the order in which they came.
+ * A simulated executor with a FIFO queue. All workers have the same speed, which may change during
+ * a task.
  */
 final class Workers {
   private final VirtualTime time;
@@ -36,93 +36,93 @@ final class Workers {
     return speed;
   }
 
-  /** Jobs that it has, running or not. */
+  /** Returns the number of running and queued tasks. */
   int present() {
     return running.size() + waiting.size();
   }
 
-  /** The jobs at work; as of the last time that anything changed. */
+  /** Returns the running tasks, with their progress as of the last change. */
   List<WorkerTask> running() {
     return running;
   }
 
-  /** What is left of a running job, in nanoseconds of real time at the present speed. */
-  double leftNanos(WorkerTask job) {
-    return job.leftNanos / speed - (time.nowNanos() - movedNanos);
+  /** Returns the remaining time of a running task at the current speed. */
+  double leftNanos(WorkerTask task) {
+    return task.leftNanos / speed - (time.nowNanos() - movedNanos);
   }
 
-  /** Takes one more. */
-  void run(WorkerTask job) {
+  /** Starts or queues a task. */
+  void run(WorkerTask task) {
     if (running.size() < workers) {
-      start(job);
+      start(task);
     } else {
-      waiting.addLast(job);
+      waiting.addLast(task);
     }
   }
 
-  /** Whether it waited; then it does no more. */
-  boolean cancel(WorkerTask job) {
-    return waiting.remove(job);
+  /** Removes a queued task. Returns false if it was not queued. */
+  boolean cancel(WorkerTask task) {
+    return waiting.remove(task);
   }
 
-  /** All that it has is lost. */
+  /** Discards all tasks. */
   void clear() {
-    for (WorkerTask job : running) {
-      job.epoch++;
+    for (WorkerTask task : running) {
+      task.epoch++;
     }
     running.clear();
     waiting.clear();
   }
 
-  /** From now on the workers are that fast. */
-  void speed(double now) {
-    move();
-    speed = now;
-    for (WorkerTask job : running) {
-      plan(job);
+  /** Changes the speed and reschedules the running tasks. */
+  void speed(double newSpeed) {
+    updateProgress();
+    speed = newSpeed;
+    for (WorkerTask task : running) {
+      scheduleFinish(task);
     }
   }
 
-  private void start(WorkerTask job) {
-    move();
-    job.unexpect();
-    job.startedNanos = time.nowNanos();
-    running.add(job);
-    plan(job);
+  private void start(WorkerTask task) {
+    updateProgress();
+    task.unexpect();
+    task.startedNanos = time.nowNanos();
+    running.add(task);
+    scheduleFinish(task);
   }
 
   /** Counts the work done since the last change. */
-  private void move() {
+  private void updateProgress() {
     double done = (time.nowNanos() - movedNanos) * speed;
-    for (WorkerTask job : running) {
-      job.leftNanos -= done;
+    for (WorkerTask task : running) {
+      task.leftNanos -= done;
     }
     movedNanos = time.nowNanos();
   }
 
-  private void plan(WorkerTask job) {
-    int epoch = ++job.epoch;
-    long nanos = Math.max(0, Math.round(job.leftNanos / speed));
+  private void scheduleFinish(WorkerTask task) {
+    int epoch = ++task.epoch;
+    long nanos = Math.max(0, Math.round(task.leftNanos / speed));
     queue.at(
         time.nowNanos() + nanos,
         () -> {
-          if (job.epoch == epoch) {
-            finish(job);
+          if (task.epoch == epoch) {
+            finish(task);
           }
         });
   }
 
-  private void finish(WorkerTask job) {
-    move();
-    running.remove(job);
-    job.epoch++;
+  private void finish(WorkerTask task) {
+    updateProgress();
+    running.remove(task);
+    task.epoch++;
     WorkerTask next = waiting.pollFirst();
     if (next != null) {
       start(next);
     }
-    WorkerTask.End end = job.end;
+    WorkerTask.End end = task.end;
     if (end != null) {
-      end.ended(time.nowNanos() - job.startedNanos);
+      end.ended(time.nowNanos() - task.startedNanos);
     }
   }
 }

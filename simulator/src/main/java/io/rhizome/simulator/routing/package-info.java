@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Requests under virtual time: the routers, candidates, attempts, budgets and admission that ship,
- * on nodes whose executors, links and clients are simulated.
+ * Runs the production routers, dispatch, budgets and admission control under virtual time, with
+ * simulated executors, links and clients.
  *
  * <p>Start reading at {@link io.rhizome.simulator.routing.RoutingMesh}, then {@link
- * io.rhizome.simulator.routing.SimulatedRequest}. May use the simulator and what that may use.
+ * io.rhizome.simulator.routing.SimulatedRequest}. May depend on the simulator and its dependencies.
  */
 @NullMarked
 package io.rhizome.simulator.routing;

@@ -2,12 +2,13 @@
 package io.rhizome.simulator.scenario;
 
 /**
- * What a scenario file holds, by its {@code kind}: {@code gossip}, the default, or {@code routing}.
+ * The content of a scenario file, whose {@code kind} is {@code gossip} (the default) or {@code
+ * routing}.
  */
 public sealed interface AnyScenario permits Scenario, RoutingScenario {
-  /** One word. */
+  /** Returns the scenario's short name. */
   String name();
 
-  /** One sentence: what it shows. */
+  /** Returns a one-sentence description. */
   String about();
 }

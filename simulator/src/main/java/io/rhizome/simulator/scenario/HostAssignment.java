@@ -12,14 +12,17 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Who plays which host of a scenario now: hosts have numbers, and a replaced one a new name. */
+/**
+ * Maps a scenario's host numbers to current host names. A replaced host keeps its number and gets a
+ * new name.
+ */
 final class HostAssignment {
   private final Simulation mesh;
   private final Scenario scenario;
   private final Random random;
   private final List<String> names = new ArrayList<>();
   private int replaced;
-  private int said;
+  private int publications;
 
   HostAssignment(Simulation mesh, Scenario scenario) {
     this.mesh = mesh;
@@ -35,21 +38,21 @@ final class HostAssignment {
     names.forEach(name -> mesh.disk(name).snapshot());
   }
 
-  /** Starts a host, or starts it again with what is on its disk. */
+  /** Starts or restarts a host from its disk. */
   void start(String name) {
     List<Endpoint> seeds =
         List.of(Simulation.endpointOf(names.get(0)), Simulation.endpointOf(names.get(1)));
     mesh.start(name, Simulation.stateOf(name), seeds);
   }
 
-  /** Starts one more. */
+  /** Starts an additional host. */
   void startAnother() {
     String name = scenario.host(names.size());
     names.add(name);
     start(name);
   }
 
-  /** A new identity takes the place of one that stops for good. */
+  /** Crashes a host permanently and starts a new identity in its place. */
   void replace(String name) {
     mesh.node(name).ifPresent(mesh::crash);
     String next = name.replaceAll("-.*", "") + "-" + ++replaced;
@@ -57,16 +60,16 @@ final class HostAssignment {
     start(next);
   }
 
-  /** Lets a node say something that it did not say before. */
+  /** Makes a node publish a changed state. */
   void publish(SimNode node) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("name", node.host());
-    labels.put("said", String.valueOf(++said));
+    labels.put("said", String.valueOf(++publications));
     NodeState before = Simulation.stateOf(node.host());
     node.publish(before.withLabels(labels));
   }
 
-  /** The names that a choice means now. */
+  /** Resolves a selector to current host names. */
   List<String> names(HostSelector hosts) {
     if (hosts.all()) {
       return List.copyOf(names);
@@ -83,7 +86,7 @@ final class HostAssignment {
     return chosen;
   }
 
-  /** Those of {@link #names(Hosts)} that run. */
+  /** Returns the selected nodes that are running. */
   List<SimNode> running(HostSelector hosts) {
     List<SimNode> running = new ArrayList<>();
     for (String name : names(hosts)) {

@@ -8,18 +8,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A choice of hosts: {@code all}; {@code any 3}, drawn anew each time from those that run; a name
- * such as {@code n05}; a range such as {@code n05..n09}; or a list of names and ranges.
+ * A selection of hosts: {@code all}; {@code any 3}, drawn from the running hosts on each use; a
+ * name such as {@code n05}; a range such as {@code n05..n09}; or a list of names and ranges.
  *
- * @param ranges first and last number of each, in order
- * @param any how many are drawn; 0 where the ranges say it
- * @param all whether all are meant
+ * @param ranges the selected ranges, in order
+ * @param any the number of hosts to draw, or 0
+ * @param all true to select all hosts
  */
 public record HostSelector(List<Range> ranges, int any, boolean all) {
   private static final Pattern NAME = Pattern.compile("n(\\d{1,6})(?:\\.\\.n(\\d{1,6}))?");
   private static final Pattern ANY = Pattern.compile("any (\\d{1,6})");
 
-  /** Numbers of hosts, both included. */
+  /** An inclusive range of host numbers. */
   public record Range(int first, int last) {}
 
   public HostSelector {
@@ -52,12 +52,13 @@ public record HostSelector(List<Range> ranges, int any, boolean all) {
   private static Range range(String word, String first, @Nullable String last) {
     Range range = new Range(Integer.parseInt(first), Integer.parseInt(last == null ? first : last));
     if (range.last() < range.first()) {
-      throw new IllegalArgumentException("'" + word + "' runs backwards; the lower number first");
+      throw new IllegalArgumentException(
+          "'" + word + "' runs backwards; write the lower number first");
     }
     return range;
   }
 
-  /** The highest number named; -1 where none is. */
+  /** Returns the highest host number in the ranges, or -1 if there are none. */
   int highest() {
     return ranges.stream().mapToInt(Range::last).max().orElse(-1);
   }

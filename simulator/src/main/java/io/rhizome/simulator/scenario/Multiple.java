@@ -2,7 +2,7 @@
 package io.rhizome.simulator.scenario;
 
 /**
- * A part or a multiple of something, written {@code 150%} or {@code 1.5}.
+ * A factor, written {@code 150%} or {@code 1.5}.
  *
  * @param value above 0, at most 10
  */
@@ -12,8 +12,7 @@ public record Multiple(double value) {
   public Multiple {
     if (!(value > 0 && value <= MAX)) {
       throw new IllegalArgumentException(
-          "expected more than 0%% and at most 1000%%, not %s; write 90%% or 0.9 for nine in ten"
-              .formatted(value));
+          "expected more than 0%% and at most 1000%%, not %s; write 90%% or 0.9".formatted(value));
     }
   }
 
@@ -24,7 +23,7 @@ public record Multiple(double value) {
           : new Multiple(Double.parseDouble(text));
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          "'" + text + "' is no part of anything; write 90% or 0.9 for nine in ten", e);
+          "'" + text + "' is not a number or percentage; write 90% or 0.9", e);
     }
   }
 }

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Counts what happens in a run, second by second. */
+/** Records the statistics of a run for each virtual second. */
 final class Recorder {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -41,7 +41,7 @@ final class Recorder {
     return falseDeaths;
   }
 
-  /** Over all events and packets: equal runs have equal ones. */
+  /** Returns a hash of all events and packets, which is equal for identical runs. */
   long hash() {
     return 31 * hash + mesh.packetHash();
   }

@@ -14,30 +14,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Servers, each of which is an entry too, and requests that come to them at random moments and take
- * exponential times to run: for routers to be compared by. Durations are written as {@code 500us},
- * {@code 100ms}, {@code 10s}, {@code 5m}; shares as {@code 30%} or {@code 0.3}.
+ * A scenario for comparing routers, with Poisson arrivals and exponential service times. Every
+ * server is also an entry node. Durations are written as {@code 500us}, {@code 100ms}, {@code 10s},
+ * {@code 5m}; shares as {@code 30%} or {@code 0.3}.
  *
- * @param name one word
- * @param about one sentence: what it shows
- * @param servers how many, where there are no regions
- * @param load what comes in of what they can do on average, where there are no regions
- * @param regions groups of servers far from each other; each has servers and load of its own
- * @param workers what each server runs at once
- * @param service mean run time of a request on an undisturbed worker of full speed
- * @param slow servers of less than full speed, evenly among the others; none where it is not given
- * @param antagonists others' work on every server; none where it is not given
- * @param cold servers that start with the model on disk only, evenly among the others; none where
- *     it is not given
- * @param rtt round trip between servers of one region; 500us where it is not given
- * @param apart round trip between servers of different regions
- * @param jitter share that a message takes longer at most; 0.2 where it is not given
- * @param loss share of messages that a packet is lost of; none where it is not given
- * @param repeatable whether a request may run twice; without, no hedge or retry hides what the
- *     router chose
- * @param deadline after how long clients stop waiting; 10s where it is not given
- * @param warmUp how long requests come before they count; 10s where it is not given
- * @param requests about how many count
+ * @param name a short name
+ * @param about a one-sentence description
+ * @param servers the number of servers, if there are no regions
+ * @param load the arrival rate relative to mean capacity, if there are no regions
+ * @param regions distant groups of servers, each with its own size and load
+ * @param workers the concurrent runs per server
+ * @param service the mean service time on an undisturbed worker at full speed
+ * @param slow optional slow servers, evenly distributed
+ * @param antagonists optional background load on every server
+ * @param cold optional servers that start with the model on disk only, evenly distributed
+ * @param rtt the round trip within a region; default 500us
+ * @param apart the round trip between regions
+ * @param jitter the maximum extra delay of a message, as a share of the latency; default 0.2
+ * @param loss the share of messages that need a retransmission; default 0
+ * @param repeatable true if requests are idempotent; otherwise no hedge or retry masks the router's
+ *     choice
+ * @param deadline the client timeout; default 10s
+ * @param warmUp the time before measuring starts; default 10s
+ * @param requests the approximate number of measured requests
  */
 @JsonIgnoreProperties("kind")
 public record RoutingScenario(
@@ -69,11 +68,11 @@ public record RoutingScenario(
   private static final Duration MAX_DURATION = Duration.ofHours(1);
 
   /**
-   * Servers in one place.
+   * A group of servers in one location.
    *
-   * @param name of the place, as routers see it
-   * @param servers how many
-   * @param load what comes in there, of what these can do on average
+   * @param name the region name that routers see
+   * @param servers the number of servers
+   * @param load the region's arrival rate relative to its mean capacity
    */
   public record Region(String name, int servers, Multiple load) {
     public Region {
@@ -90,8 +89,8 @@ public record RoutingScenario(
   /**
    * Slow servers.
    *
-   * @param share how many of all
-   * @param speed how fast, of full speed
+   * @param share their share of all servers
+   * @param speed their speed relative to full speed
    */
   public record Slow(Share share, Share speed) {
     public Slow {
@@ -105,11 +104,11 @@ public record RoutingScenario(
   }
 
   /**
-   * Servers that load the model when a request needs it, one at a time: while none has it loaded,
-   * all requests wait for one of them.
+   * Servers that load the model on demand. While no server has it loaded, all requests wait for a
+   * single load.
    *
-   * @param share how many of all
-   * @param loading how long that takes
+   * @param share their share of all servers
+   * @param loading the time to load the model
    */
   public record Cold(Share share, Duration loading) {
     public Cold {
@@ -124,17 +123,18 @@ public record RoutingScenario(
   }
 
   /**
-   * Others' work: takes a random part of a server, another after an exponential time.
+   * Background load that takes a random share of a server. The share changes at exponentially
+   * distributed intervals.
    *
-   * @param least the least that it takes; nothing where it is not given
-   * @param most the most
-   * @param lasts for how long on average
+   * @param least the minimum share; default 0
+   * @param most the maximum share
+   * @param lasts the mean interval
    */
   public record Antagonists(Share least, Share most, Duration lasts) {
     /**
-     * Fills in what the file left out.
+     * Applies defaults and validates the fields.
      *
-     * @throws IllegalArgumentException naming the field and the cure
+     * @throws IllegalArgumentException naming the field and the remedy
      */
     public Antagonists(@Nullable Share least, @Nullable Share most, @Nullable Duration lasts) {
       this.least = Objects.requireNonNullElse(least, new Share(0));
@@ -151,9 +151,9 @@ public record RoutingScenario(
   }
 
   /**
-   * Fills in what the file left out.
+   * Applies defaults and validates the fields.
    *
-   * @throws IllegalArgumentException naming the field and the cure
+   * @throws IllegalArgumentException naming the field and the remedy
    */
   public RoutingScenario(
       @Nullable String name,
@@ -229,7 +229,7 @@ public record RoutingScenario(
     if (servers != 0 || load != null) {
       String which = servers != 0 ? "servers" : "load";
       throw new IllegalArgumentException(
-          which + " stands in each region where there are regions; remove it here");
+          which + " must be set per region if regions are given; remove it here");
     }
     SortedSet<String> names = new TreeSet<>();
     for (Region region : regions) {
@@ -260,7 +260,7 @@ public record RoutingScenario(
     return places().stream().mapToInt(Region::servers).sum();
   }
 
-  /** The regions; one that has no name where there are none. */
+  /** Returns the regions, or a single unnamed region if none is configured. */
   private List<Region> places() {
     Multiple all = load;
     return regions.isEmpty() && all != null ? List.of(new Region("-", servers, all)) : regions;
@@ -274,7 +274,7 @@ public record RoutingScenario(
     return isOf(some.share(), number) ? some.speed().value() : 1;
   }
 
-  /** Whether that one is among so many, evenly among the others. */
+  /** Returns true if the server belongs to an evenly distributed subset of the given share. */
   private static boolean isOf(Share share, int number) {
     return Math.floor((number + 1) * share.value()) > Math.floor(number * share.value());
   }
@@ -286,7 +286,7 @@ public record RoutingScenario(
         : new Antagonist(others.least().value(), others.most().value(), others.lasts().toNanos());
   }
 
-  /** Requests a second that all servers of a region can do on average. */
+  /** Returns the mean capacity of a region in requests per second. */
   private double capacity(Region region) {
     double speeds = 0;
     for (int i = 0; i < region.servers(); i++) {
@@ -296,12 +296,12 @@ public record RoutingScenario(
     return speeds * workers * left * NANOS_PER_SECOND / service.toNanos();
   }
 
-  /** Requests a second, everywhere together. */
+  /** Returns the total arrival rate. */
   public double perSecond() {
     return places().stream().mapToDouble(place -> place.load().value() * capacity(place)).sum();
   }
 
-  /** What runs it. */
+  /** Builds the trial that runs this scenario. */
   public Trial trial() {
     List<Setup.Spec> specs = new ArrayList<>();
     List<Double> weights = new ArrayList<>();

@@ -9,22 +9,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh, what happens to it, and what must hold. All nodes start at once, through the first two as
- * seeds; then the timeline runs. Durations are written as {@code 500ms}, {@code 30s}, {@code 5m},
- * {@code 1h}; shares as {@code 30%} or {@code 0.3}.
+ * A gossip scenario: a mesh, a timeline of faults, and expectations. All nodes start at once, with
+ * the first two as seeds. Durations are written as {@code 500ms}, {@code 30s}, {@code 5m}, {@code
+ * 1h}; shares as {@code 30%} or {@code 0.3}.
  *
- * @param name one word
- * @param about one sentence: what it shows
- * @param nodes how many there are at the start, 2 to 5,000; named {@code n00} to {@code n19} where
- *     there are 20
- * @param network what the links are like
- * @param gossip settings that differ from {@link GossipConfig#defaults()}
- * @param sealed whether packets are sealed, which costs time; without, their size is the same
- * @param timeline what happens when, in any order
- * @param duration how long it runs
- * @param mode whether all faults end then and the mesh must come together
- * @param convergeWithin how long it may take for that
- * @param expect what must hold of the whole run
+ * @param name a short name
+ * @param about a one-sentence description
+ * @param nodes the initial mesh size, 2 to 5,000; 20 nodes are named {@code n00} to {@code n19}
+ * @param network the link properties
+ * @param gossip overrides of {@link GossipConfig#defaults()}
+ * @param sealed true to encrypt packets, which slows the run but does not change packet sizes
+ * @param timeline the steps, in any order
+ * @param duration the length of the timeline
+ * @param mode the properties to check
+ * @param convergeWithin the time allowed for convergence in liveness mode
+ * @param expect the expectations for the whole run
  */
 @JsonIgnoreProperties("kind")
 public record Scenario(
@@ -42,18 +41,18 @@ public record Scenario(
     implements AnyScenario {
   private static final int MAX_NODES = 5_000;
 
-  /** What is demanded of a run. */
+  /** The properties that a run checks. */
   public enum Mode {
-    /** What must hold whatever goes wrong. */
+    /** Checks the invariants only. */
     SAFETY,
-    /** That too; and at the end all faults stop, and the mesh must come together. */
+    /** Also clears all faults at the end and requires the mesh to converge. */
     LIVENESS
   }
 
   /**
-   * Fills in what the file left out.
+   * Applies defaults and validates the fields.
    *
-   * @throws IllegalArgumentException naming the field and the cure
+   * @throws IllegalArgumentException naming the field and the remedy
    */
   public Scenario(
       @Nullable String name,
@@ -94,24 +93,24 @@ public record Scenario(
   }
 
   /**
-   * What must hold of the whole run.
+   * The expectations for the whole run.
    *
-   * @param falseDeaths most events in which a running node declared a running one dead; no bound
-   *     where it is not given
+   * @param falseDeaths the maximum number of times that a running node is declared dead; unlimited
+   *     by default
    */
   public record Expect(@Nullable Integer falseDeaths) {}
 
   /**
-   * What the links are like.
+   * The link properties.
    *
-   * @param topology how far hosts are apart
-   * @param jitter share that a packet takes longer at most; 0.2 where it is not given
-   * @param loss share of packets lost everywhere
-   * @param duplication share of datagrams that arrive twice
-   * @param reordering share of datagrams held back for up to 50 ms
-   * @param dialOutOnly hosts that nobody can dial
-   * @param udpBlocked hosts whose datagrams do not pass
-   * @param slowLinks hosts whose link carries little
+   * @param topology the latency range
+   * @param jitter the maximum extra delay of a packet, as a share of the latency; default 0.2
+   * @param loss the share of packets lost on all links
+   * @param duplication the share of datagrams that arrive twice
+   * @param reordering the share of datagrams delayed by up to 50 ms
+   * @param dialOutOnly hosts that accept no connections
+   * @param udpBlocked hosts whose datagrams are blocked
+   * @param slowLinks hosts with limited bandwidth
    */
   public record Network(
       @Nullable Place topology,
@@ -124,7 +123,7 @@ public record Scenario(
       @Nullable SlowLinks slowLinks) {
     static final Network DEFAULT = new Network(null, null, null, null, null, null, null, null);
 
-    /** How far hosts are apart. */
+    /** The range of one-way latencies between hosts. */
     public enum Place {
       /** 0.1 to 1 ms. */
       LAN,
@@ -133,11 +132,11 @@ public record Scenario(
     }
 
     /**
-     * Links that carry little.
+     * A bandwidth limit.
      *
-     * @param hosts whose
-     * @param kilobits per second, each way
-     * @param queueBytes what waits beyond is dropped; 64 KiB where it is not given
+     * @param hosts the affected hosts
+     * @param kilobits the kilobits per second in each direction
+     * @param queueBytes the queue size, beyond which packets are dropped; default 64 KiB
      */
     public record SlowLinks(HostSelector hosts, long kilobits, @Nullable Long queueBytes) {
       public SlowLinks {

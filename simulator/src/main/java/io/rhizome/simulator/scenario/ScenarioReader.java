@@ -5,15 +5,15 @@ import io.rhizome.text.InputException;
 import io.rhizome.text.YamlDocument;
 import io.rhizome.text.YamlRecords;
 
-/** Reads scenarios. Whatever it does not understand is refused, with the line and the remedy. */
+/** Parses and validates scenario files. */
 public final class ScenarioReader {
   private ScenarioReader() {}
 
   /**
    * Reads a scenario.
    *
-   * @param file the name of the file, for messages
-   * @param text what the file holds
+   * @param file the file name, for error messages
+   * @param text the file's content
    * @throws InputException naming the line, the field and the remedy
    */
   public static AnyScenario read(String file, String text) {
@@ -22,7 +22,8 @@ public final class ScenarioReader {
       throw yaml.refuse("", "the file is empty; it needs nodes and duration, or kind: routing");
     }
     if (yaml.root().path("name").asText().chars().anyMatch(Character::isISOControl)) {
-      throw yaml.refuse("/name", "name: it has a line end or another control character; remove it");
+      throw yaml.refuse(
+          "/name", "name: contains a line break or another control character; remove it");
     }
     String kind = yaml.root().path("kind").asText("gossip");
     switch (kind) {
@@ -36,11 +37,11 @@ public final class ScenarioReader {
       }
       default ->
           throw yaml.refuse(
-              "/kind", "kind: there is none named '%s'; write routing or gossip".formatted(kind));
+              "/kind", "kind: unknown kind '%s'; write routing or gossip".formatted(kind));
     }
   }
 
-  /** Refuses steps that would never happen, or to hosts that are not there. */
+  /** Rejects steps that start after the scenario ends or name unknown hosts. */
   private static void check(YamlDocument yaml, Scenario scenario) {
     for (int i = 0; i < scenario.timeline().size(); i++) {
       ScenarioStep step = scenario.timeline().get(i);

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One scenario with one seed. */
+/** Runs a gossip scenario with one seed. */
 public final class ScenarioRun {
   private static final Duration POLL = Duration.ofMillis(250);
 
@@ -22,16 +22,16 @@ public final class ScenarioRun {
   private final Recorder recorder;
 
   /**
-   * What came of it.
+   * The result of a run.
    *
-   * @param seed of the run
-   * @param failure what broke and how to see it again; null where all held
-   * @param converged how long after the end of all faults the mesh had come together; null where
-   *     that was not asked for, or did not happen
-   * @param falseDeaths events in which a running node declared a running one dead
-   * @param packets sent
-   * @param hash over all events and packets: equal runs have equal ones
-   * @param rows second by second
+   * @param seed the random seed
+   * @param failure the violation and its replay command; null if the run passed
+   * @param converged the time from the end of faults to convergence; null if not required or not
+   *     reached
+   * @param falseDeaths the number of times that a running node was declared dead
+   * @param packets the number of packets sent
+   * @param hash a hash of all events and packets, equal for identical runs
+   * @param rows the statistics for each virtual second
    */
   public record Outcome(
       long seed,
@@ -56,11 +56,10 @@ public final class ScenarioRun {
   }
 
   /**
-   * Runs it.
+   * Runs a scenario.
    *
-   * @param scenario what happens
-   * @param origin with the seed
-   * @param listener told of each virtual second
+   * @param origin supplies the seed
+   * @param listener called after each virtual second
    */
   public static Outcome of(
       Scenario scenario, InvariantViolation.Origin origin, Consumer<TimelineSample> listener) {
@@ -89,12 +88,12 @@ public final class ScenarioRun {
     if (scenario.sealed()) {
       mesh.sealed();
     }
-    HostAssignment cast = new HostAssignment(mesh, scenario);
-    Timeline timeline = new Timeline(mesh, scenario, cast, origin);
+    HostAssignment assignment = new HostAssignment(mesh, scenario);
+    Timeline timeline = new Timeline(mesh, scenario, assignment, origin);
     timeline.prepare();
     InvariantChecker.watch(mesh, InvariantChecker.membership(), origin);
     timeline.begin();
-    cast.startAll();
+    assignment.startAll();
     mesh.run(scenario.duration());
     Integer bound = scenario.expect().falseDeaths();
     if (bound != null && recorder.falseDeaths() > bound) {

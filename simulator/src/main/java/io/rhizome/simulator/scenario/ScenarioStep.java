@@ -9,29 +9,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that happens, once or again and again. Exactly one of the fields after {@code until} is
- * given.
+ * A single or repeated action on the timeline. Exactly one of the fields after {@code until} must
+ * be set.
  *
- * @param at when, from the start
- * @param every how often again, until {@code until} or the end; once where it is not given
- * @param until when it happens no more
- * @param crash hosts that stop without a word
- * @param restart hosts that stop, if they run, and start again
- * @param replace hosts that stop for good, and a new one each in their stead
- * @param leave hosts that say goodbye
- * @param join how many new ones start
- * @param partition sides between which nothing passes
- * @param cut a way that nothing passes
+ * @param at the time from the start
+ * @param every the optional repeat interval
+ * @param until the end of the repetition; by default the end of the scenario
+ * @param crash hosts that stop without notice
+ * @param restart hosts that stop, if running, and start again
+ * @param replace hosts that are replaced by new identities
+ * @param leave hosts that leave gracefully
+ * @param join the number of new hosts to start
+ * @param partition groups of hosts to disconnect from each other
+ * @param cut links to cut in one direction
  * @param heal ends all partitions and cuts
- * @param loss packets lost from now on
- * @param starve hosts that get no time
- * @param deaf hosts that hear nothing
- * @param mute hosts that are heard by nobody
- * @param slow hosts whose packets take longer, both ways, from now on
- * @param service hosts that take that long for each packet from now on
- * @param clock hosts whose clock is set
- * @param publish hosts that say something new of themselves
- * @param expect what must be seen at that moment
+ * @param loss the new packet loss
+ * @param starve hosts that get no CPU time
+ * @param deaf hosts whose inbound packets are dropped
+ * @param mute hosts whose outbound packets are dropped
+ * @param slow hosts whose packets are delayed in both directions
+ * @param service hosts that need processing time for each packet
+ * @param clock hosts whose clock is changed
+ * @param publish hosts that publish a new state
+ * @param expect an assertion on the nodes' views
  */
 public record ScenarioStep(
     Duration at,
@@ -43,17 +43,17 @@ public record ScenarioStep(
     @Nullable HostSelector leave,
     @Nullable Integer join,
     @Nullable List<HostSelector> partition,
-    @Nullable Way cut,
+    @Nullable OneWayCut cut,
     @Nullable Boolean heal,
     @Nullable Loss loss,
-    @Nullable Spell starve,
-    @Nullable Spell deaf,
-    @Nullable Spell mute,
+    @Nullable TemporaryFault starve,
+    @Nullable TemporaryFault deaf,
+    @Nullable TemporaryFault mute,
     @Nullable Delay slow,
     @Nullable Delay service,
     @Nullable Clock clock,
     @Nullable HostSelector publish,
-    @Nullable Sight expect) {
+    @Nullable ViewExpectation expect) {
   private static final String ACTIONS =
       "crash, restart, replace, leave, join, partition, cut, heal, loss, starve, deaf, mute, slow,"
           + " service, clock, publish, expect";
@@ -63,7 +63,7 @@ public record ScenarioStep(
       throw new IllegalArgumentException("at is missing; write for example at: 30s");
     }
     if (every != null && every.isZero()) {
-      throw new IllegalArgumentException("every must be longer than nothing");
+      throw new IllegalArgumentException("every must be above 0; write for example every: 10s");
     }
     long given =
         Stream.of(
@@ -73,11 +73,11 @@ public record ScenarioStep(
             .count();
     if (given != 1) {
       throw new IllegalArgumentException(
-          "a step does exactly one thing, this one " + given + "; choose one of " + ACTIONS);
+          "a step needs exactly one action, but has " + given + "; choose one of " + ACTIONS);
     }
     partition = partition == null ? null : List.copyOf(partition);
     if (until != null && (every == null || until.compareTo(at) < 0)) {
-      throw new IllegalArgumentException("until is for steps with every, and not before at");
+      throw new IllegalArgumentException("until requires 'every' and must not be before 'at'");
     }
     if (join != null && join < 1) {
       throw new IllegalArgumentException("join must be at least 1, not " + join);
@@ -99,7 +99,7 @@ public record ScenarioStep(
     }
   }
 
-  /** All hosts that are named. */
+  /** Returns all host selectors of this step. */
   List<HostSelector> hosts() {
     Stream<@Nullable HostSelector> plain =
         Stream.of(
@@ -124,10 +124,10 @@ public record ScenarioStep(
   }
 
   /**
-   * Hosts that start again.
+   * A restart.
    *
-   * @param hosts which
-   * @param disk what is left of theirs; all where it is not given
+   * @param hosts the affected hosts
+   * @param disk the state of their disks; kept by default
    */
   public record Restart(HostSelector hosts, @Nullable Disk disk) {
     public Restart {
@@ -135,34 +135,29 @@ public record ScenarioStep(
     }
   }
 
-  /** What is left of a disk: the boot epoch is on it. */
+  /** The state of the disk, which stores the boot epoch, after a restart. */
   public enum Disk {
-    /** All. */
+    /** The disk is unchanged. */
     KEPT,
-    /** What was there when the node first started. */
+    /** The disk is restored to its state at the node's first start. */
     OLD,
-    /** Nothing. */
+    /** The disk is empty. */
     LOST
   }
 
-  /**
-   * A way from hosts to hosts.
-   *
-   * @param from whose packets
-   * @param to who does not receive them
-   */
-  public record Way(HostSelector from, HostSelector to) {
-    public Way {
+  /** The links from one group of hosts to another, in that direction only. */
+  public record OneWayCut(HostSelector from, HostSelector to) {
+    public OneWayCut {
       require("from", from, "n05");
       require("to", to, "n06");
     }
   }
 
   /**
-   * Loss from now on.
+   * Packet loss.
    *
-   * @param share of packets
-   * @param hosts what these send and receive; everywhere where it is not given
+   * @param share the share of packets lost
+   * @param hosts the hosts whose inbound and outbound packets are affected; by default all links
    */
   public record Loss(Share share, @Nullable HostSelector hosts) {
     public Loss {
@@ -171,23 +166,23 @@ public record ScenarioStep(
   }
 
   /**
-   * Something that passes.
+   * A temporary fault.
    *
-   * @param hosts whom it befalls
-   * @param lasts how long
+   * @param hosts the affected hosts
+   * @param lasts the duration
    */
-  public record Spell(HostSelector hosts, Duration lasts) {
-    public Spell {
+  public record TemporaryFault(HostSelector hosts, Duration lasts) {
+    public TemporaryFault {
       require("hosts", hosts, "n05");
       require("lasts", lasts, "10s");
     }
   }
 
   /**
-   * Something that takes longer.
+   * An added delay.
    *
-   * @param hosts whose
-   * @param by how much; nothing ends it
+   * @param hosts the affected hosts
+   * @param by the delay; zero removes it
    */
   public record Delay(HostSelector hosts, Duration by) {
     public Delay {
@@ -197,11 +192,11 @@ public record ScenarioStep(
   }
 
   /**
-   * A clock.
+   * A clock change.
    *
-   * @param hosts whose
-   * @param ahead how far it jumps ahead, as after a suspend; not at all where it is not given
-   * @param driftPpm how much it runs fast from now on, in parts per million; slow where negative
+   * @param hosts the affected hosts
+   * @param ahead an optional step forward, as after a suspend
+   * @param driftPpm the drift in parts per million; negative for a slow clock
    */
   public record Clock(HostSelector hosts, @Nullable Duration ahead, long driftPpm) {
     public Clock {
@@ -210,19 +205,19 @@ public record ScenarioStep(
   }
 
   /**
-   * What some see of others; a node is not asked about itself, nor one that does not run.
+   * An assertion on membership views. Stopped observers and a node's view of itself are skipped.
    *
-   * @param by who sees; all where it is not given
-   * @param of whom
-   * @param as any of these; {@code unknown} is not among them, so a member must be known
-   * @param reachable {@code direct}, {@code via} or {@code none}; any where it is not given
+   * @param by the observers; all by default
+   * @param of the observed hosts
+   * @param as the accepted statuses; an unknown member never matches
+   * @param reachable {@code direct}, {@code via} or {@code none}; any by default
    */
-  public record Sight(
+  public record ViewExpectation(
       @Nullable HostSelector by,
       HostSelector of,
       @Nullable List<Member.Status> as,
       @Nullable Reach reachable) {
-    public Sight {
+    public ViewExpectation {
       require("of", of, "n05");
       as = as == null ? null : List.copyOf(as);
     }
@@ -230,11 +225,11 @@ public record ScenarioStep(
 
   /** Kinds of {@link io.rhizome.gossip.Reachability}. */
   public enum Reach {
-    /** It answers itself. */
+    /** The member is directly reachable. */
     DIRECT,
-    /** It answers through another. */
+    /** The member is reachable through a relay. */
     VIA,
-    /** It does not answer. */
+    /** The member is unreachable. */
     NONE
   }
 }

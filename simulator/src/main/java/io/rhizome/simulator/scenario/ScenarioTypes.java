@@ -26,12 +26,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The types of a scenario's fields, each read from the text that stands in the file. */
+/** Jackson deserializers for the field types of a scenario. */
 final class ScenarioTypes {
-  private static final JsonMapper WORDS =
+  private static final JsonMapper SCALARS =
       JsonMapper.builder()
           .addModule(
-              new Words()
+              new ScalarModule()
                   .with(int.class, 0, ScenarioTypes::wholeInt)
                   .with(Integer.class, null, ScenarioTypes::wholeInt)
                   .with(long.class, 0L, ScenarioTypes::wholeLong)
@@ -44,7 +44,7 @@ final class ScenarioTypes {
           .build();
 
   static final ObjectMapper MAPPER =
-      WORDS
+      SCALARS
           .rebuild()
           .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
           .enable(DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY)
@@ -57,12 +57,12 @@ final class ScenarioTypes {
 
   private ScenarioTypes() {}
 
-  /** Types that are written as one word each. */
-  private static final class Words extends SimpleModule {
+  /** Registers the types that are written as a single scalar. */
+  private static final class ScalarModule extends SimpleModule {
     private static final long serialVersionUID = 1L;
 
-    <T> Words with(Class<T> type, @Nullable T absent, Function<String, T> parser) {
-      addDeserializer(type, new Word<>(type, absent, parser));
+    <T> ScalarModule with(Class<T> type, @Nullable T absent, Function<String, T> parser) {
+      addDeserializer(type, new ScalarReader<>(type, absent, parser));
       return this;
     }
   }
@@ -74,7 +74,7 @@ final class ScenarioTypes {
                 new IllegalArgumentException(
                     "'"
                         + text
-                        + "' is no duration; write a number and us, ms, s, m or h, as in 30s"));
+                        + "' is not a duration; write a number and us, ms, s, m or h, as in 30s"));
   }
 
   /** Reads a boolean: true or false, or yes, no, on or off, as older YAML has it. */
@@ -105,7 +105,7 @@ final class ScenarioTypes {
     try {
       number = new BigDecimal(digits).longValueExact();
     } catch (NumberFormatException | ArithmeticException e) {
-      throw new IllegalArgumentException("'" + text + "' is no whole number", e);
+      throw new IllegalArgumentException("'" + text + "' is not a whole number", e);
     }
     if (number > most || number < -most) {
       throw new IllegalArgumentException(
@@ -115,13 +115,13 @@ final class ScenarioTypes {
   }
 
   /** Reads one scalar. */
-  private static class Word<T> extends StdDeserializer<T> {
+  private static class ScalarReader<T> extends StdDeserializer<T> {
     private static final long serialVersionUID = 1L;
 
     private final transient Function<String, T> parser;
     private final transient @Nullable T absent;
 
-    Word(Class<T> type, @Nullable T absent, Function<String, T> parser) {
+    ScalarReader(Class<T> type, @Nullable T absent, Function<String, T> parser) {
       super(type);
       this.absent = absent;
       this.parser = parser;
@@ -142,7 +142,7 @@ final class ScenarioTypes {
     }
   }
 
-  /** Reads hosts: a word or a list of them. */
+  /** Reads a host selector from a scalar or a list. */
   private static final class HostsReader extends StdDeserializer<HostSelector> {
     private static final long serialVersionUID = 1L;
 
@@ -173,7 +173,7 @@ final class ScenarioTypes {
     }
   }
 
-  /** The defaults with some settings replaced. */
+  /** Reads gossip settings as overrides of the defaults. */
   private static final class GossipReader extends StdDeserializer<GossipConfig> {
     private static final long serialVersionUID = 1L;
 
@@ -187,9 +187,9 @@ final class ScenarioTypes {
       if (!(context.readTree(in) instanceof ObjectNode given)) {
         throw JsonMappingException.from(in, "expected settings and their values");
       }
-      ObjectNode settings = WORDS.valueToTree(GossipConfig.defaults());
+      ObjectNode settings = SCALARS.valueToTree(GossipConfig.defaults());
       overlay(settings, given);
-      return WORDS.treeToValue(settings, GossipConfig.class);
+      return SCALARS.treeToValue(settings, GossipConfig.class);
     }
 
     private static void overlay(ObjectNode settings, ObjectNode given) {

@@ -10,7 +10,7 @@ public record Share(double value) {
   public Share {
     if (!(value >= 0 && value <= 1)) {
       throw new IllegalArgumentException(
-          "a share is 0 to 1, not " + value + "; write 30% or 0.3 for three in ten");
+          "a share must be 0 to 1, not " + value + "; write 30% or 0.3");
     }
   }
 
@@ -20,8 +20,7 @@ public record Share(double value) {
           ? new Share(Double.parseDouble(text.substring(0, text.length() - 1)) / 100)
           : new Share(Double.parseDouble(text));
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(
-          "'" + text + "' is no share; write 30% or 0.3 for three in ten", e);
+      throw new IllegalArgumentException("'" + text + "' is not a share; write 30% or 0.3", e);
     }
   }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 
-/** Lets the steps of a scenario happen. */
+/** Executes the steps of a scenario. */
 final class Timeline {
   private static final int QUEUE_BYTES = 64 * 1024;
   private static final long REORDER_NANOS = 50_000_000;
@@ -21,19 +21,22 @@ final class Timeline {
   private final Simulation mesh;
   private final SimNetwork network;
   private final Scenario scenario;
-  private final HostAssignment cast;
+  private final HostAssignment assignment;
   private final InvariantViolation.Origin origin;
 
   Timeline(
-      Simulation mesh, Scenario scenario, HostAssignment cast, InvariantViolation.Origin origin) {
+      Simulation mesh,
+      Scenario scenario,
+      HostAssignment assignment,
+      InvariantViolation.Origin origin) {
     this.mesh = mesh;
     this.network = mesh.network();
     this.scenario = scenario;
-    this.cast = cast;
+    this.assignment = assignment;
     this.origin = origin;
   }
 
-  /** Makes the links as the scenario has them, before anything starts. */
+  /** Configures the network before any node starts. */
   void prepare() {
     Scenario.Network links = scenario.network();
     if (links.topology() == Scenario.Network.Place.LAN) {
@@ -52,93 +55,96 @@ final class Timeline {
       network.reordering(links.reordering().value(), REORDER_NANOS);
     }
     if (links.dialOutOnly() != null) {
-      cast.names(links.dialOutOnly()).forEach(host -> network.dialOutOnly(host, true));
+      assignment.names(links.dialOutOnly()).forEach(host -> network.dialOutOnly(host, true));
     }
     if (links.udpBlocked() != null) {
-      cast.names(links.udpBlocked()).forEach(host -> network.blockUdp(host, true));
+      assignment.names(links.udpBlocked()).forEach(host -> network.blockUdp(host, true));
     }
     Scenario.Network.SlowLinks slow = links.slowLinks();
     if (slow != null) {
       long queue = Objects.requireNonNullElse(slow.queueBytes(), (long) QUEUE_BYTES);
-      cast.names(slow.hosts())
+      assignment
+          .names(slow.hosts())
           .forEach(host -> network.bandwidth(host, slow.kilobits() * 1_000, queue));
     }
   }
 
-  /** Plans all steps from now on. */
+  /** Schedules all steps relative to the current time. */
   void begin() {
     for (ScenarioStep step : scenario.timeline()) {
-      mesh.after(step.at(), () -> happen(step));
+      mesh.after(step.at(), () -> executeAndRepeat(step));
     }
   }
 
-  private void happen(ScenarioStep step) {
-    act(step);
+  private void executeAndRepeat(ScenarioStep step) {
+    executeStep(step);
     Duration every = step.every();
     if (every != null) {
       Duration now = Duration.ofNanos(mesh.nowNanos());
       Duration until = Objects.requireNonNullElse(step.until(), scenario.duration());
       if (now.plus(every).compareTo(until) <= 0) {
-        mesh.after(every, () -> happen(step));
+        mesh.after(every, () -> executeAndRepeat(step));
       }
     }
   }
 
-  private void act(ScenarioStep step) {
+  private void executeStep(ScenarioStep step) {
     if (step.crash() != null) {
-      cast.running(step.crash()).forEach(mesh::crash);
+      assignment.running(step.crash()).forEach(mesh::crash);
     } else if (step.restart() != null) {
       restart(step.restart());
     } else if (step.replace() != null) {
-      cast.names(step.replace()).forEach(cast::replace);
+      assignment.names(step.replace()).forEach(assignment::replace);
     } else if (step.leave() != null) {
-      cast.running(step.leave()).forEach(mesh::leave);
+      assignment.running(step.leave()).forEach(mesh::leave);
     } else if (step.join() != null) {
       for (int i = 0; i < step.join(); i++) {
-        cast.startAnother();
+        assignment.startAnother();
       }
     } else if (step.publish() != null) {
-      cast.running(step.publish()).forEach(cast::publish);
+      assignment.running(step.publish()).forEach(assignment::publish);
     } else if (step.expect() != null) {
-      look(step.expect());
+      checkExpectation(step.expect());
     } else if (step.clock() != null) {
       ScenarioStep.Clock clock = step.clock();
       Duration ahead = Objects.requireNonNullElse(clock.ahead(), Duration.ZERO);
-      cast.names(clock.hosts()).forEach(host -> mesh.clock(host, ahead, clock.driftPpm()));
+      assignment.names(clock.hosts()).forEach(host -> mesh.clock(host, ahead, clock.driftPpm()));
     } else {
-      harm(step);
+      injectFault(step);
     }
   }
 
-  private void harm(ScenarioStep step) {
+  private void injectFault(ScenarioStep step) {
     if (step.partition() != null) {
       partition(step.partition());
     } else if (step.cut() != null) {
-      ScenarioStep.Way way = step.cut();
-      List<String> to = cast.names(way.to());
-      cast.names(way.from()).forEach(one -> to.forEach(other -> network.cutOneWay(one, other)));
+      ScenarioStep.OneWayCut cut = step.cut();
+      List<String> to = assignment.names(cut.to());
+      assignment
+          .names(cut.from())
+          .forEach(one -> to.forEach(other -> network.cutOneWay(one, other)));
     } else if (step.heal() != null) {
       network.heal();
     } else if (step.loss() != null) {
       loss(step.loss());
     } else if (step.starve() != null) {
       Duration lasts = step.starve().lasts();
-      cast.running(step.starve().hosts()).forEach(node -> mesh.starve(node, lasts));
+      assignment.running(step.starve().hosts()).forEach(node -> mesh.starve(node, lasts));
     } else if (step.deaf() != null) {
-      befall(step.deaf(), network::deaf);
+      injectTemporarily(step.deaf(), network::deaf);
     } else if (step.mute() != null) {
-      befall(step.mute(), network::mute);
+      injectTemporarily(step.mute(), network::mute);
     } else if (step.slow() != null) {
       long by = step.slow().by().toNanos();
-      cast.names(step.slow().hosts()).forEach(host -> network.slow(host, by));
+      assignment.names(step.slow().hosts()).forEach(host -> network.slow(host, by));
     } else if (step.service() != null) {
       long by = step.service().by().toNanos();
-      cast.running(step.service().hosts()).forEach(node -> node.serviceTime(by));
+      assignment.running(step.service().hosts()).forEach(node -> node.serviceTime(by));
     }
   }
 
   private void restart(ScenarioStep.Restart restart) {
-    List<String> names = cast.names(restart.hosts());
+    List<String> names = assignment.names(restart.hosts());
     for (String name : names) {
       mesh.node(name).ifPresent(mesh::crash);
       if (restart.disk() == ScenarioStep.Disk.LOST) {
@@ -147,13 +153,13 @@ final class Timeline {
         mesh.disk(name).restore();
       }
     }
-    names.forEach(cast::start);
+    names.forEach(assignment::start);
   }
 
   private void partition(List<HostSelector> sides) {
     for (int i = 0; i < sides.size(); i++) {
       for (int j = i + 1; j < sides.size(); j++) {
-        network.partition(cast.names(sides.get(i)), cast.names(sides.get(j)));
+        network.partition(assignment.names(sides.get(i)), assignment.names(sides.get(j)));
       }
     }
   }
@@ -164,38 +170,40 @@ final class Timeline {
       network.loss(share);
       return;
     }
-    for (String host : cast.names(loss.hosts())) {
+    for (String host : assignment.names(loss.hosts())) {
       network.lossIn(host, share);
       network.lossOut(host, share);
     }
   }
 
-  private void befall(ScenarioStep.Spell spell, BiConsumer<String, Boolean> fault) {
-    List<String> hosts = cast.names(spell.hosts());
+  private void injectTemporarily(
+      ScenarioStep.TemporaryFault step, BiConsumer<String, Boolean> fault) {
+    List<String> hosts = assignment.names(step.hosts());
     hosts.forEach(host -> fault.accept(host, true));
-    mesh.after(spell.lasts(), () -> hosts.forEach(host -> fault.accept(host, false)));
+    mesh.after(step.lasts(), () -> hosts.forEach(host -> fault.accept(host, false)));
   }
 
-  private void look(ScenarioStep.Sight sight) {
+  private void checkExpectation(ScenarioStep.ViewExpectation expectation) {
     HostSelector all = new HostSelector(List.of(), 0, true);
-    for (SimNode observer : cast.running(Objects.requireNonNullElse(sight.by(), all))) {
-      for (String name : cast.names(sight.of())) {
+    for (SimNode observer : assignment.running(Objects.requireNonNullElse(expectation.by(), all))) {
+      for (String name : assignment.names(expectation.of())) {
         SimNode subject = mesh.node(name).orElseThrow();
         if (subject != observer) {
-          look(sight, observer, subject);
+          checkExpectation(expectation, observer, subject);
         }
       }
     }
   }
 
-  private void look(ScenarioStep.Sight sight, SimNode observer, SimNode subject) {
+  private void checkExpectation(
+      ScenarioStep.ViewExpectation expectation, SimNode observer, SimNode subject) {
     Status status = observer.statusOf(subject);
-    if (sight.as() != null && (status == null || !sight.as().contains(status))) {
-      fail(observer, subject, status == null ? "unknown" : status.toString(), sight.as());
+    if (expectation.as() != null && (status == null || !expectation.as().contains(status))) {
+      fail(observer, subject, status == null ? "unknown" : status.toString(), expectation.as());
     }
     ScenarioStep.Reach reach = reach(observer.reachability(subject));
-    if (sight.reachable() != null && sight.reachable() != reach) {
-      fail(observer, subject, "reachable " + reach, sight.reachable());
+    if (expectation.reachable() != null && expectation.reachable() != reach) {
+      fail(observer, subject, "reachable " + reach, expectation.reachable());
     }
   }
 

@@ -2,19 +2,20 @@
 package io.rhizome.simulator.scenario;
 
 /**
- * One virtual second of a run. Pairs are ordered: an observer that runs and another node that runs.
+ * The statistics of one virtual second. A pair is an ordered pair of running nodes: observer and
+ * subject.
  *
- * @param second its number, from 1
- * @param running nodes that run at its end
- * @param alive pairs seen alive
- * @param suspect pairs seen suspect
- * @param dead pairs seen dead
- * @param joined events in which a node took another in, or back
- * @param suspected events in which a node came to suspect another
- * @param died events in which a node declared another dead
- * @param falseDeaths those of them where the other ran
- * @param packets sent by all
- * @param sentBytes by all, with all headers
+ * @param second the number of the second, from 1
+ * @param running the running nodes at its end
+ * @param alive the pairs with status alive
+ * @param suspect the pairs with status suspect
+ * @param dead the pairs with status dead
+ * @param joined the events in which a node added or re-added a member
+ * @param suspected the events in which a node started to suspect a member
+ * @param died the events in which a node declared a member dead
+ * @param falseDeaths the deaths whose subject was running
+ * @param packets the packets sent by all nodes
+ * @param sentBytes the bytes sent by all nodes, including headers
  */
 public record TimelineSample(
     long second,

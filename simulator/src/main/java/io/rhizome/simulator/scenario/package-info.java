@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Scenarios: what a mesh is, what goes wrong when, and what must hold, as YAML and as records.
+ * Scenarios describe a mesh, a timeline of faults and expectations, as YAML and as records.
  *
- * <p>Start reading at {@link io.rhizome.simulator.scenario.Scenario}; {@link
- * io.rhizome.simulator.scenario.ScenarioReader} reads one, {@link
- * io.rhizome.simulator.scenario.ScenarioRun} runs one with one seed. {@link
- * io.rhizome.simulator.scenario.RoutingScenario} is one for routers to be compared by. May use the
- * simulator and Jackson; opens no file.
+ * <p>Start reading at {@link io.rhizome.simulator.scenario.Scenario}. {@link
+ * io.rhizome.simulator.scenario.ScenarioReader} parses a scenario, and {@link
+ * io.rhizome.simulator.scenario.ScenarioRun} runs it with one seed. {@link
+ * io.rhizome.simulator.scenario.RoutingScenario} compares routers. May depend on the simulator and
+ * Jackson; opens no files.
  */
 @NullMarked
 package io.rhizome.simulator.scenario;

@@ -41,7 +41,7 @@ class PolicyRunsTest {
   }
 
   @Test
-  void allPoliciesMeetTheSameRequestsAndAgainTheSame() throws Exception {
+  void allPoliciesGetTheSameReproducibleWorkload() throws Exception {
     List<JsonNode> lines = json();
 
     assertThat(lines).as("two policies, three seeds, and a summary of each").hasSize(8);
@@ -81,7 +81,7 @@ class PolicyRunsTest {
   }
 
   @Test
-  void aTableSaysHowFarEachIsBeyondTheFirst() {
+  void theTableShowsDifferencesFromTheFirstPolicy() {
     StringWriter out = new StringWriter();
 
     int status =
@@ -99,7 +99,7 @@ class PolicyRunsTest {
   }
 
   @Test
-  void everyRequestOfARunIsALineAndEveryRunOneToo() throws Exception {
+  void writesACsvLinePerRequestAndPerRun() throws Exception {
     StringWriter out = new StringWriter();
     String csv = dir.resolve("csv").toString();
 
@@ -118,7 +118,7 @@ class PolicyRunsTest {
   }
 
   @Test
-  void aPolicyThatIsNotThereIsUsageAndSaysWhatThereIs() {
+  void anUnknownPolicyIsAUsageErrorThatListsTheChoices() {
     StringWriter text = new StringWriter();
 
     assertThat(sim(text, file, "--policy", "hotcold")).isEqualTo(2);

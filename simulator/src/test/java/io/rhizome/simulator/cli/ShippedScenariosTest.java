@@ -21,13 +21,13 @@ class ShippedScenariosTest {
 
   @ParameterizedTest
   @MethodSource("names")
-  void holds(String name) {
+  void passes(String name) {
     StringWriter out = new StringWriter();
     int status = sim(out, "run", name, "--seeds", "1..2");
     assertThat(status).as(out.toString()).isZero();
   }
 
-  /** What differs between two processes, such as salted hashes, must not differ in a run. */
+  /** Per-process differences, such as hash salts, must not affect a run. */
   @ParameterizedTest
   @MethodSource("names")
   void runsAlikeInTwoProcesses(String name) throws Exception {
@@ -44,7 +44,7 @@ class ShippedScenariosTest {
     int status =
         sim(out, "run", file.toString(), "--seeds", "3..4", "--csv", dir.resolve("csv").toString());
     assertThat(status).isZero();
-    assertThat(out.toString()).contains("mine, seed 3: all held", "mine, seed 4: all held");
+    assertThat(out.toString()).contains("mine, seed 3: passed", "mine, seed 4: passed");
     List<String> lines = Files.readAllLines(dir.resolve("csv/mine-4.csv"));
     assertThat(lines.get(0)).startsWith("second,running,alive,suspect,dead,");
     assertThat(lines.size()).isGreaterThanOrEqualTo(11);
@@ -64,7 +64,7 @@ class ShippedScenariosTest {
   }
 
   @Test
-  void aBrokenRunIsStatusOneAndAMistakeInTheFileIsSaid() throws Exception {
+  void aFailedRunExitsWithOneAndFileErrorsAreReported() throws Exception {
     Path file = dir.resolve("mine.yaml");
     Files.writeString(
         file, "nodes: 3\nduration: 10s\ntimeline: [{at: 5s, expect: {of: n02, as: left}}]\n");
@@ -72,7 +72,7 @@ class ShippedScenariosTest {
     Files.writeString(file, "nodes: 3\nduration: ten\n");
     StringWriter text = new StringWriter();
     assertThat(sim(text, "run", file.toString())).isEqualTo(1);
-    assertThat(text.toString()).startsWith("rhizome: " + file + ":2: duration: 'ten' is no");
+    assertThat(text.toString()).startsWith("rhizome: " + file + ":2: duration: 'ten' is not");
   }
 
   static List<String> names() {

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each experiment with few nodes: that it measures, not what the protocol reaches. */
+/**
+ * Runs each experiment on a small mesh to test the measurement itself, not the protocol's
+ * performance.
+ */
 class ExperimentsTest {
   private static final GossipConfig CONFIG = GossipConfig.defaults();
   private static final long SEED = 21;
@@ -113,7 +116,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void partitionTimesTheWayBackToOneView() {
+  void partitionMeasuresConvergenceTime() {
     Map<String, Double> found =
         readings(
             new PartitionExperiment(
@@ -132,7 +135,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void restartFindsWhoIsHeldDeadWhileItRuns() {
+  void restartCountsStaleDeaths() {
     Population population = Population.joined(SEED, CONFIG, 6);
     assertThat(RestartExperiment.staleDeaths(population)).isZero();
     for (int number = 1; number < 6; number++) {
@@ -143,7 +146,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void restartFindsFormerLivesInUse() {
+  void restartCountsEarlierInstancesConsideredUsable() {
     Population population = Population.joined(SEED, CONFIG, 6);
     population.mesh().network().partition(List.of(Population.host(2)), List.of(Population.host(4)));
     for (int other : new int[] {0, 1, 3, 5}) {
@@ -188,7 +191,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void starvedHasSixtyCellsAndAQuarterOfThemForAGlance() {
+  void starvedHasSixtyCellsAndFifteenInTheQuickPlan() {
     assertThat(StarvedExperiment.Plan.full().cells()).hasSize(60).doesNotHaveDuplicates();
     assertThat(StarvedExperiment.Plan.quick().cells())
         .hasSize(15)
@@ -203,7 +206,7 @@ class ExperimentsTest {
     return found;
   }
 
-  /** A second passes between two looks at the clock; each collection leaves a megabyte more. */
+  /** A fake meter. Each clock reading adds a second, and each heap reading a megabyte. */
   private static final class RisingMeter implements Meter {
     private long seconds;
     private long megabytes;

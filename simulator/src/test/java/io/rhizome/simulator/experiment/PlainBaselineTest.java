@@ -14,7 +14,7 @@ final class PlainBaselineTest {
   private final PlainBaseline baseline = new PlainBaseline(PlainConfig.baseline(), MEMBERS);
 
   @Test
-  void countsTheHealthyWhomTheHealthyBuryBecauseOfOneThatIsStalled() {
+  void countsFalseDeathsCausedByAStalledMember() {
     StarvedExperiment.Cell cell =
         new StarvedExperiment.Cell(1, Duration.ofSeconds(16), Duration.ofSeconds(1));
 
@@ -39,7 +39,7 @@ final class PlainBaselineTest {
   }
 
   @Test
-  void timesACrashAtAllWhoAreLeft() {
+  void measuresDetectionTimeAtEverySurvivor() {
     List<Double> seconds = baseline.deadSeconds(1, 3, Duration.ofSeconds(30));
 
     assertThat(seconds).hasSize(MEMBERS - 1).isSorted();

@@ -12,10 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** That the instruments of the experiments show what is there. */
+/** Tests the measuring classes that the experiments use. */
 class PopulationTest {
   @Test
-  void itsShareIsWhatASearchOfAllViewsGives() {
+  void mutualShareMatchesAScanOfAllViews() {
     Population population = joined(11, 12);
     assertThat(population.mutualShare()).isEqualTo(1);
     population.mesh().network().loss(0.4);
@@ -37,7 +37,7 @@ class PopulationTest {
   }
 
   @Test
-  void aNodeThatOthersBuryWhileItRunsIsAFalseDeathUntilItIsBack() {
+  void aFalseDeathLastsUntilItIsRefuted() {
     Population population = joined(12, 8);
     FalseDeaths deaths = new FalseDeaths(population, number -> true);
     FalseDeaths elsewhere = new FalseDeaths(population, number -> number != 3);
@@ -77,7 +77,7 @@ class PopulationTest {
   }
 
   @Test
-  void trafficIsWhatNodesSendAndReceivePerSecondOfTheirLives() {
+  void trafficIsBytesSentAndReceivedPerSecondOfUptime() {
     Population population = joined(15, 6);
     TrafficMeter traffic = new TrafficMeter(population);
     long before = bytes(population);

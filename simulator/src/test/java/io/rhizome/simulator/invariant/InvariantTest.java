@@ -30,7 +30,7 @@ class InvariantTest {
     assertThatThrownBy(() -> mesh.run(Duration.ofSeconds(3)))
         .isInstanceOf(InvariantViolation.class)
         .hasMessage(
-            "at 2.500 s: two and two make five (seed 4, commit abc123; again with:"
+            "at 2.500 s: two and two make five (seed 4, commit abc123; replay with:"
                 + " rhizome sim run some.yaml --seeds 4)");
   }
 
@@ -42,7 +42,7 @@ class InvariantTest {
   }
 
   @Test
-  void whoTakesInAMemberLongAfterItStoppedSeesAGhost() {
+  void addingAMemberLongAfterItStoppedIsAViolation() {
     NoResurrection ghosts = new NoResurrection();
     mesh.run(Duration.ofSeconds(5));
     mesh.crash(b);
@@ -50,19 +50,18 @@ class InvariantTest {
     SwimEvent again = new SwimEvent.Joined(b.id(), b.endpoint());
     assertThat(ghosts.onEvent(mesh, a, again)).isEmpty();
     mesh.run(Duration.ofSeconds(61));
-    assertThat(ghosts.onEvent(mesh, a, again))
-        .hasValue("a took in b, which stopped 121.0 s before");
+    assertThat(ghosts.onEvent(mesh, a, again)).hasValue("a added b, which stopped 121.0 s before");
   }
 
   @Test
-  void whoSaidGoodbyeIsNotTakenInAgainUnlessItStartedAnew() {
+  void aMemberThatLeftMayRejoinOnlyAfterARestart() {
     NoResurrection ghosts = new NoResurrection();
     mesh.run(Duration.ofSeconds(5));
     SwimEvent goodbye = new SwimEvent.Departed(b.id());
     SwimEvent again = new SwimEvent.Joined(b.id(), b.endpoint());
     assertThat(ghosts.onEvent(mesh, a, goodbye)).isEmpty();
-    assertThat(ghosts.check(mesh)).hasValue("a has b in use again after its goodbye");
-    assertThat(ghosts.onEvent(mesh, a, again)).hasValue("a has b in use again after its goodbye");
+    assertThat(ghosts.check(mesh)).hasValue("a considers b usable after it left");
+    assertThat(ghosts.onEvent(mesh, a, again)).hasValue("a considers b usable after it left");
 
     assertThat(ghosts.onEvent(mesh, a, goodbye)).isEmpty();
     mesh.run(Duration.ofSeconds(1));
@@ -72,12 +71,12 @@ class InvariantTest {
   }
 
   @Test
-  void aMeshInOneViewHasNoDisagreementAndOthersNameTheirFirst() {
-    assertThat(Convergence.disagreement(mesh)).hasValue("a sees b as nobody, which runs");
+  void reportsTheFirstDisagreementUnlessConverged() {
+    assertThat(Convergence.disagreement(mesh)).hasValue("a sees b as unknown, but it is running");
     mesh.run(Duration.ofSeconds(20));
     assertThat(Convergence.disagreement(mesh)).isEmpty();
     mesh.crash(b);
-    assertThat(Convergence.disagreement(mesh)).hasValue("a sees b as ALIVE, which stopped");
+    assertThat(Convergence.disagreement(mesh)).hasValue("a sees b as ALIVE, but it has stopped");
     mesh.run(Duration.ofMinutes(1));
     assertThat(Convergence.disagreement(mesh)).isEmpty();
   }

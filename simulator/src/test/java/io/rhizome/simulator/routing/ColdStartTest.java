@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A model that lies on disks only, and requests for it at several entries. */
+/** Tests requests at several entry nodes for a model that is only on disk. */
 class ColdStartTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
@@ -80,7 +80,7 @@ class ColdStartTest {
     mesh.enter(new ClientRequest(number, number % NODES, request, now, now + deadlineNanos, work));
   }
 
-  /** In the order in which they are to load it. */
+  /** Returns the nodes in their order of preference for loading the model. */
   private static List<Integer> order() {
     long key = Rendezvous.key("m", 1);
     return IntStream.range(0, NODES)
@@ -95,7 +95,7 @@ class ColdStartTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"hot_cold", "random", "round_robin", "prequal", "omniscient"})
-  void requestsThatEnterEverywhereAtOnceHaveTheFirstOfTheOrderLoadItOnce(String policy) {
+  void concurrentRequestsCauseOneLoadOnThePreferredNode(String policy) {
     RoutingMesh mesh = mesh(policy, 0);
     for (int i = 0; i < 40; i++) {
       enter(mesh, i, REQUEST, 10 * SECOND);
@@ -129,7 +129,7 @@ class ColdStartTest {
   }
 
   @Test
-  void nothingIsLoadedWhereSomebodyHasItLoaded() {
+  void noLoadStartsIfANodeAlreadyServesTheModel() {
     RoutingMesh mesh = mesh("hot_cold", 1);
     for (int i = 0; i < 20; i++) {
       enter(mesh, i, REQUEST, 10 * SECOND);
@@ -142,7 +142,7 @@ class ColdStartTest {
   }
 
   @Test
-  void onceLoadedAllKnowItAndRunThereAtOnce() {
+  void allNodesRouteToTheHolderAfterTheLoad() {
     RoutingMesh mesh = mesh("hot_cold", 0);
     enter(mesh, 0, REQUEST, 10 * SECOND);
     mesh.queue().runUntil(LOADING + SECOND);
@@ -158,7 +158,7 @@ class ColdStartTest {
   }
 
   @Test
-  void whereTheNodeThatLoadsItDiesTheNextOfTheOrderDoes() {
+  void theNextNodeTakesOverIfTheLoadingNodeDies() {
     RoutingMesh mesh = mesh("hot_cold", 0);
     int first = order().get(0);
     for (int i = 0; i < NODES; i++) {
@@ -193,7 +193,7 @@ class ColdStartTest {
   }
 
   @Test
-  void noMoreWaitForOneLoadThanADaemonLetsWait() {
+  void waitingRequestsAreBoundedAsInTheDaemon() {
     RoutingMesh mesh = mesh("hot_cold", 0);
     int all = ColdLoad.MAX_WAITING + 10;
     for (int i = 0; i < all; i++) {

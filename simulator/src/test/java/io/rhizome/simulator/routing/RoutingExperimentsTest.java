@@ -27,13 +27,13 @@ class RoutingExperimentsTest {
   }
 
   @Test
-  void formulaOfErlangIsThatOfOneServerForOne() {
+  void erlangCWithOneWorkerEqualsMm1() {
     assertThat(QueueingExperiment.erlang(1)).isCloseTo(10, within(1e-9));
     assertThat(QueueingExperiment.erlang(2)).isCloseTo(1 / (1 - 0.81), within(1e-9));
   }
 
   @Test
-  void nothingGetsWhereItMustNotNorTurnsInCirclesNorEndsLate() {
+  void noRequestViolatesPolicyLoopsOrEndsLate() {
     Experiment experiment = new WildExperiment(new WildExperiment.Plan(33, 60));
 
     Map<String, Double> found = run(experiment);
@@ -69,7 +69,7 @@ class RoutingExperimentsTest {
   }
 
   @Test
-  void eachExperimentHasANameAndAPlanForAGlance() {
+  void eachExperimentHasANameAndAQuickPlan() {
     for (String name : RoutingCatalogue.NAMES) {
       assertThat(RoutingCatalogue.experiment(name, true)).isNotNull();
       assertThat(RoutingCatalogue.experiment(name, false)).isNotNull();

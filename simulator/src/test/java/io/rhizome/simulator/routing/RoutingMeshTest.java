@@ -19,7 +19,7 @@ class RoutingMeshTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"hot_cold", "prequal", "c3", "omniscient"})
-  void theSameSeedGivesTheSameTraceAndAnotherAnother(String policy) {
+  void theSeedDeterminesTheTrace(String policy) {
     Trial trial = trial(20, 0.8);
 
     RequestStatistics first = trial.run(1, RoutingPolicy.of(policy));
@@ -28,14 +28,14 @@ class RoutingMeshTest {
     assertThat(trial.run(2, RoutingPolicy.of(policy)).hash()).isNotEqualTo(first.hash());
   }
 
-  /** A {@link Trial} refuses where as many ended as came. */
+  /** A {@link Trial} throws unless completions equal arrivals. */
   @ParameterizedTest
   @ValueSource(doubles = {0.5, 2})
   void everyRequestEndsOnceUnderAnyLoad(double load) {
     RequestStatistics tally = trial(10, load).run(1, RoutingPolicy.of("hot_cold"));
 
     double failed = (double) tally.failed() / tally.ends();
-    // Arrivals come in bunches: now and then one finds the queue of every choice full.
+    // Arrivals are bursty, so a request occasionally finds the queues of all its candidates full.
     assertThat(failed).isBetween(load > 1 ? 0.3 : 0, load > 1 ? 0.6 : 0.01);
   }
 
@@ -51,7 +51,7 @@ class RoutingMeshTest {
   }
 
   @Test
-  void whatClientsAskIsTheSameWhoeverBringsItIn() {
+  void theWorkloadDoesNotDependOnItsDriver() {
     Trial trial = trial(3, 0.5);
     List<Long> arrived = new ArrayList<>();
     RequestObserver watch =
@@ -73,7 +73,7 @@ class RoutingMeshTest {
   }
 
   @Test
-  void hotColdStaysNearOneThatKnowsAllAndRandomDoesNot() {
+  void hotColdStaysNearTheOracleAndRandomDoesNot() {
     Trial trial = trial(40, 0.8);
 
     double best = trial.run(1, RoutingPolicy.of("omniscient")).quantileNanos(0.99);
@@ -94,7 +94,7 @@ class RoutingMeshTest {
     assertThat(mean / (200 * MILLI)).isCloseTo(1.1, within(0.1));
   }
 
-  /** Half of the servers half as fast, all disturbed. */
+  /** Builds a trial with half of the servers at half speed and background load on all. */
   private static Trial trial(int servers, double load) {
     List<Setup.Spec> nodes = new ArrayList<>();
     double capacity = 0;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RoutingPoliciesTest {
   private final RoutingPolicies policies = new RoutingPolicies();
 
-  /** As a researcher would write one. */
+  /** A minimal third-party router. */
   public static final class Any implements Router {
     @Override
     public String name() {
@@ -54,7 +54,7 @@ class RoutingPoliciesTest {
       delimiter = '|',
       value = {
         "hotcold|there is no policy 'hotcold'; there are c3, hot_cold, least_loaded,",
-        "prequal:probes|'probes' is no parameter; write for example prequal:probes=5",
+        "prequal:probes|'probes' is not a parameter; write for example prequal:probes=5",
         "prequal:prober=5|prober",
         "omniscient:eyes=2|'omniscient' has no parameters",
         "com.example.Mine|no class 'com.example.Mine' is on the class path; put its jar beside",

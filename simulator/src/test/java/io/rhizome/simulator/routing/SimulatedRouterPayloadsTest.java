@@ -17,14 +17,14 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Routers talk to each other under virtual time as they do live. */
+/** Tests that routers exchange payloads in the simulator as they do on real nodes. */
 class SimulatedRouterPayloadsTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
 
   private final SortedSet<String> heard = new TreeSet<>();
 
-  /** Takes any node; says its node's number. */
+  /** A router that picks any node and sends its own node number as the payload. */
   private final class Numbering implements Router {
     private final int node;
     private final int bytes;
@@ -72,7 +72,7 @@ class SimulatedRouterPayloadsTest {
   }
 
   @Test
-  void routersOfOneNameHearEachOtherWithAnswers() {
+  void routersOfTheSameNameExchangePayloadsInResponses() {
     RequestStatistics tally = trial().run(1, (mesh, node) -> new Numbering(node, 1, false));
 
     assertThat(tally.failed()).isZero();
@@ -80,7 +80,7 @@ class SimulatedRouterPayloadsTest {
   }
 
   @Test
-  void routersOfOneNameHearEachOtherWhenTheyAsk() {
+  void routersOfTheSameNameExchangePayloadsInProbes() {
     RequestStatistics tally = trial().run(1, (mesh, node) -> new Numbering(node, 64, true));
 
     assertThat(tally.failed()).isZero();
@@ -88,7 +88,7 @@ class SimulatedRouterPayloadsTest {
   }
 
   @Test
-  void oneThatSaysTooMuchEndsTheRun() {
+  void anOversizedPayloadFailsTheRun() {
     assertThatThrownBy(() -> trial().run(1, (mesh, node) -> new Numbering(node, 65, false)))
         .hasMessageContaining("says 65 bytes; at most 64");
   }

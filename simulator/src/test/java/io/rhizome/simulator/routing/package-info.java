@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** What the simulation of requests is held to. */
+/** Tests of the routing simulation. */
 @NullMarked
 package io.rhizome.simulator.routing;
 

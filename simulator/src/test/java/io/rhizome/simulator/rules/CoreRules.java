@@ -12,7 +12,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Layering (design, section 2) and determinism of the core packages as rules. */
+/** ArchUnit rules for the layering and determinism of the core packages. */
 final class CoreRules {
   private static final String[] CORE = {
     "io.rhizome.gossip",
@@ -22,7 +22,7 @@ final class CoreRules {
     "io.rhizome.simulator.."
   };
 
-  /** Owner, a dot, and the name of what may not be called; see also {@link #isBanned}. */
+  /** Patterns for banned calls, as {@code owner.method}. See also {@link #isBanned}. */
   private static final List<Pattern> BANNED_CALLS =
       List.of(
           Pattern.compile("java\\.lang\\.System\\.(nanoTime|currentTimeMillis|identityHashCode)"),
@@ -113,7 +113,9 @@ final class CoreRules {
               JavaClass.Predicates.resideInAPackage("io.rhizome..")
                   .and(JavaClass.Predicates.resideOutsideOfPackage("io.rhizome.text")));
 
-  /** Files of {@code io.rhizome.store} are driven from there, scenarios are read by the command. */
+  /**
+   * Bans IO in the core, except for the files of {@code io.rhizome.store} and the simulator's CLI.
+   */
   static final ArchRule CORE_HAS_NO_IO =
       noClasses()
           .that()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The rules that the layout of the code keeps. */
+/** Architecture rules and their tests. */
 @NullMarked
 package io.rhizome.simulator.rules;
 

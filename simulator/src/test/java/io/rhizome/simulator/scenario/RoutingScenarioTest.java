@@ -23,7 +23,7 @@ class RoutingScenarioTest {
       "kind: routing\nservers: 5\nworkers: 2\nservice: 100ms\nload: 90%\nrequests: 900\n";
 
   @Test
-  void whatIsLeftOutHasDefaults() throws Exception {
+  void omittedFieldsHaveDefaults() throws Exception {
     RoutingScenario scenario = read(SMALLEST);
     Trial trial = scenario.trial();
 
@@ -42,7 +42,7 @@ class RoutingScenarioTest {
   }
 
   @Test
-  void loadIsOfWhatSlowAndDisturbedServersCanDo() throws Exception {
+  void loadIsRelativeToEffectiveCapacity() throws Exception {
     String yaml =
         SMALLEST.replace("servers: 5", "servers: 4")
             + "slow: {share: 50%, speed: 25%}\nantagonists: {most: 40%, lasts: 3s}\n";
@@ -57,7 +57,7 @@ class RoutingScenarioTest {
   }
 
   @Test
-  void coldServersStandAmongTheOthers() throws Exception {
+  void coldServersAreEvenlyDistributed() throws Exception {
     Setup setup = read(SMALLEST + "cold: {share: 40%, loading: 3s}\n").trial().setup();
 
     assertThat(setup.nodes())
@@ -67,7 +67,7 @@ class RoutingScenarioTest {
   }
 
   @Test
-  void ofTheShippedServersThatAreAllColdOneLoadsTheModelAndNobodyIsTurnedAway() throws Exception {
+  void coldStartLoadsTheModelOnceAndRejectsNoRequest() throws Exception {
     Trial trial = read(Files.readString(SHIPPED.resolve("cold-start.yaml"))).trial();
 
     RequestStatistics tally = trial.run(1, RoutingPolicy.of("hot_cold"));
@@ -103,7 +103,7 @@ class RoutingScenarioTest {
   }
 
   @Test
-  void theScenarioOfTheDocumentationIsOne() throws Exception {
+  void theDocumentedScenarioIsValid() throws Exception {
     String page = Files.readString(Path.of("..", "docs", "routing.md"));
     int start = page.indexOf("```yaml\n") + "```yaml\n".length();
     RoutingScenario scenario = read(page.substring(start, page.indexOf("```", start)));
@@ -124,7 +124,7 @@ class RoutingScenarioTest {
         "servers: 3; workers: 2; service: 1s; requests: 1|f.yaml:1: load is missing; write for"
             + " example load: 90%",
         "servers: 3; load: -1%; workers: 2|f.yaml:3: load: expected more than 0%",
-        "servers: 3; load: much; workers: 2|f.yaml:3: load: 'much' is no part of anything; write",
+        "servers: 3; load: much; workers: 2|f.yaml:3: load: 'much' is not a number or percentage; write",
         "servers: 3; load: 1; workers: 0; service: 1s; requests: 1|f.yaml:4: workers must be 1 to"
             + " 1000, not 0",
         "servers: 3; load: 1; workers: 1; service: 1s|f.yaml:1: requests must be 1 to 10000000, not",
@@ -135,13 +135,13 @@ class RoutingScenarioTest {
         "servers: 3; antagonists: {most: 10%}|f.yaml:3: antagonists: lasts must be above 0; write",
         "servers: 3; cold: {loading: 1s}|f.yaml:3: cold: share is missing; write for example share",
         "servers: 3; cold: {share: 50%}|f.yaml:3: cold: loading must be above 0 and at most 60 m;",
-        "servers: 3; rtt: 5|f.yaml:3: rtt: '5' is no duration; write a number and us, ms",
+        "servers: 3; rtt: 5|f.yaml:3: rtt: '5' is not a duration; write a number and us, ms",
         "servers: 3; load: 1; workers: 1; service: 1s; requests: 1; speed: 2|f.yaml:7: unknown key"
             + " 'speed'; known here:",
         "servers: 9; load: 1; workers: 9; service: 1ms; warmUp: 1h; requests: 9|f.yaml:6: warmUp is",
         "regions: [{name: eu, servers: 1}]|f.yaml:2: regions[0]: load is missing; write for",
         "load: 1; regions: [{name: eu, servers: 1, load: 1}]; workers: 1; service: 1s|f.yaml:2: load"
-            + " stands in each region",
+            + " must be set per region",
         "regions: [{name: a, servers: 1, load: 1}, {name: a, servers: 1, load: 1}]; apart: 1ms;"
             + " service: 1s|f.yaml:2: regions has two named 'a'",
         "regions: [{name: a, servers: 1, load: 1}, {name: b, servers: 1, load: 1}]; service:"

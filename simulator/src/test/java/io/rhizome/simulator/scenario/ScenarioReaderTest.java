@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ScenarioReaderTest {
   @Test
-  void whatIsLeftOutHasDefaults() throws Exception {
+  void omittedFieldsHaveDefaults() throws Exception {
     Scenario scenario = read("nodes: 5\nduration: 90s\n");
     assertThat(scenario.duration()).isEqualTo(Duration.ofSeconds(90));
     assertThat(scenario.mode()).isEqualTo(Scenario.Mode.LIVENESS);
@@ -81,13 +81,13 @@ class ScenarioReaderTest {
         "duration: 1m; nodes: five|f.yaml:2: nodes: ",
         "just words|f.yaml:1: ",
         "- nodes: 5|f.yaml:1: ",
-        "nodes: 5; duration: 3 minutes|f.yaml:2: duration: '3 minutes' is no duration; write a",
+        "nodes: 5; duration: 3 minutes|f.yaml:2: duration: '3 minutes' is not a duration; write a",
         "nodes: 5; duration: 1m; noddes: 3|f.yaml:3: unknown key 'noddes'; did you mean 'nodes'?",
-        "nodes: 5; duration: 1m; network: {loss: 30}|f.yaml:3: network.loss: a share is 0 to 1",
-        "nodes: 5; duration: 1m; network: {loss: much}|f.yaml:3: network.loss: 'much' is no share",
+        "nodes: 5; duration: 1m; network: {loss: 30}|f.yaml:3: network.loss: a share must be 0 to 1",
+        "nodes: 5; duration: 1m; network: {loss: much}|f.yaml:3: network.loss: 'much' is not a share",
         "nodes: 5; duration: 1m; gossip: {probe: 3}|f.yaml:3: unknown key 'gossip.probe'; known here:",
         "nodes: 5; duration: 1m; gossip: {probeIntervalMillis: 0}|must be below",
-        "nodes: 5; duration: 1m; timeline: [{at: 1s}]|exactly one thing, this one 0; choose one",
+        "nodes: 5; duration: 1m; timeline: [{at: 1s}]|exactly one action, but has 0; choose one",
         "nodes: 5; timeline:; - crash: n01;   every: 1s; duration: 1m|f.yaml:3: timeline[0]: at is"
             + " missing",
         "nodes: 5; timeline:; - at: 1s;   every: 0s;   crash: n01; duration: 1m|f.yaml:4:"
@@ -111,19 +111,19 @@ class ScenarioReaderTest {
         "nodes: 5; duration: 1m; timeline: [{at: 1s, join: 0}]|timeline[0]: join must be at least 1",
         "nodes: 5; duration: 1m; timeline: [{at: 1s, partition: [n01..n02]}]|timeline[0]: partition"
             + " needs two sides or more",
-        "nodes: 5; duration: 1m; timeline: [{at: 1s, until: 5s, crash: n01}]|timeline[0]: until is for",
+        "nodes: 5; duration: 1m; timeline: [{at: 1s, until: 5s, crash: n01}]|timeline[0]: until requires",
         "nodes: 5; duration: 1m; timeline:; -|f.yaml:4: timeline[0]: expected",
-        "nodes: 5; duration: 1m; name: \"a\\e[31m\"|f.yaml:3: name: it has a line end or another",
+        "nodes: 5; duration: 1m; name: \"a\\e[31m\"|f.yaml:3: name: contains a line break or another",
         "nodes: 010; duration: 1m|f.yaml:1: nodes: '010' is octal for some programs",
         "nodes: {a: 5}; duration: 1m|f.yaml:1: nodes: expected one value",
-        "nodes: 5.9; duration: 1m|f.yaml:1: nodes: '5.9' is no whole number",
+        "nodes: 5.9; duration: 1m|f.yaml:1: nodes: '5.9' is not a whole number",
         "nodes: 5; duration: 1m; gossip: {gossipFanout: 1.5}|f.yaml:3: gossip.gossipFanout: '1.5' is",
         "nodes: 99999999999; duration: 1m|f.yaml:1: nodes: '99999999999' is not between",
         "nodes: -9223372036854775808; duration: 1m|f.yaml:1: nodes: '-9223372036854775808' is not",
         "nodes: 5; duration: 1m; nodes: 6|f.yaml:3: key 'nodes' is there twice",
         "nodes: 5; duration: 3s; timeline: [{at: 5s, crash: n01}]|f.yaml:3: timeline[0].at: the"
             + " scenario ends before this step",
-        "nodes: 5; kind: rooting|f.yaml:2: kind: there is none named 'rooting'; write routing or"
+        "nodes: 5; kind: rooting|f.yaml:2: kind: unknown kind 'rooting'; write routing or"
             + " gossip"
       })
   void badInputNamesFieldLineAndCure(String yaml, String complaint) {
@@ -135,7 +135,7 @@ class ScenarioReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "# nothing\n", "---\n", "null"})
-  void anEmptyFileIsNamedAndWhatItNeeds(String yaml) {
+  void theErrorForAnEmptyFileListsTheRequiredFields(String yaml) {
     assertThatThrownBy(() -> read(yaml))
         .hasMessage("f.yaml:1: the file is empty; it needs nodes and duration, or kind: routing");
   }

@@ -39,7 +39,7 @@ class ScenarioRunTest {
   }
 
   @Test
-  void aMeshThatDoesNotComeTogetherInTimeFails() throws Exception {
+  void failsIfTheMeshDoesNotConvergeInTime() throws Exception {
     Outcome outcome =
         run(
             """
@@ -48,7 +48,7 @@ class ScenarioRunTest {
             convergeWithin: 0s
             timeline: [{at: 10s, partition: [n00..n01, n02..n03]}]
             """);
-    assertThat(outcome.failure()).contains("n00 sees n02 as DEAD, which runs, 0 s after");
+    assertThat(outcome.failure()).contains("n00 sees n02 as DEAD, but it is running, 0 s after");
   }
 
   @Test
@@ -75,7 +75,7 @@ class ScenarioRunTest {
   }
 
   @Test
-  void sealedRunsSayTheSameInTheSameSizes() throws Exception {
+  void encryptionChangesNeitherContentNorSize() throws Exception {
     String yaml = "nodes: 4\nduration: 20s\nsealed: ";
     Outcome open = run(yaml + "false\n");
     Outcome sealed = run(yaml + "true\n");

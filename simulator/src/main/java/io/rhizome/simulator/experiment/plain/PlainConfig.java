@@ -2,16 +2,16 @@
 package io.rhizome.simulator.experiment.plain;
 
 /**
- * How fast plain SWIM runs.
+ * The settings of plain SWIM.
  *
- * @param probeIntervalMillis one member is probed per interval; an unanswered probe ends with it
- * @param probeTimeoutMillis then others are asked to probe, and the member is dialled
- * @param indirectProbes how many others are asked
- * @param suspicionMultiplier a suspect has this times log10(members) probe intervals to refute
- * @param gossipIntervalMillis between rounds of dissemination
- * @param gossipFanout members told per round
- * @param retransmitMultiplier a change is sent this times log10(members) times by each member
- * @param syncIntervalMillis between exchanges of all that is known with one random member
+ * @param probeIntervalMillis the time between probes; an unanswered probe fails after this time
+ * @param probeTimeoutMillis the wait before indirect probes and a stream probe are sent
+ * @param indirectProbes the number of members asked to probe indirectly
+ * @param suspicionMultiplier the suspicion timeout, in units of log10(members) probe intervals
+ * @param gossipIntervalMillis the time between gossip rounds
+ * @param gossipFanout the number of recipients per round
+ * @param retransmitMultiplier the transmissions of an update per member, in units of log10(members)
+ * @param syncIntervalMillis the time between full state exchanges with a random member
  */
 public record PlainConfig(
     long probeIntervalMillis,
@@ -24,7 +24,7 @@ public record PlainConfig(
     long syncIntervalMillis) {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  /** The baseline of Lifeguard's evaluation: alpha is 5, the rest as on a local network. */
+  /** Returns the baseline of the Lifeguard evaluation: alpha = 5, otherwise LAN defaults. */
   public static PlainConfig baseline() {
     return new PlainConfig(1_000, 500, 3, 5, 200, 3, 4, 30_000);
   }

@@ -10,9 +10,9 @@ import java.util.OptionalLong;
 import java.util.Random;
 
 /**
- * So many members of {@link PlainSwim} on a simulation's network, numbered from 0. A stream costs a
- * handshake; of it a lost SYN costs 1 s and a lost segment 200 ms, doubling. Same seed, same run.
- * Single-threaded.
+ * A mesh of {@link PlainSwim} members, numbered from 0, on a simulated network. Each stream needs a
+ * handshake. A lost SYN costs 1 s and a lost segment 200 ms, doubling per retry. Deterministic for
+ * a seed. Not thread-safe.
  */
 public final class PlainMesh {
   private static final long SYN_RETRY_NANOS = 1_000_000_000L;
@@ -23,14 +23,14 @@ public final class PlainMesh {
   private final Listener listener;
   private final List<PlainNode> nodes = new ArrayList<>();
 
-  /** Is told of every change that a member sees. */
+  /** A listener for status changes. */
   @FunctionalInterface
   public interface Listener {
-    /** The observer sees the subject in that status from now on; virtual time. */
+    /** Called when the subject's status changes in the observer's view. */
     void changed(int observer, int subject, Status status, long nowNanos);
   }
 
-  /** Starts them all; they know each other. */
+  /** Starts all members with a complete member list. */
   public PlainMesh(Simulation simulation, int members, PlainConfig config, Listener listener) {
     this.simulation = simulation;
     this.listener = listener;
@@ -49,17 +49,17 @@ public final class PlainMesh {
     return "plain-" + member;
   }
 
-  /** The status in which one sees another. */
+  /** Returns the subject's status in the observer's view. */
   public Status status(int observer, int subject) {
     return nodes.get(observer).status(subject);
   }
 
-  /** Stops a member without a word. */
+  /** Stops a member without notifying its peers. */
   public void crash(int member) {
     nodes.get(member).crash();
   }
 
-  /** Takes a member's time away for a while, as {@link Simulation#starve} does. */
+  /** Pauses a member, like {@link Simulation#starve}. */
   public void starve(int member, Duration duration) {
     nodes.get(member).starve(nowNanos() + duration.toNanos());
   }
@@ -105,7 +105,10 @@ public final class PlainMesh {
     }
   }
 
-  /** When a segment arrives with the retries that it needs; {@code MAX_VALUE} for never. */
+  /**
+   * Returns the arrival time of a segment including retries, or {@code MAX_VALUE} if it never
+   * arrives.
+   */
   private long arrivalNanos(int from, int to, long sentNanos, long firstRetryNanos) {
     long sent = sentNanos;
     long retry = firstRetryNanos;

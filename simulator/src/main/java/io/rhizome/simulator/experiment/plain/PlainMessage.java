@@ -4,15 +4,15 @@ package io.rhizome.simulator.experiment.plain;
 import io.rhizome.gossip.Member.Status;
 import java.util.List;
 
-/** What members of plain SWIM say to each other; a member is named by its number. */
+/** A message of plain SWIM. Members are identified by number. */
 sealed interface PlainMessage {
-  /** Most bytes of one datagram. */
+  /** The maximum size of a datagram. */
   int PACKET_BYTES = 1_200;
 
-  /** Size in a datagram, about that of the named fields of a message of its kind in MessagePack. */
+  /** Returns the approximate size of the message in MessagePack with named fields. */
   int bytes();
 
-  /** Are you there? */
+  /** A direct probe. */
   record Ping(int sequence) implements PlainMessage {
     @Override
     public int bytes() {
@@ -20,7 +20,7 @@ sealed interface PlainMessage {
     }
   }
 
-  /** Ping that member for me. */
+  /** A request to probe the target on the sender's behalf. */
   record PingRequest(int sequence, int target) implements PlainMessage {
     @Override
     public int bytes() {
@@ -36,7 +36,7 @@ sealed interface PlainMessage {
     }
   }
 
-  /** That incarnation of the subject is alive, suspect or dead. */
+  /** Declares an incarnation of the subject alive, suspect or dead. */
   record Update(Status status, int subject, long incarnation) implements PlainMessage {
     @Override
     public int bytes() {
@@ -44,7 +44,7 @@ sealed interface PlainMessage {
     }
   }
 
-  /** All that the sender knows; only ever on a stream. */
+  /** The sender's full member list. Sent only on streams. */
   record State(boolean answer, List<Update> members) implements PlainMessage {
     @Override
     public int bytes() {

@@ -7,48 +7,48 @@ import java.util.Deque;
 import java.util.List;
 
 /** Drives one {@link PlainSwim}. */
-final class PlainNode implements PlainSwim.Out {
-  /** Datagrams that wait, each way, as in a socket's buffer of 208 KiB. */
+final class PlainNode implements PlainSwim.Output {
+  /** The datagram capacity in each direction, equivalent to a socket buffer of 208 KiB. */
   private static final int BUFFER_PACKETS = 170;
 
-  /** Streams that wait to be accepted, each with what it carries. */
+  /** The maximum number of streams waiting to be accepted. */
   private static final int BACKLOG = 128;
 
   private final PlainMesh mesh;
   private final int number;
   private final PlainSwim swim;
-  private final Waiting inbox = new Waiting();
-  private final Waiting outbox = new Waiting();
+  private final DeferredActions inbox = new DeferredActions();
+  private final DeferredActions outbox = new DeferredActions();
   private boolean running = true;
   private long starvedUntilNanos;
   private long stalledUntilNanos;
   private long tickNanos = Long.MAX_VALUE;
 
-  /** What waits, in order. */
-  private static final class Waiting {
-    private final Deque<Runnable> deeds = new ArrayDeque<>();
+  /** A bounded FIFO queue of deferred sends or receives. */
+  private static final class DeferredActions {
+    private final Deque<Runnable> actions = new ArrayDeque<>();
     private int packets;
     private int streams;
 
-    void packet(Runnable deed) {
+    void packet(Runnable action) {
       if (packets < BUFFER_PACKETS) {
         packets++;
-        deeds.addLast(deed);
+        actions.addLast(action);
       }
     }
 
-    void stream(Runnable deed) {
+    void stream(Runnable action) {
       if (streams < BACKLOG) {
         streams++;
-        deeds.addLast(deed);
+        actions.addLast(action);
       }
     }
 
     void release() {
       packets = 0;
       streams = 0;
-      while (!deeds.isEmpty()) {
-        deeds.removeFirst().run();
+      while (!actions.isEmpty()) {
+        actions.removeFirst().run();
       }
     }
   }
@@ -67,20 +67,21 @@ final class PlainNode implements PlainSwim.Out {
     running = false;
   }
 
-  /** It gets no time: what is due waits, and what comes. */
+  /** Pauses the node, deferring timers and inbound messages. */
   void starve(long untilNanos) {
     starvedUntilNanos = Math.max(starvedUntilNanos, untilNanos);
     mesh.at(starvedUntilNanos, this::resume);
   }
 
-  /** What it sends waits, and what comes; what is due is done. */
+  /** Defers inbound and outbound messages. Timers keep running. */
   void stall(long untilNanos) {
     stalledUntilNanos = Math.max(stalledUntilNanos, untilNanos);
     mesh.at(stalledUntilNanos, this::resume);
   }
 
   void onPacket(int from, List<PlainMessage> packet) {
-    Runnable receipt = () -> take(() -> swim.onPacket(mesh.nowNanos(), from, packet, this));
+    Runnable receipt =
+        () -> runAndReschedule(() -> swim.onPacket(mesh.nowNanos(), from, packet, this));
     if (isStarved() || isStalled()) {
       inbox.packet(receipt);
     } else {
@@ -89,7 +90,8 @@ final class PlainNode implements PlainSwim.Out {
   }
 
   void onStream(int from, PlainMessage message) {
-    Runnable receipt = () -> take(() -> swim.onStream(mesh.nowNanos(), from, message, this));
+    Runnable receipt =
+        () -> runAndReschedule(() -> swim.onStream(mesh.nowNanos(), from, message, this));
     if (isStarved() || isStalled()) {
       inbox.stream(receipt);
     } else {
@@ -147,7 +149,7 @@ final class PlainNode implements PlainSwim.Out {
     return mesh.nowNanos() < stalledUntilNanos;
   }
 
-  /** It goes on: with what it wanted to send, what is due, and what came, in that order. */
+  /** Flushes the outbox, runs due timers, then drains the inbox. */
   private void resume() {
     if (!running || isStarved() || isStalled()) {
       return;
@@ -161,12 +163,12 @@ final class PlainNode implements PlainSwim.Out {
 
   private void tick() {
     tickNanos = Long.MAX_VALUE;
-    take(() -> swim.onTick(mesh.nowNanos(), this));
+    runAndReschedule(() -> swim.onTick(mesh.nowNanos(), this));
   }
 
-  private void take(Runnable deed) {
+  private void runAndReschedule(Runnable action) {
     if (running) {
-      deed.run();
+      action.run();
       schedule();
     }
   }

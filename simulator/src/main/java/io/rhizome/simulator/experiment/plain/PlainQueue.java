@@ -9,8 +9,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is still to be passed on: of each member the newest, first what was sent least often, then
- * what is newest.
+ * The broadcast queue, with the newest update per member. Updates are ordered by fewest
+ * transmissions, then newest first.
  */
 final class PlainQueue {
   private final @Nullable Item[] bySubject;
@@ -34,10 +34,13 @@ final class PlainQueue {
     put(new Item(update, 0, nextNumber++));
   }
 
-  /** Fills a packet; each update is dropped once it was taken that often. */
-  List<PlainMessage> take(int roomBytes, int limit) {
+  /**
+   * Returns the updates that fit into a packet. An update is dropped after {@code limit}
+   * transmissions.
+   */
+  List<PlainMessage> take(int freeBytes, int limit) {
     List<Item> taken = new ArrayList<>();
-    int left = roomBytes;
+    int left = freeBytes;
     for (Item item : order) {
       if (item.update().bytes() <= left) {
         left -= item.update().bytes();

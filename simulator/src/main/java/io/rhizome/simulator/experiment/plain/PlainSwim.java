@@ -18,31 +18,30 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 
 /**
- * One member of plain SWIM (Das, Gupta, Motivala, 2002) with suspicion, in the form in which it is
- * in use: dissemination by gossip of its own as well as on probes, a probe over a stream beside the
- * indirect ones, and all that is known exchanged with one member now and then. This is what
- * Lifeguard (Dadgar, Phillips, Currey, 2018) was measured against; its parts are missing here:
- * there is no local health, no nack, no confirmation, no word to a suspect with its ping. All
- * members know all others from the start.
+ * A member of plain SWIM (Das, Gupta, Motivala, 2002) with suspicion and the common extensions:
+ * dedicated gossip besides piggybacking, a stream probe besides indirect probes, and periodic full
+ * state exchange. Lifeguard (Dadgar, Phillips, Currey, 2018) was evaluated against this protocol,
+ * which has no local health, nacks, confirmations or buddy system. All members know each other from
+ * the start.
  *
  * <pre>
  * from              on                                        to
- * ALIVE             suspect of this incarnation or a later    SUSPECT
- * SUSPECT           alive of a later incarnation              ALIVE
- * SUSPECT           the suspicion's time is over              DEAD
- * ALIVE, SUSPECT    dead of this incarnation or a later       DEAD
- * DEAD              alive of a later incarnation              ALIVE
+ * ALIVE             suspect, same or later incarnation        SUSPECT
+ * SUSPECT           alive, later incarnation                  ALIVE
+ * SUSPECT           suspicion timeout                         DEAD
+ * ALIVE, SUSPECT    dead, same or later incarnation           DEAD
+ * DEAD              alive, later incarnation                  ALIVE
  * </pre>
  *
- * Each change is passed on; who hears itself called suspect or dead says that it is alive in the
- * next incarnation. A dead member in another's full state counts as suspect. The dead are gossiped
- * to for a while, so that they can refute. An accusation after a failed probe is of the incarnation
- * that was known when the probe began.
+ * <p>Every change is gossiped. A member that is reported suspect or dead refutes with the next
+ * incarnation. A dead member in a peer's full state counts as suspect. Dead members receive gossip
+ * for a while, so that they can refute. A failed probe suspects the incarnation known when the
+ * probe began.
  *
- * <p>What is due is done in the order in which it came due. Intervals are ticks: one that was
- * missed is made up for at once, more are not, and their phase stays.
+ * <p>Timers fire in deadline order. A periodic timer that missed ticks fires once and keeps its
+ * phase.
  *
- * <p>Not thread-safe: one thread at a time. Times in nanoseconds.
+ * <p>Not thread-safe. Times are in nanoseconds.
  */
 final class PlainSwim {
   private static final long GOSSIP_TO_DEAD_NANOS = 30_000_000_000L;
@@ -77,23 +76,23 @@ final class PlainSwim {
     INDIRECT
   }
 
-  /** All wait as long, so that they end in the order in which they began. */
+  /** All suspicions have the same timeout, so they expire in FIFO order. */
   private record Suspicion(int subject, long sinceNanos, long endsNanos) {}
 
   private record Relay(int asker, int sequence, long endsNanos) {}
 
-  /** What the driver does for a member. */
-  interface Out {
+  /** The effects that the driver performs for a member. */
+  interface Output {
     /** Sends a datagram. */
     void send(int to, List<PlainMessage> packet);
 
     /** Dials and sends one message on the stream. */
     void dial(int to, PlainMessage message);
 
-    /** Sends on the stream that the message now handled came on. */
+    /** Replies on the stream of the message being handled. */
     void answer(int to, PlainMessage message);
 
-    /** This member sees another in that status from now on. */
+    /** Reports a status change in this member's view. */
     void changed(int subject, Status status);
   }
 
@@ -122,8 +121,8 @@ final class PlainSwim {
     return first == null ? next : Math.min(next, first.endsNanos());
   }
 
-  /** Does what is due by now. */
-  void onTick(long now, Out out) {
+  /** Runs all due timers. */
+  void onTick(long now, Output out) {
     for (long due = nextDeadlineNanos(); due <= now; due = nextDeadlineNanos()) {
       Suspicion first = suspicions.peekFirst();
       if (first != null && first.endsNanos() == due) {
@@ -141,11 +140,11 @@ final class PlainSwim {
     }
   }
 
-  /** One datagram. */
-  void onPacket(long now, int from, List<PlainMessage> packet, Out out) {
+  /** Handles a datagram. */
+  void onPacket(long now, int from, List<PlainMessage> packet, Output out) {
     for (PlainMessage message : packet) {
       if (message instanceof Ping ping) {
-        out.send(from, filled(new Ack(ping.sequence())));
+        out.send(from, withPiggyback(new Ack(ping.sequence())));
       } else if (message instanceof PingRequest request) {
         relay(now, from, request, out);
       } else if (message instanceof Ack ack) {
@@ -156,8 +155,8 @@ final class PlainSwim {
     }
   }
 
-  /** One message on a stream. */
-  void onStream(long now, int from, PlainMessage message, Out out) {
+  /** Handles a stream message. */
+  void onStream(long now, int from, PlainMessage message, Output out) {
     if (message instanceof Ping ping) {
       out.answer(from, new Ack(ping.sequence()));
     } else if (message instanceof Ack ack) {
@@ -179,7 +178,7 @@ final class PlainSwim {
     };
   }
 
-  private void probe(long now, Out out) {
+  private void probe(long now, Output out) {
     switch (phase) {
       case IDLE -> {
         nextProbeNanos = tickAfter(now, nextProbeNanos, config.probeIntervalNanos());
@@ -189,14 +188,14 @@ final class PlainSwim {
           targetIncarnation = incarnations[target];
           probeSequence = ++sequence;
           sentNanos = now;
-          out.send(target, filled(new Ping(probeSequence)));
+          out.send(target, withPiggyback(new Ping(probeSequence)));
         }
       }
       case DIRECT -> {
         phase = Phase.INDIRECT;
         int probed = target;
         for (int helper : sample(config.indirectProbes(), m -> m != probed && isAlive(m))) {
-          out.send(helper, filled(new PingRequest(probeSequence, probed)));
+          out.send(helper, withPiggyback(new PingRequest(probeSequence, probed)));
         }
         out.dial(probed, new Ping(probeSequence));
       }
@@ -223,27 +222,27 @@ final class PlainSwim {
     return NOBODY;
   }
 
-  private void relay(long now, int asker, PingRequest request, Out out) {
+  private void relay(long now, int asker, PingRequest request, Output out) {
     while (!relays.isEmpty() && relays.firstEntry().getValue().endsNanos() < now) {
       relays.pollFirstEntry();
     }
     relays.put(++sequence, new Relay(asker, request.sequence(), now + config.probeIntervalNanos()));
-    out.send(request.target(), filled(new Ping(sequence)));
+    out.send(request.target(), withPiggyback(new Ping(sequence)));
   }
 
-  private void onAck(long now, Ack ack, Out out) {
+  private void onAck(long now, Ack ack, Output out) {
     if (phase != Phase.IDLE && ack.sequence() == probeSequence) {
       phase = Phase.IDLE;
       return;
     }
     Relay relay = relays.remove(ack.sequence());
     if (relay != null && now <= relay.endsNanos()) {
-      out.send(relay.asker(), filled(new Ack(relay.sequence())));
+      out.send(relay.asker(), withPiggyback(new Ack(relay.sequence())));
     }
   }
 
-  private void gossip(long now, Out out) {
-    for (int member : sample(config.gossipFanout(), m -> hears(now, m))) {
+  private void gossip(long now, Output out) {
+    for (int member : sample(config.gossipFanout(), m -> receivesGossip(now, m))) {
       List<PlainMessage> packet = queue.take(PlainMessage.PACKET_BYTES, limit());
       if (packet.isEmpty()) {
         return;
@@ -256,11 +255,11 @@ final class PlainSwim {
     return statuses[member] == Status.ALIVE;
   }
 
-  private boolean hears(long now, int member) {
+  private boolean receivesGossip(long now, int member) {
     return statuses[member] != Status.DEAD || now - changedNanos[member] <= GOSSIP_TO_DEAD_NANOS;
   }
 
-  private void sync(long now, Out out) {
+  private void sync(long now, Output out) {
     for (int peer : sample(1, this::isAlive)) {
       syncPeer = peer;
       syncEndsNanos = now + STREAM_TIMEOUT_NANOS;
@@ -276,7 +275,7 @@ final class PlainSwim {
     return members;
   }
 
-  private void merge(long now, State state, Out out) {
+  private void merge(long now, State state, Output out) {
     for (Update update : state.members()) {
       if (update.status() == Status.ALIVE) {
         onUpdate(now, update, out);
@@ -286,18 +285,18 @@ final class PlainSwim {
     }
   }
 
-  private void onUpdate(long now, Update update, Out out) {
+  private void onUpdate(long now, Update update, Output out) {
     int subject = update.subject();
     if (update.status() == Status.SUSPECT) {
       suspect(now, subject, update.incarnation(), out);
     } else if (update.status() == Status.DEAD) {
       dead(now, subject, update.incarnation(), out);
     } else if (subject != self && update.incarnation() > incarnations[subject]) {
-      become(now, update, out);
+      applyUpdate(now, update, out);
     }
   }
 
-  private void suspect(long now, int subject, long incarnation, Out out) {
+  private void suspect(long now, int subject, long incarnation, Output out) {
     if (incarnation < incarnations[subject] || statuses[subject] != Status.ALIVE) {
       return;
     }
@@ -305,18 +304,18 @@ final class PlainSwim {
       refute(incarnation);
       return;
     }
-    become(now, new Update(Status.SUSPECT, subject, incarnation), out);
+    applyUpdate(now, new Update(Status.SUSPECT, subject, incarnation), out);
     suspicions.addLast(new Suspicion(subject, now, now + config.suspicionNanos(statuses.length)));
   }
 
-  private void expire(long now, Suspicion suspicion, Out out) {
+  private void expire(long now, Suspicion suspicion, Output out) {
     int subject = suspicion.subject();
     if (statuses[subject] == Status.SUSPECT && changedNanos[subject] == suspicion.sinceNanos()) {
       dead(now, subject, incarnations[subject], out);
     }
   }
 
-  private void dead(long now, int subject, long incarnation, Out out) {
+  private void dead(long now, int subject, long incarnation, Output out) {
     if (incarnation < incarnations[subject] || statuses[subject] == Status.DEAD) {
       return;
     }
@@ -324,7 +323,7 @@ final class PlainSwim {
       refute(incarnation);
       return;
     }
-    become(now, new Update(Status.DEAD, subject, incarnation), out);
+    applyUpdate(now, new Update(Status.DEAD, subject, incarnation), out);
   }
 
   private void refute(long accused) {
@@ -332,7 +331,7 @@ final class PlainSwim {
     queue.add(new Update(Status.ALIVE, self, incarnations[self]));
   }
 
-  private void become(long now, Update update, Out out) {
+  private void applyUpdate(long now, Update update, Output out) {
     int subject = update.subject();
     incarnations[subject] = update.incarnation();
     queue.add(update);
@@ -343,8 +342,8 @@ final class PlainSwim {
     }
   }
 
-  /** A message and what else there is to say, as much as fits. */
-  private List<PlainMessage> filled(PlainMessage message) {
+  /** Builds a packet with the message and as many piggybacked updates as fit. */
+  private List<PlainMessage> withPiggyback(PlainMessage message) {
     List<PlainMessage> packet = new ArrayList<>();
     packet.add(message);
     packet.addAll(queue.take(PlainMessage.PACKET_BYTES - message.bytes(), limit()));
@@ -355,7 +354,7 @@ final class PlainSwim {
     return config.retransmits(statuses.length);
   }
 
-  /** So many others for whom that holds, at random; fewer where there are not as many. */
+  /** Returns up to {@code count} random other members that match the predicate. */
   private List<Integer> sample(int count, IntPredicate holds) {
     List<Integer> chosen = new ArrayList<>(count);
     List<Integer> left = new ArrayList<>(statuses.length);

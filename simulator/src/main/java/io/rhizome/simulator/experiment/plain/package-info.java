@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Plain SWIM, the measure that our membership is held against: without Lifeguard's parts, without
- * signatures, without verdicts of several. It runs on the simulated network and nowhere else.
+ * Plain SWIM, the baseline for Rhizome's membership protocol. It has no Lifeguard extensions,
+ * signatures or confirmation of deaths by several members, and runs only in the simulator.
  *
- * <p>Start reading at {@link io.rhizome.simulator.experiment.plain.PlainSwim}. May use the
- * simulation, and of gossip the status of a member.
+ * <p>Start reading at {@link io.rhizome.simulator.experiment.plain.PlainSwim}. May depend on the
+ * simulation and on gossip's member status.
  */
 @NullMarked
 package io.rhizome.simulator.experiment.plain;

@@ -22,14 +22,14 @@ final class PlainMeshTest {
   private record Change(int observer, int subject, Status status, long atNanos) {}
 
   @Test
-  void sufferNothingWhereNothingHappens() {
+  void noStatusChangesWithoutFaults() {
     simulation.run(Duration.ofMinutes(2));
 
     assertThat(changes).isEmpty();
   }
 
   @Test
-  void loseTrackOfNobodyWhereEveryTenthPacketIsLost() {
+  void noMemberIsLostAtTenPercentPacketLoss() {
     simulation.network().loss(0.1);
     simulation.run(Duration.ofMinutes(2));
 
@@ -37,7 +37,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void buryACrashedMemberWhenItsSuspicionIsOver() {
+  void aCrashedMemberIsDeclaredDeadAfterTheSuspicionTimeout() {
     mesh.crash(3);
     simulation.run(Duration.ofSeconds(20));
 
@@ -62,7 +62,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void takeBackAMemberThatWasBuriedWhileItWasStarved() {
+  void aMemberDeclaredDeadWhileStarvedRejoins() {
     mesh.starve(3, Duration.ofSeconds(15));
     simulation.run(Duration.ofSeconds(15));
     assertThat(mesh.status(0, 3)).isEqualTo(Status.DEAD);
@@ -85,7 +85,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void buryNobodyHealthyForAMemberThatStoppedAltogether() {
+  void aFullyPausedMemberCausesNoFalseDeaths() {
     for (int round = 0; round < 4; round++) {
       mesh.starve(3, Duration.ofSeconds(20));
       simulation.run(Duration.ofSeconds(21));
@@ -103,7 +103,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void runAlikeWithTheSameSeedAndOtherwiseWithAnother() {
+  void theSeedDeterminesTheRun() {
     assertThat(run(7)).isEqualTo(run(7)).isNotEqualTo(run(8));
   }
 
