@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps, beside a directory, what a power cut would leave of it: loaded before a process' own libraries
-// (LD_PRELOAD), it takes a copy of each file below FORCED_UNDER when that file is forced to disk, and a
-// listing of each directory when that is. FORCED_TO has the copies:
+// Records the state of a directory that would survive a power loss (LD_PRELOAD). Copies each file below
+// FORCED_UNDER when it is forced to disk, and lists each directory when it is forced. FORCED_TO contains:
 //
 //   f%INODE%BIRTH    a file's content when it was last forced; renaming does not change the name
 //   d, d%raft, ...   a directory's entries when it was last forced: "f%INODE%BIRTH NAME" or "d NAME"
-//   adopt            put there by whoever restored the directory: all that is there now is on disk
+//   adopt            a marker written after a restore: all current content counts as durable
 //
 // A copy is taken before the force and published after it, so it never has more than the disk has. An msync
 // counts for the whole file. Files opened with O_SYNC count as never forced.
@@ -31,7 +30,7 @@ static void die(const char *what, const char *path) {
   abort();
 }
 
-// What lies below FORCED_UNDER: "" for the directory itself, "/raft" for one in it; NULL for anything else.
+// Returns the path relative to FORCED_UNDER, such as "" or "/raft", or NULL if it is outside.
 static const char *below(const char *path) {
   const char *under = getenv("FORCED_UNDER");
   size_t length = under == NULL ? 0 : strlen(under);
@@ -45,7 +44,7 @@ static void in_store(char *out, const char *name) {
   snprintf(out, PATH_MAX, "%s/%s", getenv("FORCED_TO"), name);
 }
 
-// Of a directory by its path, of a file by its inode and birth.
+// Names the copy of a directory by its path, and that of a file by its inode and birth time.
 static void name_of(char *out, const char *relative, const struct statx *what) {
   if (S_ISDIR(what->stx_mode)) {
     snprintf(out, PATH_MAX, "d%s", relative);
@@ -103,7 +102,7 @@ static void list_directory(const char *path, int to) {
     if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) {
       continue;
     }
-    // It may be gone by now.
+    // The entry may have been deleted meanwhile.
     if (statx(dirfd(entries), entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME,
               &what) != 0) {
       continue;
@@ -115,7 +114,7 @@ static void list_directory(const char *path, int to) {
   closedir(entries);
 }
 
-// Takes a copy of what is at that path now, for publish().
+// Copies the current content of a path, for publish().
 static void take(const char *path, const char *relative, const struct statx *what, char *taken,
                  char *final) {
   char name[PATH_MAX];
@@ -173,7 +172,7 @@ int fdatasync(int descriptor) {
   return force(descriptor, (int (*)(int))(intptr_t)dlsym(RTLD_NEXT, "fdatasync"));
 }
 
-// The file that is mapped at that address; false for none.
+// Finds the file that is mapped at an address. Returns false if there is none.
 static int mapped(const void *address, char *path) {
   FILE *maps = fopen("/proc/self/maps", "re");
   char line[PATH_MAX + 128];

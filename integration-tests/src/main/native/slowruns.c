@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Slow runs in one process (LD_PRELOAD): while the file that SLOW_RUNS_FILE names exists, threads whose names
-// begin as SLOW_RUNS_THREADS says wait SLOW_RUNS_FACTOR times as long as they mean to. A model of the engine
-// `timer` runs by waiting; all other threads of the process are as fast as ever.
+// Slows down model execution in one process (LD_PRELOAD). While the file SLOW_RUNS_FILE exists, timed waits
+// take SLOW_RUNS_FACTOR times as long in threads whose names start with SLOW_RUNS_THREADS. The `timer`
+// engine executes by waiting. Other threads are not affected.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <pthread.h>
@@ -14,7 +14,7 @@
 
 #define NANOS 1000000000LL
 
-// Waits that are longer are no runs.
+// Longer waits are not model executions.
 #define LONGEST (2 * NANOS)
 
 typedef int wait_function(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
@@ -26,7 +26,7 @@ static int slowed(void) {
     const char *threads = getenv("SLOW_RUNS_THREADS");
     prctl(PR_GET_NAME, name);
     if (threads == NULL || strncmp(name, threads, strlen(threads)) != 0) {
-      return 0; // It may get its name yet.
+      return 0; // The thread may be named later.
     }
     chosen = 1;
   }

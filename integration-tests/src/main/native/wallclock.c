@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Another wall clock for one process (LD_PRELOAD): to the machine's it adds so many seconds as the file
-// that WALL_CLOCK_OFFSET names says now, 8 bytes in this machine's order. Monotonic clocks stay as they are.
+// Offsets the wall clock of one process (LD_PRELOAD). The file WALL_CLOCK_OFFSET holds the current offset
+// in seconds, as 8 bytes in native byte order. Monotonic clocks are not affected.
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdint.h>

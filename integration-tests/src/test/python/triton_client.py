@@ -41,7 +41,7 @@ def expect_soon(holds, what):
 
 
 class Grpc:
-    """What differs between the two clients: here messages, there dictionaries."""
+    """Adapts the gRPC client, which returns messages. The HTTP client returns dictionaries."""
 
     name = "gRPC"
     module = tritonclient.grpc
@@ -51,8 +51,8 @@ class Grpc:
     def __init__(self, address):
         self.client = self.module.InferenceServerClient(address)
 
-    def packing_args(self, packing):
-        return {"compression_algorithm": packing}
+    def compression_args(self, compression):
+        return {"compression_algorithm": compression}
 
     def infer(self, pixels, binary, **options):
         given = self.module.InferInput("pixels", list(pixels.shape), "FP32")
@@ -75,10 +75,10 @@ class Http(Grpc):
     forms = [True, False]
     json_args = {}
 
-    def packing_args(self, packing):
+    def compression_args(self, compression):
         return {
-            "request_compression_algorithm": packing,
-            "response_compression_algorithm": packing,
+            "request_compression_algorithm": compression,
+            "response_compression_algorithm": compression,
         }
 
     def infer(self, pixels, binary, **options):
@@ -94,26 +94,26 @@ class Http(Grpc):
         return result.get_response()["id"]
 
 
-def check_server(door):
-    client = door.client
+def check_server(api):
+    client = api.client
     expect(client.is_server_live(), "the server is live")
     expect(client.is_server_ready(), "the server is ready")
-    metadata = client.get_server_metadata(**door.json_args)
+    metadata = client.get_server_metadata(**api.json_args)
     expect(metadata["name"] == "rhizome", f"the server has a name and a version: {metadata['version']}")
     expect(set(metadata["extensions"]) == EXTENSIONS, f"it has the extensions {sorted(EXTENSIONS)}")
 
 
-def check_model(door):
-    client = door.client
+def check_model(api):
+    client = api.client
     expect(client.is_model_ready("digits"), "the model is ready")
     expect(client.is_model_ready("digits", "1"), "version 1 of it is ready")
     expect(not client.is_model_ready("nope"), "an unknown model is not")
-    model = client.get_model_metadata("digits", **door.json_args)
+    model = client.get_model_metadata("digits", **api.json_args)
     given = [(t["name"], t["datatype"], [int(d) for d in t["shape"]]) for t in model["inputs"]]
     made = [(t["name"], t["datatype"], [int(d) for d in t["shape"]]) for t in model["outputs"]]
     expect(given == [("pixels", "FP32", [-1, 1, 8, 8])], "the model takes pixels FP32[-1,1,8,8]")
     expect(made == [("logits", "FP32", [-1, 10])], "the model gives logits FP32[-1,10]")
-    config = client.get_model_config("digits", **door.json_args)
+    config = client.get_model_config("digits", **api.json_args)
     config = config.get("config", config)
     expect(
         (config["name"], config["input"][0]["data_type"]) == ("digits", "TYPE_FP32"),
@@ -121,20 +121,20 @@ def check_model(door):
     )
 
 
-def check_inference(door, test, binary):
+def check_inference(api, test, binary):
     pixels = np.array(test["images"], np.float32).reshape(-1, 1, 8, 8) / np.float32(test["scale"])
     logits = np.array(test["logits"], np.float32)
-    one = door.infer(pixels[:1], binary)
-    expect(door.id(one) == "py-1", "the request's id comes back")
+    one = api.infer(pixels[:1], binary)
+    expect(api.id(one) == "py-1", "the request's id comes back")
     expect(
         np.abs(one.as_numpy("logits") - logits[:1]).max() <= TOLERANCE,
         "one image gives PyTorch's logits",
     )
-    path = door.parameter(one, "rhizome_path")
+    path = api.parameter(one, "rhizome_path")
     expect("," in path, f"it came by way of {path}")
     starts = range(0, len(pixels), BATCH)
     got = np.concatenate(
-        [door.infer(pixels[i : i + BATCH], binary).as_numpy("logits") for i in starts]
+        [api.infer(pixels[i : i + BATCH], binary).as_numpy("logits") for i in starts]
     )
     expect(got.shape == logits.shape, f"{len(got)} images in batches of {BATCH} are answered")
     expect(
@@ -145,9 +145,9 @@ def check_inference(door, test, binary):
     expect(right == test["accuracy"], f"{right} are right, as many as PyTorch gets")
 
 
-def check_errors(door):
+def check_errors(api):
     try:
-        door.infer(np.zeros((1, 1, 4, 4), np.float32), True)
+        api.infer(np.zeros((1, 1, 4, 4), np.float32), True)
     except InferenceServerException as error:
         expect(
             "INVALID_ARGUMENT" in str(error.status()) or error.status() == "400",
@@ -157,16 +157,16 @@ def check_errors(door):
         expect(False, "a wrong shape to be refused")
 
 
-def runs(door):
-    stats = door.client.get_inference_statistics("digits", **door.json_args)["model_stats"]
+def runs(api):
+    stats = api.client.get_inference_statistics("digits", **api.json_args)["model_stats"]
     return sum(int(model["inference_stats"]["success"].get("count", 0)) for model in stats)
 
 
-def check_repository(door, test):
-    client = door.client
+def check_repository(api, test):
+    client = api.client
 
     def index():
-        found = client.get_model_repository_index(**door.json_args)
+        found = client.get_model_repository_index(**api.json_args)
         return {(m["name"], m["version"], m["state"]) for m in getattr(found, "get", lambda k, d: d)("models", found)}
 
     expect(("digits", "1", "READY") in index(), "the repository's index has the model")
@@ -176,33 +176,33 @@ def check_repository(door, test):
         expect("nope" in str(error), f"an unknown model is not loaded: {error}")
     else:
         expect(False, "an unknown model not to be loaded")
-    before = runs(door)
+    before = runs(api)
     client.load_model("digits")
     pixels = np.array(test["images"][:1], np.float32).reshape(-1, 1, 8, 8)
 
     def served_here():
-        path = door.parameter(door.infer(pixels, True), "rhizome_path")
+        path = api.parameter(api.infer(pixels, True), "rhizome_path")
         return "," not in path
 
     expect_soon(served_here, "a model loaded by the client is served right here")
-    expect_soon(lambda: runs(door) > before, "and the statistics count its runs")
+    expect_soon(lambda: runs(api) > before, "and the statistics count its runs")
     client.unload_model("digits")
     expect_soon(lambda: not served_here(), "once unloaded by the client it is served elsewhere")
 
 
-def check_packing(door, test):
+def check_compression(api, test):
     pixels = np.array(test["images"], np.float32).reshape(-1, 1, 8, 8) / np.float32(test["scale"])
-    plain = door.infer(pixels, True).as_numpy("logits")
-    for packing in ["gzip", "deflate"]:
-        packed = door.infer(pixels, True, **door.packing_args(packing))
+    plain = api.infer(pixels, True).as_numpy("logits")
+    for compression in ["gzip", "deflate"]:
+        compressed = api.infer(pixels, True, **api.compression_args(compression))
         expect(
-            np.array_equal(packed.as_numpy("logits"), plain),
-            f"bodies packed with {packing} give the same answer",
+            np.array_equal(compressed.as_numpy("logits"), plain),
+            f"bodies compressed with {compression} give the same answer",
         )
 
 
 async def check_asynchronous(module, address, test):
-    """The aio clients read answers by code of their own."""
+    """The aio clients have their own response parsers."""
     pixels = np.array(test["images"][:BATCH], np.float32).reshape(-1, 1, 8, 8)
     async with module.InferenceServerClient(address) as client:
         expect(await client.is_server_live(), "the server is live")
@@ -223,18 +223,18 @@ def main():
     grpc_address, http_address, test_file = sys.argv[1:]
     with open(test_file, encoding="utf-8") as file:
         test = json.load(file)
-    for door in [Grpc(grpc_address), Http(http_address)]:
-        print(f"{door.name}:")
-        check_server(door)
-        check_model(door)
-        for binary in door.forms:
+    for api in [Grpc(grpc_address), Http(http_address)]:
+        print(f"{api.name}:")
+        check_server(api)
+        check_model(api)
+        for binary in api.forms:
             if not binary:
                 print("  now with JSON tensors:")
-            check_inference(door, test, binary)
-        check_errors(door)
-        check_repository(door, test)
-        check_packing(door, test)
-        door.client.close()
+            check_inference(api, test, binary)
+        check_errors(api)
+        check_repository(api, test)
+        check_compression(api, test)
+        api.client.close()
     for module, address in [
         (tritonclient.grpc.aio, grpc_address),
         (tritonclient.http.aio, http_address),

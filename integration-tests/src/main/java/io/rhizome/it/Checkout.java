@@ -5,12 +5,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Where things lie in a checkout of this project.
+ * The paths in a checkout of this project.
  *
- * @param root the directory that holds the parent pom
+ * @param root the directory of the parent pom
  */
 public record Checkout(Path root) {
-  /** The checkout around the working directory; {@link IllegalStateException} if there is none. */
+  /**
+   * Finds the checkout that contains the working directory, or throws {@link
+   * IllegalStateException}.
+   */
   public static Checkout find() {
     Path start = Path.of("").toAbsolutePath();
     for (Path at = start; at != null; at = at.getParent()) {
@@ -50,17 +53,17 @@ public record Checkout(Path root) {
     return root.resolve("deploy/models/digits-test.json");
   }
 
-  /** One handwritten seven, as input of {@code rhizome infer}. */
+  /** A handwritten seven, as input for {@code rhizome infer}. */
   public Path seven() {
     return root.resolve("deploy/models/seven.json");
   }
 
-  /** The same seven as a picture. */
+  /** The same seven as an image. */
   public Path sevenImage() {
     return root.resolve("deploy/models/seven.png");
   }
 
-  /** Where benchmarks write their figures. */
+  /** The directory for benchmark results. */
   public Path results() {
     return root.resolve("integration-tests/results");
   }

@@ -12,19 +12,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One finished command.
+ * A finished command.
  *
  * @param words the command and its arguments
- * @param exit its exit status
- * @param out what it wrote to standard output
- * @param err what it wrote to standard error
+ * @param exit the exit status
+ * @param out the standard output
+ * @param err the standard error output
  */
 public record Command(List<String> words, int exit, String out, String err) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
-   * Runs a command in a directory until it ends. One that outlives the limit is killed with its
-   * children, and {@link IllegalStateException} says what it had printed.
+   * Runs a command to completion. On timeout, kills it and its children and throws an {@link
+   * IllegalStateException} with its output.
    */
   public static Command run(Path directory, Duration limit, List<String> words)
       throws IOException, InterruptedException {
@@ -51,7 +51,7 @@ public record Command(List<String> words, int exit, String out, String err) {
               Files.readString(out),
               Files.readString(err));
       if (!ended) {
-        throw new IllegalStateException("no end within " + limit + ": " + command.describe());
+        throw new IllegalStateException("timed out after " + limit + ": " + command.describe());
       }
       return command;
     } finally {
@@ -60,12 +60,15 @@ public record Command(List<String> words, int exit, String out, String err) {
     }
   }
 
-  /** Keeps the settings of whoever runs this from nodes and commands. */
+  /** Removes the caller's {@code RHIZOME_*} variables from a child's environment. */
   static void forgetSettings(ProcessBuilder builder) {
     builder.environment().keySet().removeIf(name -> name.startsWith("RHIZOME_"));
   }
 
-  /** This command if it succeeded; {@link IllegalStateException} with all it printed otherwise. */
+  /**
+   * Returns this command if it succeeded, or throws an {@link IllegalStateException} with its
+   * output.
+   */
   public Command orThrow() {
     if (exit != 0) {
       throw new IllegalStateException(describe());
@@ -73,7 +76,7 @@ public record Command(List<String> words, int exit, String out, String err) {
     return this;
   }
 
-  /** Standard output read as JSON; {@link IllegalStateException} if it is none. */
+  /** Parses the standard output as JSON, or throws {@link IllegalStateException}. */
   public JsonNode json() {
     try {
       return JSON.readTree(out);

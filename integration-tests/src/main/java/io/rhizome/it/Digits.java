@@ -33,7 +33,7 @@ public final class Digits {
   private final List<Digit> digits;
   private final int correct;
 
-  /** One image, its true class, and PyTorch's logits for it. */
+  /** An image with its label and PyTorch's logits. */
   private static final class Digit {
     private final float[] pixels;
     private final int label;
@@ -52,10 +52,11 @@ public final class Digits {
   }
 
   /**
-   * Reads {@code digits-test.json}; {@link IOException} names what does not fit.
+   * Reads {@code digits-test.json}.
    *
-   * @param file holds {@code scale}, {@code accuracy} (how many PyTorch gets right), and for each
-   *     image a row of {@code images} (0..scale), {@code labels} and {@code logits}
+   * @param file has {@code scale}, {@code accuracy} (the number that PyTorch classifies correctly),
+   *     and a row per image in {@code images} (0..scale), {@code labels} and {@code logits}
+   * @throws IOException naming the missing or invalid field
    */
   public static Digits read(Path file) throws IOException {
     JsonNode root = new ObjectMapper().readTree(file.toFile());
@@ -76,7 +77,7 @@ public final class Digits {
     return new Digits(List.copyOf(digits), field(file, root, "accuracy").asInt());
   }
 
-  /** What {@code rhizome} is told to push a file that holds the model. */
+  /** Returns the CLI arguments that push the model from a file. */
   static List<String> pushWords(Path file, String name) {
     return List.of(
         "model",
@@ -112,19 +113,19 @@ public final class Digits {
     return row;
   }
 
-  /** Options of {@code model push} with which the model takes PNG and JPEG as well. */
+  /** Returns the {@code model push} options that make the model accept PNG and JPEG. */
   static String[] steps() {
     return new String[] {
       "--preprocess", "decode(gray) resize(8,8) scale(1/240)", "--postprocess", "softmax topk(1)"
     };
   }
 
-  /** How many images there are. */
+  /** Returns the number of images. */
   public int size() {
     return digits.size();
   }
 
-  /** How many of them PyTorch itself gets right. */
+  /** Returns the number of images that PyTorch classifies correctly. */
   public int correctInPyTorch() {
     return correct;
   }
@@ -185,7 +186,7 @@ public final class Digits {
         .addAllShape(List.of(1L, 1L, 8L, 8L));
   }
 
-  /** Whether an answer's largest logit is the true class of image i. */
+  /** Returns true if the largest logit matches the label of image i. */
   public boolean isRight(int i, ModelInferResponse answer) {
     float[] logits = InferResponses.floats(answer);
     int best = 0;
@@ -198,8 +199,8 @@ public final class Digits {
   }
 
   /**
-   * The largest difference between an answer's logits and PyTorch's for image i; infinite where
-   * their number differs or one is NaN.
+   * Returns the largest difference from PyTorch's logits for image i, or infinity if the lengths
+   * differ or a value is NaN.
    */
   public double difference(int i, ModelInferResponse answer) {
     float[] expected = digits.get(i).logits;

@@ -7,12 +7,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Every held-out digit asked of one node, one by one, without retries.
+ * The result of sending every held-out digit to one node, sequentially and without retries.
  *
- * @param right answers that name the true class
- * @param difference the largest that any logit was from PyTorch's
- * @param paths how many answers came by which path
- * @param servedBy how many answers each node's engine gave
+ * @param right the number of correct classifications
+ * @param difference the largest difference from PyTorch's logits
+ * @param paths the response count per path
+ * @param servedBy the response count per serving node
  */
 public record DigitsAccuracy(
     int right,
@@ -21,7 +21,7 @@ public record DigitsAccuracy(
     SortedMap<String, Integer> servedBy) {
   private static final Duration DEADLINE = Duration.ofSeconds(10);
 
-  /** Asks; a failing call throws its {@link io.grpc.StatusRuntimeException}. */
+  /** Sends the requests. A failed request throws {@link io.grpc.StatusRuntimeException}. */
   public static DigitsAccuracy of(Digits digits, PublicPortClient entry) {
     int right = 0;
     double difference = 0;
@@ -37,7 +37,7 @@ public record DigitsAccuracy(
     return new DigitsAccuracy(right, difference, paths, servedBy);
   }
 
-  /** Whether the answers are PyTorch's: as many right, and no logit further off than allowed. */
+  /** Returns true if the accuracy equals PyTorch's and all logits are within the tolerance. */
   public boolean matches(Digits digits) {
     return right == digits.correctInPyTorch() && difference <= SteadyLoad.TOLERANCE;
   }

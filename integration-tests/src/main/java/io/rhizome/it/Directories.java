@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories with all that is in them. */
+/** Operations on directory trees. */
 public final class Directories {
   private static final Duration UNPACK_LIMIT = Duration.ofSeconds(60);
 
@@ -21,7 +21,7 @@ public final class Directories {
     Command.run(directory, UNPACK_LIMIT, List.of("tar", "-xzf", archive.toString())).orThrow();
   }
 
-  /** Deletes a directory; {@link UncheckedIOException} if something in it stays. */
+  /** Deletes a directory recursively, or throws {@link UncheckedIOException}. */
   public static void delete(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

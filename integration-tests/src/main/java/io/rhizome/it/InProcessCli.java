@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The {@code rhizome} command of the built distribution, run in this JVM: a process for each
- * command would spend most of a second on its start. For commands that ask a node something; those
- * that read settings from the environment, or start a node, need a process. Thread-safe.
+ * Runs the distribution's {@code rhizome} command in this JVM, which saves almost a second of
+ * startup per command. Only for client commands: those that read the environment or start a node
+ * need their own process. Thread-safe.
  */
 final class InProcessCli {
   private final ClassLoader classes;
@@ -46,7 +46,7 @@ final class InProcessCli {
     return file.toUri().toURL();
   }
 
-  /** The one command line of this JVM; its classes are loaded when it is first asked for. */
+  /** Returns the singleton, whose classes are loaded on first use. */
   static InProcessCli get() {
     return Loaded.CLI;
   }
@@ -55,19 +55,19 @@ final class InProcessCli {
     static final InProcessCli CLI = load();
 
     private static InProcessCli load() {
-      // The launcher makes commands log warnings only; the logger reads this when it starts.
+      // Log only warnings, as the launcher does. The logger reads this property at startup.
       System.setProperty("rhizome.log", "warn");
       try {
         return new InProcessCli(Checkout.find().libraries());
       } catch (IOException | ReflectiveOperationException e) {
-        throw new IllegalStateException("the distribution has no command line", e);
+        throw new IllegalStateException("cannot load the CLI from the distribution", e);
       }
     }
   }
 
   /**
-   * Runs one command until it ends. One that outlives the limit is interrupted, and {@link
-   * IllegalStateException} says what it had printed.
+   * Runs a command to completion. On timeout, interrupts it and throws an {@link
+   * IllegalStateException} with its output.
    */
   Command run(Duration limit, List<String> words) throws InterruptedException {
     StringWriter out = new StringWriter();
@@ -86,7 +86,8 @@ final class InProcessCli {
     } catch (TimeoutException e) {
       task.cancel(true);
       throw new IllegalStateException(
-          "no end within " + limit + ": rhizome " + String.join(" ", words) + "\n" + out + err, e);
+          "timed out after " + limit + ": rhizome " + String.join(" ", words) + "\n" + out + err,
+          e);
     } catch (ExecutionException e) {
       throw new IllegalStateException("rhizome " + String.join(" ", words), e);
     }

@@ -10,9 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What an inference answer says, read the way a client reads it. */
+/** Reads inference responses as a client would. */
 public final class InferResponses {
-  /** The trailer of a failed call that says after how many milliseconds to try again. */
+  /** The trailer of a failed call that gives the retry delay in milliseconds. */
   public static final Metadata.Key<String> RETRY_HINT =
       Metadata.Key.of("grpc-retry-pushback-ms", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -42,7 +42,7 @@ public final class InferResponses {
     return floats;
   }
 
-  /** The elements of output {@code index}, BYTES, raw. */
+  /** Decodes the raw BYTES output with the given index. */
   public static List<String> strings(ModelInferResponse answer, int index) {
     ByteBuffer data =
         answer.getRawOutputContents(index).asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
@@ -55,17 +55,17 @@ public final class InferResponses {
     return strings;
   }
 
-  /** The name of the node whose engine answered; empty if the answer does not say. */
+  /** Returns the name of the serving node, or an empty string if the response has none. */
   public static String servedBy(ModelInferResponse answer) {
     return parameter(answer, "rhizome_served_by");
   }
 
-  /** The nodes it went through, the entry first, with arrows between them. */
+  /** Formats the request's path, starting at the entry node. */
   public static String path(ModelInferResponse answer) {
     return String.join(" > ", nodes(answer));
   }
 
-  /** The names of the nodes it went through, the entry first. */
+  /** Returns the names of the nodes on the request's path, starting at the entry node. */
   public static List<String> nodes(ModelInferResponse answer) {
     String path = parameter(answer, "rhizome_path");
     return path.isEmpty() ? List.of() : List.of(path.split(",", -1));

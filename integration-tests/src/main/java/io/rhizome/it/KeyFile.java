@@ -16,13 +16,13 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 
 /**
- * A key as nodes and operators keep it.
+ * The key file of a node or operator.
  *
- * @param key the private half, P-256
- * @param certificate carries the public half; its names and dates mean nothing
+ * @param key the private P-256 key
+ * @param certificate carries the public key; its names and dates are ignored
  */
 public record KeyFile(PrivateKey key, X509Certificate certificate) {
-  /** Reads a key file; {@link IOException} where it is none. */
+  /** Reads a key file. Throws {@link IOException} if the key is invalid. */
   public static KeyFile read(Path file) throws IOException {
     String pem = Files.readString(file);
     try {

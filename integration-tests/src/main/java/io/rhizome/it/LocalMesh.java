@@ -9,11 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A mesh of real node processes on loopback, founded by {@code rhizome init} in a temporary
- * directory. Closing it, or the end of this JVM, leaves neither processes nor files.
+ * A mesh of node processes on loopback, created by {@code rhizome init} in a temporary directory.
+ * Closing it, or exiting the JVM, removes all processes and files.
  *
- * <p>Nodes are counted from 1, as their names are. Clients from {@link #client} may be used by any
- * thread; the rest is for one thread.
+ * <p>Nodes are numbered from 1, like their names. Not thread-safe, but the clients from {@link
+ * #client} are.
  */
 public final class LocalMesh implements AutoCloseable {
   private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
@@ -38,9 +38,9 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /**
-   * Founds a mesh; nothing runs yet.
+   * Creates a mesh without starting it.
    *
-   * @param sites their names, given to the nodes in turn; none for a mesh without sites
+   * @param sites the site names, assigned to nodes round-robin; may be empty
    */
   public static LocalMesh found(Checkout checkout, int nodes, List<String> sites, PortPlan ports)
       throws IOException, InterruptedException {
@@ -55,10 +55,10 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /**
-   * Takes over a mesh that was stored earlier; nothing runs yet.
+   * Restores a stored mesh without starting it.
    *
-   * @param archive a compressed tar file with what {@link #directory} held
-   * @param nodes how many there are in it, {@code node-1} the first
+   * @param archive a compressed tar file of {@link #directory}
+   * @param nodes the number of nodes in the archive, starting at {@code node-1}
    */
   public static LocalMesh unpack(Checkout checkout, Path archive, int nodes, PortPlan ports)
       throws IOException, InterruptedException {
@@ -108,14 +108,14 @@ public final class LocalMesh implements AutoCloseable {
     return node;
   }
 
-  /** A token of this mesh, as node i makes it. */
+  /** Creates a join token through node i. */
   public String token(int i, String... options) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("token", "create"));
     words.addAll(List.of(options));
     return operate(i, words.toArray(String[]::new)).out().trim();
   }
 
-  /** Starts one node more, which joins with that token; its ports are the plan's. */
+  /** Starts an additional node that joins with the token, on the plan's next ports. */
   public NodeProcess join(String token, String... options) throws IOException {
     NodeProcess node = addNode();
     List<String> words = new ArrayList<>(joinPorts(nodes.size()));
@@ -124,7 +124,7 @@ public final class LocalMesh implements AutoCloseable {
     return node;
   }
 
-  /** The options that give a node that joins the ports of node i in the plan. */
+  /** Returns the {@code join} options for the ports of node i. */
   public List<String> joinPorts(int i) {
     return List.of(
         "--api-port",
@@ -136,15 +136,14 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /**
-   * From their next start on, nodes compile their code quickly rather than well: for meshes that
-   * live a minute on few cores, never for benchmarks of what a node's own code costs, unless that
-   * is for a glance.
+   * Limits nodes to the C1 compiler from their next start. Meant for short-lived meshes on few
+   * cores. Benchmarks of a node's own overhead may use it only in quick runs.
    */
   public void useQuickJit() {
     nodes.forEach(NodeProcess::useQuickJit);
   }
 
-  /** Starts every node and returns when each has said that it is ready. */
+  /** Starts all nodes and waits until they are ready. */
   public void startAll() throws IOException, InterruptedException {
     for (NodeProcess node : nodes) {
       node.start();
@@ -152,7 +151,7 @@ public final class LocalMesh implements AutoCloseable {
     awaitReady();
   }
 
-  /** Returns when each node, all started before, has said that it is ready. */
+  /** Waits until all nodes are ready. They must have been started. */
   public void awaitReady() throws InterruptedException {
     for (NodeProcess node : nodes) {
       node.awaitReady(READY_LIMIT);
@@ -193,9 +192,9 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /**
-   * Runs {@code rhizome} in a process of its own, and returns how it ended, well or badly. For
-   * commands that start a node or read its settings, and where the process itself is tested; {@link
-   * #command}, {@link #ask} and {@link #operate} are quicker.
+   * Runs {@code rhizome} in a separate process, without checking the exit status. Use it for
+   * commands that start a node or read its settings, and to test the process itself. {@link
+   * #command}, {@link #ask} and {@link #operate} are faster.
    */
   public Command rhizome(String... arguments) throws IOException, InterruptedException {
     return run(List.of(), arguments);
@@ -209,12 +208,12 @@ public final class LocalMesh implements AutoCloseable {
     return Command.run(directory, COMMAND_LIMIT, words);
   }
 
-  /** Runs {@code rhizome} in this JVM, and returns how it ended, well or badly. */
+  /** Runs {@code rhizome} in this JVM, without checking the exit status. */
   public Command command(String... arguments) throws InterruptedException {
     return InProcessCli.get().run(COMMAND_LIMIT, List.of(arguments));
   }
 
-  /** Runs {@code rhizome} against node i, without a key, and returns how it ended. */
+  /** Runs {@code rhizome} against node i with no key, without checking the exit status. */
   public Command ask(int i, String... arguments) throws IOException, InterruptedException {
     return runAt(i, asking(i, arguments));
   }
@@ -224,12 +223,12 @@ public final class LocalMesh implements AutoCloseable {
     return tryToOperate(i, arguments).orThrow();
   }
 
-  /** Runs {@code rhizome} as this mesh's operator against node i, and returns how it ended. */
+  /** Like {@link #operate}, but does not check the exit status. */
   public Command tryToOperate(int i, String... arguments) throws IOException, InterruptedException {
     return runAt(i, operating(i, arguments));
   }
 
-  /** In this JVM, unless node i has a network of its own. */
+  /** Runs a command in this JVM, unless node i has its own network namespace. */
   private Command runAt(int i, List<String> words) throws IOException, InterruptedException {
     String[] arguments = words.toArray(String[]::new);
     List<String> within = node(i).within();
@@ -262,15 +261,15 @@ public final class LocalMesh implements AutoCloseable {
     pushDigits(i, checkout.digitsModel(), Digits.MODEL);
   }
 
-  /** Pushes the digits model to node i with the steps that make it take pictures too. */
+  /** Pushes the digits model to node i with preprocessing for images. */
   public void pushPictureDigits(int i) throws IOException, InterruptedException {
     pushDigits(i, checkout.digitsModel(), Digits.MODEL, Digits.steps());
   }
 
   /**
-   * Pushes a file with the digits model in it to node i under a name of its own.
+   * Pushes a digits model file to node i under the given name.
    *
-   * @param options more for {@code model push}
+   * @param options additional options for {@code model push}
    */
   public void pushDigits(int i, Path file, String name, String... options)
       throws IOException, InterruptedException {
@@ -290,7 +289,7 @@ public final class LocalMesh implements AutoCloseable {
     pushBuiltInAs(i, engine, engine, parameters);
   }
 
-  /** The same under a name of its own. */
+  /** Like {@link #pushBuiltIn}, with a custom model name. */
   public void pushBuiltInAs(int i, String name, String engine, String... parameters)
       throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("model", "push"));
@@ -307,22 +306,22 @@ public final class LocalMesh implements AutoCloseable {
     operate(i, "model", "load", model, "--on", node(i).name());
   }
 
-  /** Returns when every node can use every other. */
+  /** Waits until all nodes consider each other usable. */
   public void awaitMembers() {
     MeshConvergence.awaitMembers(clients);
   }
 
-  /** Returns when every node knows that so many nodes serve a model. */
+  /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
   public void awaitHolders(String model, int holders) {
     MeshConvergence.awaitHolders(clients, model, holders);
   }
 
-  /** The ends of all nodes' logs, for a failure's report. */
+  /** Returns the last log lines of all nodes, for failure reports. */
   public String logTails() {
     return String.join("\n", nodes.stream().map(NodeProcess::logTail).toList());
   }
 
-  /** Stops every node, in order where it lets itself be, and deletes all files. */
+  /** Stops all nodes, gracefully if possible, and deletes all files. */
   @Override
   public void close() {
     Runtime.getRuntime().removeShutdownHook(atExit);

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
-/** Waits, for a bounded time, until all nodes of a mesh see the same. */
+/** Waits, with a timeout, until the views of all nodes agree. */
 final class MeshConvergence {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SPREAD_LIMIT = Duration.ofMinutes(1);
 
   private MeshConvergence() {}
 
-  /** Returns when every node can use every other. */
+  /** Waits until all nodes consider each other usable. */
   static void awaitMembers(List<PublicPortClient> nodes) {
     await(
         nodes,
@@ -27,7 +27,7 @@ final class MeshConvergence {
             admin.status(StatusRequest.getDefaultInstance()).getMembersUsable() >= nodes.size());
   }
 
-  /** Returns when every node knows that so many nodes serve a model. */
+  /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
   static void awaitHolders(List<PublicPortClient> nodes, String model, int holders) {
     await(
         nodes,

@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Libraries in C that a node's process is started with, so that faults come from outside of it. */
+/** Builds C libraries that are preloaded into a node's process to inject faults. */
 public final class NativeLibrary {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private NativeLibrary() {}
 
-  /** Whether there is a C compiler, {@code cc}, without which none can be built. */
+  /** Returns true if the C compiler {@code cc} is available. */
   public static boolean possible() throws InterruptedException {
     try {
       return Command.run(Path.of("."), LIMIT, List.of("cc", "--version")).exit() == 0;
@@ -21,7 +21,7 @@ public final class NativeLibrary {
     }
   }
 
-  /** Builds the one of that name ({@code src/main/native/NAME.c}) in a directory. */
+  /** Compiles {@code src/main/native/NAME.c} into the given directory. */
   public static Path build(Checkout checkout, String name, Path directory)
       throws IOException, InterruptedException {
     Path library = directory.resolve(name + ".so");

@@ -19,13 +19,13 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node as a process of its own, which may be started, killed and started again. Its log, all
- * lives in one, is beside its directory.
+ * A node process that can be started, killed and restarted. All runs append to one log file next to
+ * the node's directory.
  *
- * <p>Not thread-safe, save {@link #kill}.
+ * <p>Not thread-safe, except for {@link #kill}.
  */
 public final class NodeProcess {
-  /** What a node's environment needs to do what {@link LocalMesh#useQuickJit} says. */
+  /** The environment for {@link LocalMesh#useQuickJit}. */
   static final Map<String, String> QUICK_JIT =
       Map.of("RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
 
@@ -54,49 +54,49 @@ public final class NodeProcess {
     this.launcher = launcher;
   }
 
-  /** Its name in the roster. */
+  /** Returns the node's name in the roster. */
   public String name() {
     return name;
   }
 
-  /** Its directory: configuration, identity, models. */
+  /** Returns the directory with the node's configuration, identity and models. */
   public Path directory() {
     return directory;
   }
 
-  /** Where clients reach it, {@code host:port}. */
+  /** Returns the public gRPC address as {@code host:port}. */
   public String address() {
     return "127.0.0.1:" + apiPort;
   }
 
-  /** Its identity; it must have started once, or been founded. */
+  /** Reads the node's identity key, which exists after {@code init} or the first start. */
   public KeyFile key() throws IOException {
     return KeyFile.read(directory.resolve("identity/node.key"));
   }
 
-  /** Its public gRPC port on loopback. */
+  /** Returns the public gRPC port. */
   public int apiPort() {
     return apiPort;
   }
 
-  /** Its public HTTP port on loopback. */
+  /** Returns the public HTTP port. */
   public int httpPort() {
     return httpPort;
   }
 
-  /** From its next start on it runs with that environment variable. */
+  /** Sets an environment variable for subsequent starts. */
   public void setEnvironment(String variable, String value) {
     environment.put(variable, value);
   }
 
-  /** From its next start on it runs the distribution of that launcher: another release's. */
+  /** Sets the launcher for subsequent starts, to run another release. */
   public void useLauncher(Path launcher) {
     this.launcher = launcher;
   }
 
   /**
-   * From now on it runs by that command, and so does what is asked of it: {@code ip netns exec
-   * NAME} gives it a network of its own. The command must become what it runs.
+   * Sets a command prefix, such as {@code ip netns exec NAME}, for the node and for CLI calls to
+   * it. The prefix command must {@code exec} its arguments.
    */
   public void runWithin(List<String> command) {
     within = List.copyOf(command);
@@ -115,14 +115,14 @@ public final class NodeProcess {
     launch("up", List.of(directory.toString()), arguments);
   }
 
-  /** Makes the node with a join token, and starts it, in one process; does not wait. */
+  /** Creates and starts the node with a join token, in one process. Does not wait. */
   public void join(String token, String... arguments) throws IOException {
     launch("join", List.of(token, directory.toString(), "--name", name, "--up"), arguments);
   }
 
   private void launch(String verb, List<String> what, String... arguments) throws IOException {
     if (isAlive()) {
-      throw new IllegalStateException(name + " runs already");
+      throw new IllegalStateException(name + " is already running");
     }
     List<String> words = new ArrayList<>(within);
     words.addAll(List.of(launcher.toString(), verb));
@@ -159,8 +159,9 @@ public final class NodeProcess {
   }
 
   /**
-   * Waits until the node says that it is ready, and returns how long that took since {@link
-   * #start}. {@link IllegalStateException} with the end of its log if it ends or the limit passes.
+   * Waits until the node is ready and returns the time since {@link #start}.
+   *
+   * @throws IllegalStateException with the last log lines, if the node exits or the wait times out
    */
   public Duration awaitReady(Duration limit) throws InterruptedException {
     try {
@@ -172,7 +173,7 @@ public final class NodeProcess {
     }
   }
 
-  /** Whether its process runs. */
+  /** Returns true if the process is running. */
   public boolean isAlive() {
     Process current = process;
     return current != null && current.isAlive();
@@ -183,7 +184,10 @@ public final class NodeProcess {
     return current().pid();
   }
 
-  /** Kill -9 of it and all it started; returns when it is gone. Nothing if it never ran. */
+  /**
+   * Sends SIGKILL to the process and its descendants and waits for the exit. Does nothing if the
+   * node never started.
+   */
   public void kill() {
     Process current = process;
     if (current != null) {
@@ -192,12 +196,12 @@ public final class NodeProcess {
     }
   }
 
-  /** SIGSTOP: it keeps its connections and answers nothing, until {@link #resume}. */
+  /** Sends SIGSTOP. Connections stay open, but the node does not respond until {@link #resume}. */
   public void suspend() throws IOException, InterruptedException {
     signal("STOP");
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   public void resume() throws IOException, InterruptedException {
     signal("CONT");
   }
@@ -207,14 +211,14 @@ public final class NodeProcess {
     Command.run(directory, SIGNAL_LIMIT, words).orThrow();
   }
 
-  /** SIGTERM; does not wait. */
+  /** Sends SIGTERM without waiting. */
   public void terminate() {
     current().destroy();
   }
 
   /**
-   * The exit status of a node that was told to stop. One that still runs after the limit is killed,
-   * and {@link IllegalStateException} shows the end of its log.
+   * Waits for the exit status. On timeout, kills the node and throws an {@link
+   * IllegalStateException} with the last log lines.
    */
   public int awaitExit(Duration limit) throws InterruptedException {
     if (!current().waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -224,19 +228,19 @@ public final class NodeProcess {
     return current().exitValue();
   }
 
-  /** Where it logs to. */
+  /** Returns the log file. */
   public Path log() {
     return log;
   }
 
-  /** The last lines of its log, with its name above them. */
+  /** Returns the last log lines under a heading with the node's name. */
   public String logTail() {
     try {
       List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();
       List<String> tail = lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size());
       return "--- " + name + ": end of its log\n" + String.join("\n", tail);
     } catch (IOException e) {
-      throw new UncheckedIOException("the log of " + name, e);
+      throw new UncheckedIOException("cannot read the log of " + name, e);
     }
   }
 

@@ -23,11 +23,11 @@ import java.security.Signature;
 import java.time.Duration;
 import java.util.Iterator;
 
-/** Proves calls as admin.proto describes it, without a process for each. Any thread. */
+/** Signs admin calls as admin.proto specifies, without starting a CLI process. Thread-safe. */
 public final class OperatorKey {
   private final KeyPair keys;
 
-  /** Proves with these keys, an operator's or not. */
+  /** Signs with the given key pair, which need not belong to an operator. */
   public OperatorKey(KeyPair keys) {
     this.keys = keys;
   }
@@ -55,7 +55,7 @@ public final class OperatorKey {
     }
   }
 
-  /** Loads the newest version of a model; the progress ends within that limit. */
+  /** Loads the newest version of a model, with {@code limit} as the deadline. */
   public Iterator<LoadModelProgress> load(PublicPortClient node, String model, Duration limit) {
     LoadModelRequest request = LoadModelRequest.newBuilder().setName(model).build();
     return node.admin(limit)
@@ -63,7 +63,7 @@ public final class OperatorKey {
         .loadModel(request);
   }
 
-  /** Proves one call of that method with that request, after asking the node for a challenge. */
+  /** Fetches a challenge from the node and returns an interceptor that authenticates one call. */
   public ClientInterceptor proof(
       PublicPortClient node, MethodDescriptor<?, ?> method, MessageLite request, Duration limit) {
     ChallengeResponse challenge =

@@ -12,13 +12,12 @@ import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
 /**
- * A TorchScript model as large as one likes that still runs: a real one with random bytes beside
- * its code, as an extra file of its archive.
+ * Creates a runnable TorchScript model of any size by adding a file of random bytes to its archive.
  */
 public final class PaddedModel {
   private PaddedModel() {}
 
-  /** Copies a model and adds that many bytes, which the random generator alone decides. */
+  /** Copies a model and adds padding drawn from {@code random}. */
   public static void write(Path model, Path target, int paddingBytes, Random random)
       throws IOException {
     byte[] padding = new byte[paddingBytes];
@@ -37,7 +36,7 @@ public final class PaddedModel {
     }
   }
 
-  /** Uncompressed, as TorchScript wants it. */
+  /** Adds an uncompressed entry, as TorchScript requires. */
   private static void add(ZipOutputStream out, String name, byte[] content) throws IOException {
     CRC32 crc = new CRC32();
     crc.update(content);

@@ -10,18 +10,18 @@ import io.rhizome.node.protocol.PinnedKeys;
 import javax.net.ssl.SSLException;
 
 /**
- * A TLS client that accepts one key, as nodes do among themselves: TLS 1.3 on BoringSSL, which on
- * processors with AES chooses TLS_AES_128_GCM_SHA256. Names and dates in certificates mean nothing.
+ * A TLS client that pins one key, as nodes do for their peers. Uses TLS 1.3 on BoringSSL, which
+ * selects TLS_AES_128_GCM_SHA256 on processors with AES. Certificate names and dates are ignored.
  */
 public final class PinnedTls {
   private PinnedTls() {}
 
-  /** A context that trusts whoever holds the key that this id is the hash of. */
+  /** Returns a context that trusts only the key of the given node. */
   public static SslContext client(NodeId peer) throws SSLException {
     return builder(peer).build();
   }
 
-  /** As {@link #client(NodeId)}, and this end proves that it holds a key of its own. */
+  /** Like {@link #client(NodeId)}, with a client certificate. */
   public static SslContext client(NodeId peer, KeyFile own) throws SSLException {
     return builder(peer).keyManager(own.key(), own.certificate()).build();
   }

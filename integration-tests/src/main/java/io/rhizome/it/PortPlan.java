@@ -12,16 +12,16 @@ import java.util.Deque;
 import java.util.random.RandomGenerator;
 
 /**
- * Which loopback ports the nodes of a mesh use: node i, counted from 1, is {@code (i - 1) * step}
- * above the first node's.
+ * The loopback ports of a mesh. The ports of node i, counted from 1, are {@code (i - 1) * step}
+ * above those of the first node.
  *
- * @param api first node's public gRPC port, TCP
- * @param http first node's public HTTP port, TCP
- * @param mesh first node's mesh port, TCP and UDP
- * @param step distance between neighbours
+ * @param api the first node's public gRPC port
+ * @param http the first node's public HTTP port
+ * @param mesh the first node's mesh port, TCP and UDP
+ * @param step the distance between consecutive nodes
  */
 public record PortPlan(int api, int http, int mesh, int step) {
-  /** Below the range that Linux takes ephemeral ports from. */
+  /** The port range is below Linux's ephemeral range. */
   private static final int LOWEST = 20_000;
 
   private static final int HIGHEST = 32_000;
@@ -31,22 +31,23 @@ public record PortPlan(int api, int http, int mesh, int step) {
   private static final int ATTEMPTS = 200;
 
   /**
-   * The last plans given out, as two threads may found meshes at the same time; guarded by itself.
+   * Recently issued plans, which keep concurrently created meshes apart. Guarded by its own
+   * monitor.
    */
   private static final Deque<PortPlan> RECENT = new ArrayDeque<>();
 
   private static final int MAX_RECENT = 16;
 
-  /** The distance between the first ports of two meshes: room for 20 nodes. */
+  /** The minimum distance between two meshes, enough for 20 nodes. */
   private static final int SPAN = 20 * STEP;
 
-  /** The ports the documentation names where all are free, else any free ones. */
+  /** Returns the documented default ports if they are free, otherwise random free ports. */
   public static PortPlan preferDocumented(int nodes, RandomGenerator random) {
     PortPlan documented = new PortPlan(8001, 8000, 7700, STEP);
     return documented.isFree(nodes) ? documented : free(nodes, random);
   }
 
-  /** Ports that were free a moment ago; {@link IllegalStateException} if none were found. */
+  /** Finds ports that are currently free, or throws {@link IllegalStateException}. */
   public static PortPlan free(int nodes, RandomGenerator random) {
     for (int i = 0; i < ATTEMPTS; i++) {
       int base = random.nextInt(LOWEST, HIGHEST - nodes * STEP);
@@ -58,7 +59,10 @@ public record PortPlan(int api, int http, int mesh, int step) {
     throw new IllegalStateException("no " + nodes + " free ports in " + ATTEMPTS + " attempts");
   }
 
-  /** False where one of the plans that were last given out is near: its nodes may not run yet. */
+  /**
+   * Reserves this plan. Returns false if it overlaps a recent plan, whose nodes may not have
+   * started yet.
+   */
   private boolean reserve() {
     synchronized (RECENT) {
       if (RECENT.stream().anyMatch(other -> Math.abs(other.api - api) < SPAN)) {
@@ -87,17 +91,17 @@ public record PortPlan(int api, int http, int mesh, int step) {
     return mesh + (i - 1) * step;
   }
 
-  /** The port of node i, counted from 1, that jobs' store is found at. */
+  /** The job store's discovery port on node i, counted from 1. */
   public int jobs(int i) {
     return mesh(i) + 1;
   }
 
-  /** The port of node i, counted from 1, that jobs' store sends its data to. */
+  /** The job store's data port on node i, counted from 1. */
   public int jobsData(int i) {
     return mesh(i) + 2;
   }
 
-  /** Whether the first {@code nodes} nodes could bind now. */
+  /** Returns true if all ports of the first {@code nodes} nodes are free. */
   public boolean isFree(int nodes) {
     for (int i = 1; i <= nodes; i++) {
       if (!tcpFree(api(i)) || !tcpFree(http(i)) || !tcpFree(mesh(i)) || !udpFree(mesh(i))) {
@@ -110,7 +114,7 @@ public record PortPlan(int api, int http, int mesh, int step) {
     return true;
   }
 
-  /** One TCP port of loopback that was free a moment ago. */
+  /** Returns a loopback TCP port that is currently free. */
   public static int freeTcpPort() throws IOException {
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return socket.getLocalPort();

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client of one node's public port that never retries: what fails there fails here. Plain text.
+ * A plaintext client of a node's public gRPC port. It never retries, so every failure is visible.
  * Thread-safe.
  */
 public final class PublicPortClient implements AutoCloseable {
@@ -20,7 +20,7 @@ public final class PublicPortClient implements AutoCloseable {
 
   private final ManagedChannel channel;
 
-  /** To a port on loopback; connects when first used. */
+  /** Creates a client for a loopback port. Connects on first use. */
   public PublicPortClient(int port) {
     this("127.0.0.1", port);
   }
@@ -35,30 +35,30 @@ public final class PublicPortClient implements AutoCloseable {
             .build();
   }
 
-  /** Inference calls that end by a deadline from now. */
+  /** Returns an inference stub whose deadline starts now. */
   public GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub inference(Duration deadline) {
     return GRPCInferenceServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** One inference call. */
+  /** Sends an inference request. */
   public ModelInferResponse infer(ModelInferRequest request, Duration deadline) {
     return inference(deadline).modelInfer(request);
   }
 
-  /** Admin calls that end by a deadline from now; they carry no proof. */
+  /** Returns an unauthenticated admin stub whose deadline starts now. */
   public AdminServiceGrpc.AdminServiceBlockingStub admin(Duration deadline) {
     return AdminServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Health checks that end by a deadline from now. */
+  /** Returns a health stub whose deadline starts now. */
   public HealthGrpc.HealthBlockingStub health(Duration deadline) {
     return HealthGrpc.newBlockingStub(channel)
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** The connection itself, for calls that have no stub here. */
+  /** Returns the channel, for other services. */
   public ManagedChannel channel() {
     return channel;
   }

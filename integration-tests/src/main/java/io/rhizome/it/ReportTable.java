@@ -4,7 +4,9 @@ package io.rhizome.it;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Text in columns: the first flush left, the others flush right. Not thread-safe. */
+/**
+ * A text table. The first column is left-aligned and the others are right-aligned. Not thread-safe.
+ */
 public final class ReportTable {
   private static final String GAP = "  ";
 
@@ -29,7 +31,7 @@ public final class ReportTable {
     return this;
   }
 
-  /** Its lines, each ended and indented. */
+  /** Formats the table as indented, newline-terminated lines. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

@@ -9,25 +9,25 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A directory with a file system of its own, in memory, which can be full or read-only. Mounting
- * needs root. The end of this JVM leaves none mounted.
+ * A tmpfs mount that tests can fill or make read-only. Mounting requires root. It is unmounted when
+ * the JVM exits.
  */
 public final class SmallDisk {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** What a file system in memory counts in. */
+  /** The allocation unit of tmpfs. */
   private static final int PAGE_BYTES = 4096;
 
   private final Path directory;
-  private final Thread atExit = new Thread(this::leave, "small-disk-at-exit");
+  private final Thread atExit = new Thread(this::unmountLazily, "small-disk-at-exit");
 
   private SmallDisk(Path directory) {
     this.directory = directory;
   }
 
   /**
-   * Mounts one with those options of tmpfs; {@link IllegalStateException} says why none can be
-   * mounted here.
+   * Mounts a tmpfs with the given options, or throws an {@link IllegalStateException} with the
+   * reason.
    */
   public static SmallDisk mount(Path directory, String options)
       throws IOException, InterruptedException {
@@ -40,19 +40,17 @@ public final class SmallDisk {
     return disk;
   }
 
-  /** Where it is. */
+  /** Returns the mount point. */
   public Path directory() {
     return directory;
   }
 
-  /**
-   * Changes its options. It can be made read-only only while nobody has a file of it open to write.
-   */
+  /** Changes the mount options. Remounting read-only fails while a file is open for writing. */
   public void remount(String options) throws IOException, InterruptedException {
     tryToMount("remount," + options).orThrow();
   }
 
-  /** Writes a file until nothing more fits on the disk: {@link #free} deletes it. */
+  /** Fills the disk with a file, which {@link #free} deletes. */
   public Path fill() throws IOException {
     Path filler = filler();
     byte[] page = new byte[PAGE_BYTES];
@@ -68,7 +66,7 @@ public final class SmallDisk {
     return filler;
   }
 
-  /** Makes room again on a disk that was filled. */
+  /** Deletes the file written by {@link #fill}. */
   public void free() throws IOException {
     Files.deleteIfExists(filler());
   }
@@ -77,13 +75,13 @@ public final class SmallDisk {
     return directory.resolve("filler");
   }
 
-  /** Nobody may use it any more. */
+  /** Unmounts the disk, which must no longer be in use. */
   public void unmount() throws IOException, InterruptedException {
     Runtime.getRuntime().removeShutdownHook(atExit);
     run(List.of("umount", directory.toString())).orThrow();
   }
 
-  private void leave() {
+  private void unmountLazily() {
     try {
       var unused = run(List.of("umount", "--lazy", directory.toString()));
     } catch (IOException e) {

@@ -19,9 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /**
- * Clients that ask for digits, one after the other and without retry, each answer compared with
- * PyTorch's. A short pause between two requests leaves the machine to the nodes. Closing it lets
- * the requests in flight end and stops.
+ * Closed-loop clients that classify digits without retries and compare each response with
+ * PyTorch's. A short pause between requests leaves CPU time for the nodes. Closing waits for
+ * requests in flight.
  */
 public final class SteadyLoad implements AutoCloseable {
   /** The largest difference of a logit that still counts as the same answer. */
@@ -41,10 +41,10 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   /**
-   * Adds threads that enter the mesh at one node.
+   * Starts client threads that send to one entry node.
    *
-   * @param endAtFailure whether a thread stops at its first failure, as the clients of a node that
-   *     is about to die would have to, or counts it and goes on
+   * @param endAtFailure true to stop each thread at its first failure, for a node that will be
+   *     killed
    */
   public Entry enter(PublicPortClient client, int clients, boolean endAtFailure) {
     Entry entry = new Entry(client, endAtFailure);
@@ -58,7 +58,8 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   /**
-   * Returns when each entry has had so many more answers, or a failure, which the caller will see.
+   * Waits until each entry has {@code more} additional responses or a failure. The caller must
+   * check for failures.
    */
   public static void awaitAnswers(List<Entry> entries, long more, Duration limit) {
     Map<Entry, Long> goals = new LinkedHashMap<>();
@@ -83,7 +84,7 @@ public final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** Stops; returns when every thread has had its last answer, or at once if interrupted. */
+  /** Stops the clients and waits for their last responses. Returns early if interrupted. */
   @Override
   public void close() {
     stopping = true;
@@ -96,7 +97,7 @@ public final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** What happened to the requests that entered at one node. Thread-safe. */
+  /** The request statistics of one entry node. Thread-safe. */
   public static final class Entry {
     private final PublicPortClient client;
     private final boolean endAtFailure;
@@ -136,29 +137,29 @@ public final class SteadyLoad implements AutoCloseable {
       }
     }
 
-    /** Right answers so far. */
+    /** Returns the number of correct responses. */
     public long answered() {
       return answered.get();
     }
 
-    /** Errors and wrong answers so far. */
+    /** Returns the number of errors and incorrect responses. */
     public long failed() {
       return failed.get();
     }
 
-    /** The longest that an answer took. */
+    /** Returns the highest latency. */
     public Duration slowest() {
       return Duration.ofNanos(slowestNanos.get());
     }
 
-    /** How many answers came by which path. */
+    /** Returns the response count per path. */
     public SortedMap<String, Long> paths() {
       SortedMap<String, Long> counts = new TreeMap<>();
       paths.forEach((path, count) -> counts.put(path, count.sum()));
       return counts;
     }
 
-    /** Why the first few failed. */
+    /** Returns the reasons for the first few failures. */
     public List<String> failures() {
       return List.copyOf(failures);
     }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A mesh of real node processes on loopback, and what tests, the demo and the benchmarks do with
- * it.
+ * The harness that runs node processes on loopback for tests, the demo and benchmarks.
  *
- * <p>Depends on the wire protocol only: a node is a process that was started by the launcher and is
- * spoken to as any client would. Start reading at {@link io.rhizome.it.LocalMesh}.
+ * <p>Depends only on the wire protocol: nodes are started by the launcher and used like any client
+ * would use them. Start reading at {@link io.rhizome.it.LocalMesh}.
  */
 @NullMarked
 package io.rhizome.it;

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * A mesh that asks its clients for keys. Its second node holds nothing, and speaks TLS on both of
- * its public ports; what it is asked it forwards to the first.
+ * Tests a mesh that requires API keys. The second node holds no model, uses TLS on both public
+ * ports and forwards requests to the first.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class AccessIT {
@@ -126,8 +126,7 @@ final class AccessIT {
   }
 
   @Test
-  void aKeyMadeAtOneNodeOpensAnotherWhichForwardsToTheHolder()
-      throws IOException, InterruptedException {
+  void aKeyCreatedAtOneNodeIsAcceptedByAForwardingNode() throws IOException, InterruptedException {
     String key = key("acme", "client");
     awaitStatus(200, key);
     assertThat(infer(key).body()).contains("\"data\":[7").contains("node-1");
@@ -159,7 +158,7 @@ final class AccessIT {
   }
 
   @Test
-  void aViewerLooksOverPinnedTlsAndChangesNothing() throws IOException, InterruptedException {
+  void aViewerHasReadOnlyAccessOverPinnedTls() throws IOException, InterruptedException {
     String viewer = key("acme", "viewer");
     awaitStatus(403, viewer);
     assertThat(mesh.command("status", "--node", secureAddress).err()).contains("UNAUTHENTICATED");
@@ -183,7 +182,7 @@ final class AccessIT {
   }
 
   @Test
-  void aClientMayProveACertificatesKeyInPlaceOfASecret() throws IOException, InterruptedException {
+  void acceptsAClientCertificateInsteadOfASecret() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
     mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
     String file = strange.resolve("node-1/identity/node.key").toString();
@@ -220,8 +219,7 @@ final class AccessIT {
   }
 
   @Test
-  void overTlsTheWrongKeyAtTheFarEndAndPlainTextGetNowhere()
-      throws IOException, InterruptedException {
+  void aWrongServerKeyAndPlaintextBothFailOnATlsPort() throws IOException, InterruptedException {
     String holder = secureAddress.replaceFirst("#.*", "#" + idOfHolder);
     assertThat(mesh.command("status", "--node", holder).err()).contains("not " + idOfHolder);
     String plain = "plain://" + mesh.node(SECURE).address();

@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** Who may change a node, and what anyone may ask of it. */
+/** Tests the authorization of admin calls. */
 @OnSharedMesh
 final class AdminIT {
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -27,7 +27,7 @@ final class AdminIT {
       LoadModelRequest.newBuilder().setName(Digits.MODEL).build();
 
   @Test
-  void changesNeedProof(LocalMesh mesh) {
+  void changesRequireAnOperatorSignature(LocalMesh mesh) {
     PublicPortClient node = mesh.client(BYSTANDER);
     assertThat(code(() -> node.admin(LIMIT).loadModel(LOAD).hasNext()))
         .isEqualTo(Status.Code.UNAUTHENTICATED);
@@ -48,7 +48,7 @@ final class AdminIT {
   }
 
   @Test
-  void aStrangersProofIsNotEnough(LocalMesh mesh) throws GeneralSecurityException {
+  void rejectsTheSignatureOfAnUnknownKey(LocalMesh mesh) throws GeneralSecurityException {
     PublicPortClient node = mesh.client(BYSTANDER);
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
@@ -62,7 +62,7 @@ final class AdminIT {
   }
 
   @Test
-  void anyoneMayAskWhoIsThere(LocalMesh mesh) {
+  void anyoneMayListTheNodes(LocalMesh mesh) {
     for (int i = 1; i <= NODES; i++) {
       var nodes =
           mesh.client(i)

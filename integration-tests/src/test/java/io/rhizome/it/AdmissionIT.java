@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Nodes that come and go for good, in a mesh of real processes. */
+/** Tests joining and revoking nodes in a mesh of real processes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class AdmissionIT {
   private static final int FIRST = 3;
@@ -134,8 +134,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void whoeverAnswersAtASeedsAddressWithAnotherKeyLearnsNothing()
-      throws IOException, InterruptedException {
+  void aSeedImpostorLearnsNothing() throws IOException, InterruptedException {
     String token = mesh.token(2, "--uses", "1");
     JoinToken genuine =
         JoinToken.parseFrom(Base64.getUrlDecoder().decode(token.substring(TOKEN.length())));
@@ -171,7 +170,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void aKeyThatIsNotAdmittedMayCallNothingButTheDoor() throws IOException, InterruptedException {
+  void anUnadmittedKeyMayOnlyCallTheJoinService() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
     mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
     KeyFile stranger = KeyFile.read(strange.resolve("node-1/identity/node.key"));
@@ -198,7 +197,7 @@ final class AdmissionIT {
     }
   }
 
-  /** How a call with an empty message ends, whatever the method's messages are. */
+  /** Calls any method with an empty message and returns the status code. */
   private static Status.Code answer(ManagedChannel channel, MethodDescriptor<?, ?> method) {
     MethodDescriptor<byte[], byte[]> raw =
         MethodDescriptor.<byte[], byte[]>newBuilder()
@@ -245,7 +244,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void whoIsRevokedIsRefusedAndDoesNotComeBack() throws IOException, InterruptedException {
+  void aRevokedNodeIsRejectedAndCannotRejoin() throws IOException, InterruptedException {
     int i = joined(mesh.token(2));
     awaitServed(i);
     Awaitility.await().atMost(LIMIT).until(() -> names(1).contains(mesh.node(i).name()));
@@ -257,7 +256,7 @@ final class AdmissionIT {
       Awaitility.await().atMost(LIMIT).until(() -> !names(asked).contains(mesh.node(i).name()));
       awaitServed(asked);
     }
-    // The others have a new key, and it was not told.
+    // The other nodes have a new mesh key, which this node did not receive.
     for (int j = 1; j <= FIRST; j++) {
       Path log = mesh.node(j).log();
       Awaitility.await().atMost(LIMIT).until(() -> Files.readString(log).contains(NEW_KEY));
@@ -278,7 +277,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void aNodeThatSleptThroughANewMeshKeyComesBack() throws IOException, InterruptedException {
+  void aNodeThatMissedAMeshKeyRotationRejoins() throws IOException, InterruptedException {
     mesh.node(3).kill();
     mesh.operate(2, "rotate-key");
     Awaitility.await()

@@ -7,7 +7,7 @@ import java.security.SecureRandom;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/** TLS that takes any certificate: for tests of what is said over it. */
+/** A TLS context that accepts any certificate, for tests of the protocol above TLS. */
 final class AnyCertificate {
   private AnyCertificate() {}
 

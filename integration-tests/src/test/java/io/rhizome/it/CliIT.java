@@ -15,7 +15,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The command line against real nodes, and what it says when something is wrong. */
+/** Tests the CLI and its error messages against real nodes. */
 @OnSharedMesh
 final class CliIT {
   private static final Checkout CHECKOUT = Checkout.find();

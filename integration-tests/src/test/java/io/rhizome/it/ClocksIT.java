@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Wall clocks that step and that are wrong by decades change nothing. Needs a C compiler, for a
- * library that gives a process a clock of its own; skipped, and says so, where there is none.
+ * Tests that wall clock steps, even of decades, have no effect. Needs a C compiler for a library
+ * that offsets a process's clock, and is skipped with a message without one.
  */
 final class ClocksIT {
   private static final int NODES = 4;
@@ -65,11 +65,11 @@ final class ClocksIT {
     return mesh.directory().resolve("clock-" + node);
   }
 
-  /** From now on the node's wall clock differs from this machine's by so much. */
+  /** Sets the offset of a node's wall clock. */
   private void setClock(int node, long seconds) throws IOException {
     byte[] bytes =
         ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder()).putLong(seconds).array();
-    // In place: the node has the file in memory, and would crash while it is empty.
+    // Write in place: the node has mapped the file and would crash if it were truncated.
     Files.write(clock(node), bytes, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 

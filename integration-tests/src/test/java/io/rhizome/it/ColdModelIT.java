@@ -56,7 +56,10 @@ final class ColdModelIT {
     mesh.close();
   }
 
-  /** Unloads it everywhere, and returns when every node knows and would have it loaded. */
+  /**
+   * Unloads the model everywhere and waits until every node knows that and allows loading on
+   * demand.
+   */
   private void unloadAndAllowLoading() throws IOException, InterruptedException {
     for (int i = 1; i <= NODES; i++) {
       mesh.operate(i, "model", "unload", Digits.MODEL);
@@ -120,7 +123,7 @@ final class ColdModelIT {
   }
 
   @Test
-  void whereTheOnlyNodeThatHadItLoadedIsKilledTheNextLoadsIt() throws Exception {
+  void theNextNodeLoadsTheModelIfItsOnlyServerIsKilled() throws Exception {
     unloadAndAllowLoading();
     String first = InferResponses.servedBy(infer(1, 0));
     int killed = 1 + mesh.nodes().stream().map(NodeProcess::name).toList().indexOf(first);

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Assumptions;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * The image that tests start containers of. It needs a Docker daemon on this machine, and either an
- * image named {@value #BASE} or root and debootstrap to make it; without them the tests that need
- * it are skipped, and say so. The project's own CI always has them.
+ * The container image for tests. Needs a local Docker daemon, and either an image named {@value
+ * #BASE} or root and debootstrap to build it. Otherwise the tests are skipped with a message. CI
+ * always runs them.
  */
 final class ContainerImage {
   private static final String BASE = "rhizome-base";
@@ -22,7 +22,7 @@ final class ContainerImage {
 
   private ContainerImage() {}
 
-  /** Builds it and returns its name; skips that test where it cannot be built. */
+  /** Builds the image and returns its name. Skips the test if a prerequisite is missing. */
   static String build(Checkout checkout, Class<?> test) throws IOException, InterruptedException {
     assume(test, missing());
     List<String> build = List.of(checkout.root().resolve("deploy/image").toString(), IMAGE, BASE);
@@ -30,7 +30,7 @@ final class ContainerImage {
     return IMAGE;
   }
 
-  /** Skips that test, aloud, if something is missing. */
+  /** Skips the test with a message if a prerequisite is missing. */
   static void assume(Class<?> test, String missing) {
     if (!missing.isEmpty()) {
       System.out.println("SKIPPED " + test.getSimpleName() + ": " + missing);
@@ -49,7 +49,6 @@ final class ContainerImage {
     return based || canMake ? "" : "no image " + BASE + ", and no root and debootstrap to make it";
   }
 
-  /** Whether this process may do everything. */
   static boolean isRoot() throws IOException {
     return (int) Files.getAttribute(Path.of("/proc/self"), "unix:uid") == 0;
   }

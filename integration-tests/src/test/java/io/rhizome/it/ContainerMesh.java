@@ -27,13 +27,13 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * A mesh whose nodes are containers, as the compose file would start them: read-only, without
- * capabilities, nobody's user. Nodes meet on one network, from which each can be cut off; this
- * machine reaches them through another, at the containers' own addresses, which takes a Docker
- * daemon on this very Linux. Closing it leaves neither containers nor networks nor files.
+ * A mesh of containers, configured as in the compose file: read-only, without capabilities and with
+ * an unprivileged user. Peers use one network, from which each node can be disconnected. Tests use
+ * the containers' addresses on a second network, which requires a Docker daemon on the same Linux
+ * host. Closing removes all containers, networks and files.
  *
- * <p>Nodes are counted from 1, as their names are. For one thread, save that clients from {@link
- * #client} may be used by any.
+ * <p>Nodes are numbered from 1, like their names. Not thread-safe, but the clients from {@link
+ * #client} are.
  */
 final class ContainerMesh implements AutoCloseable {
   private static final int API_PORT = 8001;
@@ -62,7 +62,7 @@ final class ContainerMesh implements AutoCloseable {
         .build();
   }
 
-  /** Founds a mesh of that many nodes from an image and returns when all know each other. */
+  /** Creates and starts a mesh, and waits until all nodes know each other. */
   static ContainerMesh start(Checkout checkout, String image, int nodes, List<String> sites)
       throws IOException, InterruptedException {
     ContainerMesh mesh = new ContainerMesh(checkout, Files.createTempDirectory("rhizome-mesh-"));
@@ -102,7 +102,7 @@ final class ContainerMesh implements AutoCloseable {
     awaitMembers();
   }
 
-  /** Clients come over a network here, and without keys: policy must allow that. */
+  /** Applies a policy that allows remote clients without API keys. */
   private void openToClients() throws IOException {
     Path file = directory.resolve("open.yaml");
     Files.writeString(file, "kind: Mesh\nname: mesh\nspec: {clients: open}\n");
@@ -138,7 +138,10 @@ final class ContainerMesh implements AutoCloseable {
         .waitingFor(Wait.forLogMessage(READY, 1).withStartupTimeout(READY_LIMIT));
   }
 
-  /** Who can use a node's directory: the image's own user where we may give it away, else we. */
+  /**
+   * Returns the owner for a node's directory: the image's user if running as root, otherwise the
+   * current user.
+   */
   private static String owned(Path home) throws IOException {
     int self = (int) Files.getAttribute(home, "unix:uid");
     if (self != 0) {
@@ -169,7 +172,7 @@ final class ContainerMesh implements AutoCloseable {
     return docker.inspectContainerCmd(container.getContainerId()).exec();
   }
 
-  /** How many nodes there are, dead or alive. */
+  /** Returns the number of nodes, including stopped ones. */
   int size() {
     return containers.size();
   }
@@ -214,7 +217,7 @@ final class ContainerMesh implements AutoCloseable {
     return result.getStdout();
   }
 
-  /** Kill -9 of node i with its container. */
+  /** Sends SIGKILL to the container of node i. */
   void kill(int i) {
     docker.killContainerCmd(containers.get(i - 1).getContainerId()).withSignal("KILL").exec();
   }
@@ -275,13 +278,13 @@ final class ContainerMesh implements AutoCloseable {
     docker.unpauseContainerCmd(containers.get(i - 1).getContainerId()).exec();
   }
 
-  /** The first process of node i, as this machine counts. */
+  /** Returns the host pid of the container's init process. */
   long pid(int i) {
     Long pid = inspect(containers.get(i - 1)).getState().getPidLong();
     return Objects.requireNonNull(pid, "no process of " + name(i));
   }
 
-  /** How many members node i can use, itself included. */
+  /** Returns the number of members that node i considers usable, including itself. */
   int membersUsable(int i) {
     return client(i)
         .admin(CALL_LIMIT)
@@ -289,12 +292,12 @@ final class ContainerMesh implements AutoCloseable {
         .getMembersUsable();
   }
 
-  /** What node i has logged so far. */
+  /** Returns the log of node i. */
   String log(int i) {
     return containers.get(i - 1).getLogs(OutputFrame.OutputType.STDERR);
   }
 
-  /** Returns when Docker's own checks call node i healthy. */
+  /** Waits until Docker's health check passes for node i. */
   void awaitHealthy(int i) {
     Awaitility.await("health of " + name(i))
         .atMost(READY_LIMIT)
@@ -304,12 +307,12 @@ final class ContainerMesh implements AutoCloseable {
                     .equals(inspect(containers.get(i - 1)).getState().getHealth().getStatus()));
   }
 
-  /** Returns when every node can use every other. */
+  /** Waits until all nodes consider each other usable. */
   void awaitMembers() {
     MeshConvergence.awaitMembers(clients);
   }
 
-  /** Returns when every node knows that so many nodes serve a model. */
+  /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
   void awaitHolders(String model, int holders) {
     MeshConvergence.awaitHolders(clients, model, holders);
   }

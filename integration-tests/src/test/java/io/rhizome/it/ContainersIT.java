@@ -20,7 +20,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What the demo shows, of five containers: the model at two of them, plugs pulled and put back. */
+/**
+ * Tests the demo's scenario on five containers, two of which hold the model, with kills and
+ * disconnections.
+ */
 @Execution(ExecutionMode.SAME_THREAD)
 final class ContainersIT {
   private static final int BYSTANDER = 2;
@@ -61,7 +64,7 @@ final class ContainersIT {
   }
 
   @Test
-  void aHolderWhosePlugIsPulledCostsNoRequestThatEnteredElsewhereAndServesAgain() {
+  void aKilledHolderFailsNoRequestAtOtherNodesAndServesAfterRestart() {
     List<SteadyLoad.Entry> survivors = new ArrayList<>();
     try (SteadyLoad load = new SteadyLoad(digits)) {
       enterAtAllBut(LOADED_ON, load, survivors);
@@ -78,7 +81,7 @@ final class ContainersIT {
   }
 
   @Test
-  void aHolderThatIsCutOffGoesOnByItselfWhileTheOthersGoOnWithoutIt() {
+  void bothSidesKeepServingWhileAHolderIsDisconnected() {
     List<SteadyLoad.Entry> everywhere = new ArrayList<>();
     try (SteadyLoad load = new SteadyLoad(digits)) {
       enterAtAllBut(0, load, everywhere);
@@ -106,8 +109,8 @@ final class ContainersIT {
     }
     mesh().awaitMembers();
     mesh().awaitHolders(Digits.MODEL, 2);
-    // Being cut off for less than suspicion takes, nobody noticed: nothing tells that it can
-    // connect.
+    // The cut was too short to cause a suspicion, so no event signals that the node can connect
+    // again.
     Awaitility.await("an answer by way of " + ContainerMesh.name(BYSTANDER))
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
@@ -142,7 +145,7 @@ final class ContainersIT {
     }
   }
 
-  /** Each entry gets some more answers, or has failures that the test will show. */
+  /** Waits for more responses or a failure at each entry node. */
   private static void awaitAnswers(List<SteadyLoad.Entry> entries) {
     SteadyLoad.awaitAnswers(entries, ANSWERS_BETWEEN, LIMIT);
   }

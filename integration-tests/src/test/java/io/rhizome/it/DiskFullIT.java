@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A node whose models lie on a small disk of their own; skipped where none can be mounted. */
+/** Tests a node whose model store is on a small disk. Skipped if no tmpfs can be mounted. */
 final class DiskFullIT {
   private static final int PADDING = 24 << 20;
   private static final String SMALL = "16m";
@@ -52,7 +52,7 @@ final class DiskFullIT {
   }
 
   @Test
-  void aFetchOntoAFullDiskSaysSoLeavesNothingAndWorksWhenThereIsRoom() throws Exception {
+  void aFetchOntoAFullDiskFailsCleanlyAndSucceedsOnceSpaceIsFree() throws Exception {
     Command load = operate("model", "load", Digits.MODEL);
 
     assertThat(load.exit()).isNotZero();

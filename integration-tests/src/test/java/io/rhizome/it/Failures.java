@@ -7,7 +7,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** How a call that must fail failed. */
+/** Helpers for calls that are expected to fail. */
 final class Failures {
   private Failures() {}
 

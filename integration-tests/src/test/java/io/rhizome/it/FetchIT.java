@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** How a model of many chunks gets from node to node when things go wrong. */
+/** Tests the transfer of a multi-chunk model between nodes under faults. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class FetchIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -106,7 +106,7 @@ final class FetchIT {
     assertThat(log(4)).as("names the holder").contains("not got from node " + shortId(2));
     assertThat(blob(4)).hasSameBinaryContentAs(blob(1));
     assertThatServesRight(4);
-    // The holder, too, noticed, and repaired itself.
+    // The holder also detected the corruption and repaired its copy.
     Awaitility.await()
         .atMost(LIMIT)
         .untilAsserted(() -> assertThat(blob(2)).hasSameBinaryContentAs(blob(1)));

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The way from {@code rhizome init --hosts} to a colleague's first answer. Each command is typed as
- * an earlier one printed it. The host is an address of its own on loopback.
+ * Tests the steps from {@code rhizome init --hosts} to a colleague's first inference. Each command
+ * is run as an earlier one printed it. The host is a separate loopback address.
  */
 final class FirstStepsIT {
   private static final String HOST = "127.0.0.9";
@@ -58,7 +58,7 @@ final class FirstStepsIT {
     return InProcessCli.get().run(LIMIT, words).orThrow();
   }
 
-  /** Types the printed line that holds this text, with values in place of what stands for them. */
+  /** Runs the printed line that contains the text, after replacing its placeholders. */
   private Command type(String printed, String text) throws InterruptedException {
     String line = printed.lines().filter(each -> each.contains(text)).findFirst().orElseThrow();
     String command = line.substring(line.indexOf("rhizome ") + "rhizome ".length());

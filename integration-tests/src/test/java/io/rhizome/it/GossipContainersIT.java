@@ -23,17 +23,16 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Membership of five containers on a network that is made worse: nobody who is healthy is ever
- * declared dead, and all see all when it is mended. Skipped, aloud, where {@link ContainerImage}
- * is, and without root, nsenter, iptables and iproute2, which change the containers' networks from
- * outside.
+ * Tests the membership of five containers on a degraded network: no healthy node is declared dead,
+ * and views converge after recovery. Needs {@link ContainerImage}, and root, nsenter, iptables and
+ * iproute2 to change the containers' networks. Skipped with a message otherwise.
  */
 @Execution(ExecutionMode.SAME_THREAD)
 final class GossipContainersIT {
   private static final int VICTIM = 4;
 
-  /** Longer than one who hears nobody doubts a member before it declares it dead. */
-  private static final Duration LONGER_THAN_ANY_DOUBT = Nightly.only(Duration.ofSeconds(45));
+  /** A period longer than the suspicion timeout of an isolated node. */
+  private static final Duration LONGER_THAN_ANY_SUSPICION = Nightly.only(Duration.ofSeconds(45));
 
   private static final String EACH_DEVICE =
       "for d in $(ip -o -4 addr show | awk '$2 != \"lo\" {print $2}'); do ";
@@ -75,7 +74,7 @@ final class GossipContainersIT {
   }
 
   @Test
-  void whileAFifthOfAllPacketsIsLostOnlyWhoIsCutOffIsDeclaredDead() throws Exception {
+  void onlyTheDisconnectedNodeIsDeclaredDeadAtTwentyPercentLoss() throws Exception {
     onlyTheVictimDiesWhile(
         "iptables -I INPUT -m statistic --mode random --probability 0.2 -j DROP",
         "iptables -D INPUT -m statistic --mode random --probability 0.2 -j DROP",
@@ -84,7 +83,7 @@ final class GossipContainersIT {
   }
 
   @Test
-  void atOneMegabitASecondOnlyWhoIsPausedIsDeclaredDead() throws Exception {
+  void onlyThePausedNodeIsDeclaredDeadAtOneMegabitPerSecond() throws Exception {
     onlyTheVictimDiesWhile(
         EACH_DEVICE + "tc qdisc add dev $d root tbf rate 1mbit burst 16kbit latency 400ms; done",
         EACH_DEVICE + "tc qdisc del dev $d root; done",
@@ -101,7 +100,7 @@ final class GossipContainersIT {
         () -> mesh().unpause(VICTIM));
   }
 
-  /** The death of one who is really gone shows that there was time enough to bury others too. */
+  /** Waits for the victim's death, which proves that there was enough time for false deaths too. */
   private static void onlyTheVictimDiesWhile(
       String worse, String mended, Runnable leave, Runnable comeBack) throws Exception {
     Deaths before = Deaths.now();
@@ -140,8 +139,8 @@ final class GossipContainersIT {
   private static void stayingAlive(Deaths before) {
     Awaitility.await("that nobody else is declared dead")
         .pollInterval(POLL)
-        .during(LONGER_THAN_ANY_DOUBT)
-        .atMost(LONGER_THAN_ANY_DOUBT.plus(COMMAND_LIMIT))
+        .during(LONGER_THAN_ANY_SUSPICION)
+        .atMost(LONGER_THAN_ANY_SUSPICION.plus(COMMAND_LIMIT))
         .until(() -> before.sinceAt(healthy()).size() == 1);
   }
 
@@ -159,13 +158,13 @@ final class GossipContainersIT {
     return Arrays.stream(all()).filter(i -> i != VICTIM).toArray();
   }
 
-  /** How much each node's log held at some moment. */
+  /** The length of each node's log at a checkpoint. */
   private record Deaths(List<Integer> lengths) {
     static Deaths now() {
       return new Deaths(Arrays.stream(all()).mapToObj(i -> mesh().log(i).length()).toList());
     }
 
-    /** Whom these nodes have declared dead since. */
+    /** Returns the members that the given nodes have declared dead since the checkpoint. */
     Set<String> sinceAt(int... nodes) {
       Set<String> dead = new TreeSet<>();
       for (int i : nodes) {

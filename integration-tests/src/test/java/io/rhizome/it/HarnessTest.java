@@ -62,7 +62,7 @@ final class HarnessTest {
   void killsACommandThatOutlivesItsLimit() {
     assertThatThrownBy(() -> sh("echo before; exec sleep 60", Duration.ofMillis(200)))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("no end within")
+        .hasMessageContaining("timed out after")
         .hasMessageContaining("before");
   }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes, one of which holds models that take pictures. */
+/** Tests image inputs on three nodes, one of which holds the models. */
 final class ImagesIT {
   private static final Checkout CHECKOUT = Checkout.find();
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -40,7 +40,7 @@ final class ImagesIT {
   private static final int HOLDER = 1;
   private static final int BYSTANDER = 2;
 
-  /** No message larger than this passes any port, a client's or a hop's. */
+  /** The maximum message size on client and mesh ports. */
   private static final int MAX_MESSAGE_BYTES = 200_000;
 
   private static final int SIDE = 224;
@@ -68,7 +68,7 @@ final class ImagesIT {
   }
 
   @Test
-  void aPictureSentAsCurlSendsItIsAnsweredInJsonByANodeThatHoldsNothing() throws Exception {
+  void aNodeWithoutTheModelAnswersARawImageInJson() throws Exception {
     String word =
         InferResponses.strings(mesh.client(HOLDER).infer(digits.imageRequest(7), LIMIT), 1).get(0);
     URI infer =
@@ -90,7 +90,7 @@ final class ImagesIT {
   }
 
   @Test
-  void everyNodeAnswersEveryPictureAsTheModelAnswersItsTensor() {
+  void imagesAndTensorsGiveTheSameResultAtEveryNode() {
     List<ModelInferResponse> tensors = new ArrayList<>();
     for (int i = 0; i < digits.size(); i++) {
       tensors.add(mesh.client(HOLDER).infer(digits.rawRequest(i), LIMIT));
@@ -122,7 +122,7 @@ final class ImagesIT {
   }
 
   @Test
-  void theCommandLineTakesSeveralPicturesOrATensorAndPrintsJson() throws Exception {
+  void theCliAcceptsSeveralImagesOrATensorAndPrintsJson() throws Exception {
     NodeProcess node = mesh.node(BYSTANDER);
     String file = CHECKOUT.sevenImage().toString();
     Command several = infer(node, "--json", "--input", file, "--input", file);
@@ -164,7 +164,7 @@ final class ImagesIT {
   }
 
   @Test
-  void severalPicturesMakeOneBatch() {
+  void severalImagesMakeOneBatch() {
     ModelInferResponse batch =
         mesh.client(BYSTANDER).infer(digits.imageRequest(3, 1, 4, 1, 5), LIMIT);
 
@@ -183,7 +183,7 @@ final class ImagesIT {
   }
 
   @Test
-  void aFileThatIsNoPictureIsRefusedByNameThroughAHopAndTheNextIsAnswered() {
+  void aForwardedInvalidImageIsRejectedByNameAndTheNextSucceeds() {
     ModelInferRequest.Builder bad = digits.imageRequest(0, 1).toBuilder();
     bad.getInputsBuilder(0)
         .getContentsBuilder()
@@ -197,9 +197,11 @@ final class ImagesIT {
         .isEqualTo(2);
   }
 
-  /** The tensor is three times as large as any message may be, the picture a hundredth of it. */
+  /**
+   * The decoded tensor is three times the message limit, and a hundred times the size of the image.
+   */
   @Test
-  void aPictureStaysEncodedUntilItIsWhereTheModelRuns() throws Exception {
+  void anImageStaysEncodedUntilItReachesTheHolder() throws Exception {
     pushPhotos();
     ByteString picture = ByteString.copyFrom(photo());
     ModelInferRequest encoded =

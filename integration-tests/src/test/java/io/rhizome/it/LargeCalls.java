@@ -32,7 +32,9 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Calls that take as much of a node's memory as they may, each with the status that ended it. */
+/**
+ * Requests that use as much of a node's memory as its limits allow. Each returns its final status.
+ */
 final class LargeCalls {
   /** The largest tensor: request.maxBytes, 16 MiB, less a little for names. */
   private static final int ELEMENTS = (16 << 20) / Float.BYTES - 1_000;
@@ -83,7 +85,7 @@ final class LargeCalls {
     return post(open("/v2/models/echo/infer"), json);
   }
 
-  /** A job of one large item, forgotten at once. */
+  /** Submits a job with one large item that expires after a second. */
   String upload(String job) throws IOException {
     return post(open("/v1/jobs?model=echo&expires=1s&id=" + job), json);
   }
@@ -153,7 +155,7 @@ final class LargeCalls {
     return String.valueOf(status);
   }
 
-  /** An HTTP request of which half never comes. */
+  /** Sends only half of an HTTP request. */
   String half() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.httpPort())) {
       socket.setSoTimeout((int) LIMIT.toMillis());
@@ -167,12 +169,12 @@ final class LargeCalls {
     }
   }
 
-  /** A whole request for an inference, whose client does not say that it has ended. */
+  /** Sends a complete inference request without half-closing the call. */
   String unfinishedInfer() throws Exception {
     return unfinished(RawMessages.MODEL_INFER, request);
   }
 
-  /** The same for a method that needs no key. */
+  /** Like {@link #unfinishedInfer}, for a method that needs no key. */
   String unfinishedQuery() throws Exception {
     String method = GRPCInferenceServiceGrpc.getServerLiveMethod().getFullMethodName();
     return unfinished(
@@ -184,7 +186,7 @@ final class LargeCalls {
     CompletableFuture<Status> end = new CompletableFuture<>();
     CallOptions options =
         CallOptions.DEFAULT.withDeadline(Deadline.after(LIMIT.toSeconds(), TimeUnit.SECONDS));
-    // gRPC keeps the last bytes of a unary call back until it ends; those of a stream it sends.
+    // Use a streaming call, because gRPC flushes a unary request only on half-close.
     ClientCall<byte[], InputStream> call =
         channel.newCall(
             method.toBuilder().setType(MethodDescriptor.MethodType.CLIENT_STREAMING).build(),
@@ -211,7 +213,7 @@ final class LargeCalls {
     return name(end.get(2 * LIMIT.toSeconds(), TimeUnit.SECONDS));
   }
 
-  /** The status by its name; an unexpected one with its description. */
+  /** Returns the status name, plus the description if the status is unexpected. */
   private static String name(Status status) {
     return switch (status.getCode()) {
       case OK, RESOURCE_EXHAUSTED, DEADLINE_EXCEEDED -> status.getCode().name();

@@ -36,10 +36,10 @@ final class MalformedGrpc {
           this::withWrongInputs);
 
   /**
-   * One request.
+   * A malformed request.
    *
-   * @param kind how it is wrong
-   * @param names at least one of these is in the complaint
+   * @param kind the kind of defect
+   * @param names the error message must contain at least one of these
    */
   @SuppressWarnings("ArrayRecordComponent") // Sent once; never compared.
   record Request(String kind, byte[] message, List<String> names) {
@@ -64,7 +64,7 @@ final class MalformedGrpc {
     return new Request("cut off", cut, List.of(ANYWHERE));
   }
 
-  /** Before the pixels: every value of those is a good one. */
+  /** Flips a bit before the pixel data, since any pixel value is valid. */
   private Request withAFlippedBit(ModelInferRequest.Builder request) {
     byte[] whole = request.build().toByteArray();
     int at = random.nextInt(whole.length - raw.getRawInputContents(0).size());

@@ -36,9 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Ten thousand malformed requests, over REST and gRPC, to a node that holds the model and to one
- * that does not: each is refused in words that name the field, the next good one is answered, and
- * the node weighs no more than before.
+ * Sends 10,000 malformed REST and gRPC requests to nodes with and without the model. Each error
+ * must name the field, the next valid request must succeed, and memory usage must not grow.
  */
 @OnSharedMesh
 final class MalformedIT {
@@ -58,7 +57,7 @@ final class MalformedIT {
 
   @Test
   @Timeout(value = 180, unit = TimeUnit.SECONDS)
-  void everyMalformedRequestIsRefusedInWordsAndLeavesNothingBehind(LocalMesh mesh, Digits digits)
+  void rejectsEveryMalformedRequestWithAMessageAndWithoutLeaks(LocalMesh mesh, Digits digits)
       throws Exception {
     System.out.println("malformed: seed " + SEED);
     ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);

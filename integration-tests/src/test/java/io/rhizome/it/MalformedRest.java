@@ -49,10 +49,10 @@ final class MalformedRest {
           this::withAWrongEncoding);
 
   /**
-   * One request.
+   * A malformed request.
    *
-   * @param kind how it is wrong
-   * @param names at least one of these is in the complaint
+   * @param kind the kind of defect
+   * @param names the error message must contain at least one of these
    */
   @SuppressWarnings("ArrayRecordComponent") // Sent once; never compared.
   record Request(
@@ -229,7 +229,7 @@ final class MalformedRest {
     byte[] bytes = new byte[random.nextInt(300)];
     random.nextBytes(bytes);
     if (bytes.length > 0) {
-      // Not by chance an image, nor anything else that JSON could begin with.
+      // Ensure that the random bytes start neither an image nor JSON.
       bytes[0] = 1;
     }
     if (random.nextInt(10) == 0) {
@@ -300,7 +300,7 @@ final class MalformedRest {
     return word.toString();
   }
 
-  /** What a complaint says; empty where it is none. */
+  /** Returns the error message of a response, or an empty string. */
   static String complaint(byte[] body) {
     try {
       return MAPPER.readTree(body).path("error").asText();

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * A node with the default heap, whose clients send and ask for as much as they may, for five
- * minutes.
+ * Tests a node with the default heap under maximum-size requests and responses for five minutes.
  */
 final class MemoryIT {
   private static final int CLIENTS = 64;
@@ -71,7 +70,7 @@ final class MemoryIT {
     return ends.keySet().stream().map(end -> end.substring(end.indexOf(' ') + 1)).toList();
   }
 
-  /** A call by its name. */
+  /** A named call. */
   private record Kind(String name, Callable<String> call) {}
 
   private static List<Kind> kinds(LargeCalls calls) {

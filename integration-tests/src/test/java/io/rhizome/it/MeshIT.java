@@ -39,7 +39,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** What clients of a mesh of five real nodes see. */
+/** Tests a mesh of five real nodes through its client API. */
 @OnSharedMesh
 final class MeshIT {
   private static final Duration LIMIT = Duration.ofSeconds(10);

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Policy of a mesh of processes, as people change it and nodes tell of it. For one thread. */
+/** Writes and inspects the policy of a {@link LocalMesh}. Not thread-safe. */
 final class MeshPolicy {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
@@ -39,12 +39,12 @@ final class MeshPolicy {
     this.mesh = mesh;
   }
 
-  /** What {@code rhizome policy status --json} says at node i. */
+  /** Returns the output of {@code rhizome policy status --json} for a node. */
   JsonNode status(int asked) throws IOException, InterruptedException {
     return mesh.ask(asked, "policy", "status", "--json").orThrow().json();
   }
 
-  /** What node i itself says, of itself only; empty where it does not answer. */
+  /** Returns the local policy status of node i, or empty if it does not respond. */
   private Optional<PolicyStatusResponse> ask(int i) {
     try {
       return Optional.of(
@@ -60,7 +60,7 @@ final class MeshPolicy {
     return IntStream.rangeClosed(1, mesh.nodes().size()).boxed().toList();
   }
 
-  /** The numbers of those that say that they vote. */
+  /** Returns the nodes that report being voters. */
   SortedSet<Integer> voters() {
     SortedSet<Integer> voting = new TreeSet<>();
     for (int i : all()) {
@@ -69,7 +69,7 @@ final class MeshPolicy {
     return voting;
   }
 
-  /** The number of the node that says that it leads; fails where none does. */
+  /** Returns the node that reports being the leader. Fails if there is none. */
   int leader() {
     return all().stream()
         .filter(i -> ask(i).filter(status -> status.getRole().equals("LEADER")).isPresent())
@@ -82,12 +82,12 @@ final class MeshPolicy {
     return ask(i).orElseThrow().getTerm();
   }
 
-  /** How old node i says that its policy is. */
+  /** Returns the policy age that node i reports. */
   Duration age(int i) {
     return Duration.ofMillis(ask(i).orElseThrow().getAgeMillis());
   }
 
-  /** Returns when so many vote, as each of them and nobody else says. */
+  /** Waits until exactly {@code count} nodes are voters and each of them reports that count. */
   void awaitVoters(int count) {
     try {
       Awaitility.await()
@@ -122,12 +122,12 @@ final class MeshPolicy {
     return applied;
   }
 
-  /** As {@link #apply}, again and again until it is written. */
+  /** Retries {@link #apply} until it succeeds. */
   void applySoon(int at, String site) {
     Awaitility.await().atMost(LIMIT).until(() -> apply(at, site).exit() == 0);
   }
 
-  /** Returns when node i shows that site, which was written. */
+  /** Waits until a node has the site that was written earlier. */
   void awaitSite(int at, String site) throws IOException, InterruptedException {
     long version = Objects.requireNonNull(versions.get(site), site);
     Awaitility.await()

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** What three real nodes tell of their work: counts, traces, log lines. */
+/** Tests the metrics, traces and logs of three real nodes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MetricsIT {
   private static final int NODES = 3;
@@ -72,7 +72,7 @@ final class MetricsIT {
     runEachRequestOnce();
   }
 
-  /** Else one that takes long may run at a second node too, and is rightly counted twice. */
+  /** Prevents hedging, which would run and count a slow request twice. */
   private void runEachRequestOnce() throws IOException, InterruptedException {
     Path route = mesh.directory().resolve("once.yaml");
     Files.writeString(
@@ -138,7 +138,7 @@ final class MetricsIT {
   }
 
   @Test
-  void statisticsTellWhatTheMetricsTell() throws Exception {
+  void statisticsMatchTheMetrics() throws Exception {
     mesh.client(HOLDER).infer(digits.rawRequest(0), LIMIT);
     JsonNode statistics = JSON.readTree(get(HOLDER, "/v2/models/digits/stats"));
     Scrape metrics = Scrape.of(mesh.node(HOLDER));
@@ -170,7 +170,7 @@ final class MetricsIT {
   }
 
   @Test
-  void tellsOfTheMeshAndOfModelsOnTheMove() throws Exception {
+  void reportsMembershipAndModelTransfers() throws Exception {
     double fileBytes = Files.size(checkout.digitsModel());
     for (Scrape scrape : scrapeAll()) {
       assertThat(scrape.sum("rhizome_members", "status", "alive")).isEqualTo(NODES);

@@ -5,14 +5,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Assumptions;
 
-/** Small disks for tests, which are skipped where none can be mounted. */
+/** Mounts small disks for tests, or skips the tests if mounting fails. */
 final class MountedDisk {
   private MountedDisk() {}
 
-  /**
-   * Mounts one with those options of tmpfs; where none can be, the mesh is closed and the test
-   * skipped, and says so.
-   */
+  /** Mounts a tmpfs. If that fails, closes the mesh and skips the test with a message. */
   static SmallDisk orSkip(Path directory, String options, LocalMesh mesh)
       throws IOException, InterruptedException {
     try {

@@ -3,9 +3,7 @@ package io.rhizome.it;
 
 import java.time.Duration;
 
-/**
- * Whether the build runs with the profile {@code nightly}, which tests endurance at full length.
- */
+/** Support for the {@code nightly} profile, which runs endurance tests at full length. */
 final class Nightly {
   private static final boolean ON = Boolean.getBoolean("rhizome.nightly");
 

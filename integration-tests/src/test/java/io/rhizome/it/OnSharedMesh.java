@@ -9,7 +9,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Runs a class on the {@link SharedMesh}, never beside another one: some stop its nodes. */
+/**
+ * Runs a test class on the {@link SharedMesh}. Such classes run sequentially because some stop
+ * nodes.
+ */
 @ExtendWith(SharedMesh.class)
 @Execution(ExecutionMode.SAME_THREAD)
 @Target(ElementType.TYPE)

@@ -15,7 +15,7 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that die or leave while clients go on. */
+/** Tests nodes that crash or leave under load. */
 @OnSharedMesh
 final class OutageIT {
   private static final int CLIENTS = 2;
@@ -23,7 +23,10 @@ final class OutageIT {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final int REQUESTS_DURING_HANG = 20;
 
-  /** Gossip needs some seconds to bury a node that hangs; then what waits for it goes elsewhere. */
+  /**
+   * Gossip needs several seconds to declare a hung node dead. Its pending requests are then
+   * rerouted.
+   */
   private static final Duration HANG_DEADLINE = Duration.ofSeconds(30);
 
   @Test
@@ -65,7 +68,7 @@ final class OutageIT {
   }
 
   @Test
-  void aHolderThatHangsDelaysRequestsButKeepsNone(LocalMesh mesh, Digits digits)
+  void aHungHolderDelaysRequestsButLosesNone(LocalMesh mesh, Digits digits)
       throws IOException, InterruptedException {
     mesh.node(LOADED_ON).suspend();
     try {
@@ -89,7 +92,7 @@ final class OutageIT {
     }
   }
 
-  /** Each entry gets some more answers, or has failures that the test will show. */
+  /** Waits for more responses or a failure at each entry node. */
   private static void awaitAnswers(List<SteadyLoad.Entry> entries) {
     SteadyLoad.awaitAnswers(entries, ANSWERS_BETWEEN, LIMIT);
   }

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * A voter whose policy lies on a disk of its own, which fills up, and then cannot be written: it
- * says so, the others go on, and it catches up. Skipped where no disk can be mounted.
+ * Tests a voter whose policy disk becomes full and then unwritable. The voter reports the error,
+ * the others continue, and it catches up later. Skipped if no tmpfs can be mounted.
  */
 final class PolicyDiskIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -49,7 +49,7 @@ final class PolicyDiskIT {
   }
 
   @Test
-  void aFullDiskAndOneThatCannotBeWrittenAreSaidAndLoseNothing() throws Exception {
+  void fullAndUnwritableDisksAreReportedAndLoseNoData() throws Exception {
     policy.apply(1, "before").orThrow();
     policy.awaitSite(CRAMPED, "before");
 

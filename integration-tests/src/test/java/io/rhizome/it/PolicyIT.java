@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Policy in a mesh of real processes: written anywhere, kept by three voters, seen by all. A voter
- * that is gone is replaced, even if those that take part in that die too. Each test leaves all
- * nodes running.
+ * Tests policy in a mesh of real processes: any node accepts writes, three voters store them and
+ * all nodes see them. A failed voter is replaced, even if other nodes fail during the replacement.
+ * Each test leaves all nodes running.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class PolicyIT {
@@ -80,7 +80,7 @@ final class PolicyIT {
   }
 
   @Test
-  void aConflictIsToldAndNothingIsWritten() throws IOException, InterruptedException {
+  void aConflictIsReportedAndNothingIsWritten() throws IOException, InterruptedException {
     policy.apply(1, "contested").orThrow();
     policy.awaitSite(1, "contested");
     Path file = policy.file("contested");
@@ -164,7 +164,10 @@ final class PolicyIT {
     assertThatOthersVoteAndKnow(dead, "after-invitation", "after-restart");
   }
 
-  /** The node that the next such line of node i's log names, after so many. */
+  /**
+   * Waits for the next matching log line after the first {@code before}, and returns the node that
+   * it names.
+   */
   private String awaitNamed(int i, Pattern line, int before) throws IOException {
     Awaitility.await()
         .atMost(LIMIT)
@@ -195,8 +198,8 @@ final class PolicyIT {
   }
 
   /**
-   * Three nodes vote without the dead one, which all others can do without: they know that site,
-   * and take another. Then the dead one starts again, and learns of both.
+   * Asserts that three other nodes vote, and that the survivors have the written site and accept
+   * another. Then restarts the dead node, which must learn both sites.
    */
   private void assertThatOthersVoteAndKnow(int dead, String written, String next)
       throws IOException, InterruptedException {

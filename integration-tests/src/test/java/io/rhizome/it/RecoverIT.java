@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Two of three voters are lost, for good or so it seems, and policy goes on from the third. */
+/** Tests policy recovery from one surviving voter after the other two are presumed lost. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RecoverIT {
   private static final int NODES = 4;

@@ -26,7 +26,7 @@ final class RepositoryIT {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
   @Test
-  void everyNodeTellsOfTheModelsOfTheMesh(LocalMesh mesh) {
+  void everyNodeListsTheModelsOfTheMesh(LocalMesh mesh) {
     for (NodeProcess node : mesh.nodes()) {
       try (PublicPortClient client = new PublicPortClient(node.apiPort())) {
         List<ModelIndex> models =

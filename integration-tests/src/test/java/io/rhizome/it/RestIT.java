@@ -31,7 +31,7 @@ final class RestIT {
   private final HttpClient http = HttpClient.newHttpClient();
 
   @Test
-  void tellsOfTheServerAndTheModel(LocalMesh mesh) throws Exception {
+  void reportsServerAndModelMetadata(LocalMesh mesh) throws Exception {
     for (String path : new String[] {"/v2/health/live", "/v2/health/ready"}) {
       assertThat(get(mesh, path).statusCode()).as(path).isEqualTo(200);
     }

@@ -19,8 +19,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One node's answer to {@code GET /metrics}, read strictly as the Prometheus text format 0.0.4: one
- * type before its samples, every family in one piece, no series twice, line feeds at every end.
+ * A response to {@code GET /metrics}, parsed strictly as Prometheus text format 0.0.4: a type
+ * precedes its samples, families are contiguous, series are unique and every line ends with a line
+ * feed.
  */
 final class Scrape {
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -40,7 +41,7 @@ final class Scrape {
 
   private record Sample(String name, SortedMap<String, String> labels, double value) {}
 
-  /** Asks a node. */
+  /** Scrapes a node. */
   static Scrape of(NodeProcess node) throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:" + node.httpPort() + "/metrics");
     HttpResponse<String> answer =
@@ -121,7 +122,7 @@ final class Scrape {
     return types.getOrDefault(name, "");
   }
 
-  /** The values of all series of that name with these labels, added up; 0 where there is none. */
+  /** Returns the sum of all series with the given name and labels, or 0 if none matches. */
   double sum(String name, String... labels) {
     List<String> wanted = new ArrayList<>(List.of(labels));
     SortedMap<String, String> pairs = new TreeMap<>();
@@ -135,7 +136,7 @@ final class Scrape {
         .sum();
   }
 
-  /** The counts of a histogram's buckets by their bounds; they never fall. */
+  /** Returns a histogram's cumulative bucket counts by upper bound. */
   SortedMap<Double, Double> buckets(String name, String label, String value) {
     SortedMap<Double, Double> buckets = new TreeMap<>();
     samples.values().stream()

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * The one mesh of containers that tests share: five in three sites, digits pushed to node-1 and
- * loaded on node-4. Each test leaves all of them running and connected. Tests are skipped, aloud,
- * where {@link ContainerImage} is. If a test fails, the nodes' logs are printed.
+ * The container mesh that tests share: five nodes in three sites, with digits pushed to node-1 and
+ * loaded on node-4. Each test must leave all nodes running and connected. Tests are skipped if
+ * {@link ContainerImage} is unavailable. The logs are printed if a test fails.
  */
 final class SharedContainers implements BeforeAllCallback, TestExecutionExceptionHandler {
   static final int NODES = 5;

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * Gives tests the one mesh that all of them share: five nodes in three sites, digits pushed to
- * node-1 and loaded on node-4, which every node knows. A test that stops a node starts it again. If
- * a test fails, the ends of the nodes' logs are printed.
+ * Injects the mesh that tests share: five nodes in three sites, with digits pushed to node-1 and
+ * loaded on node-4. Every node knows both holders. A test that stops a node must restart it. The
+ * last log lines are printed if a test fails.
  */
 final class SharedMesh implements ParameterResolver, TestExecutionExceptionHandler {
   static final int NODES = 5;

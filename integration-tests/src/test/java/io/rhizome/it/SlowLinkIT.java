@@ -16,7 +16,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** Policy of voters that are far apart: 600 ms there and back, and every twentieth packet lost. */
+/** Tests policy writes between voters with a 600 ms round trip and 5% packet loss. */
 final class SlowLinkIT {
   private static final int NODES = 3;
   private static final Duration ONE_WAY = Duration.ofMillis(300);
@@ -30,7 +30,7 @@ final class SlowLinkIT {
   private static final Duration WRITING = Nightly.only(Duration.ofMinutes(1));
 
   @Test
-  void policyIsWrittenOverLongAndLossyWays() throws IOException, InterruptedException {
+  void writesPolicyOverSlowAndLossyLinks() throws IOException, InterruptedException {
     Optional<String> missing = SlowNetwork.missing();
     Assumptions.assumeTrue(missing.isEmpty(), missing.orElse(""));
     PortPlan ports = PortPlan.free(NODES, new Random());
@@ -94,9 +94,8 @@ final class SlowLinkIT {
   }
 
   /**
-   * Writes it, and says how often it had to ask again: a packet may be lost several times, so that
-   * there is no answer in time or others seem to be gone, and a node that has not heard of the last
-   * write yet refuses to change what it has not seen.
+   * Writes a resource and returns the number of retries. Repeated packet loss can cause timeouts or
+   * make peers appear dead, and a node that has not yet seen the last write reports a conflict.
    */
   private static int write(LocalMesh mesh, int node, int number)
       throws IOException, InterruptedException {

@@ -25,12 +25,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
 /**
- * Long and lossy ways between hosts that are all this machine: a TUN device of our own, and a relay
- * of IP packets at its end. Host i listens at {@link #near}; what others send to {@link #far} of it
- * arrives there, late, as if from the far address of who sent it; or it is lost.
+ * Emulates slow, lossy links on one machine with a private TUN device and an IP packet relay. Host
+ * i listens at {@link #near}. A packet sent to its {@link #far} address is dropped, or delivered
+ * after a delay with the sender's far address as its source.
  *
- * <p>Both addresses are of the block for benchmarks (RFC 2544). They differ by one in one 16-bit
- * word, and the relay changes one up and the other down: no checksum changes.
+ * <p>Both addresses are in the benchmarking range (RFC 2544) and differ by one in a 16-bit word.
+ * The relay increments one address and decrements the other, so checksums stay valid.
  */
 final class SlowNetwork implements AutoCloseable {
   private static final Path TUN = Path.of("/dev/net/tun");
@@ -48,7 +48,7 @@ final class SlowNetwork implements AutoCloseable {
   private static final int LOOK_MILLIS = 50;
   private static final short READABLE = 1;
 
-  /** Where an IPv4 header has the second byte of each address. */
+  /** The offsets of the second byte of each address in an IPv4 header. */
   private static final int SOURCE = 13;
 
   private static final int DESTINATION = 17;
@@ -66,7 +66,7 @@ final class SlowNetwork implements AutoCloseable {
   private final AtomicLong lost = new AtomicLong();
   private final AtomicLong carried = new AtomicLong();
 
-  /** What is needed of the C library. */
+  /** The required functions of the C library. */
   private interface LibC extends Library {
     int open(String path, int flags) throws LastErrorException;
 
@@ -118,7 +118,7 @@ final class SlowNetwork implements AutoCloseable {
     relay.start();
   }
 
-  /** Why there can be none here; empty where there can. */
+  /** Returns the missing prerequisite, if any. */
   static Optional<String> missing() throws IOException {
     if (!Platform.isLinux() || !Files.exists(TUN)) {
       return Optional.of("there is no " + TUN);
@@ -131,9 +131,9 @@ final class SlowNetwork implements AutoCloseable {
   }
 
   /**
-   * Opens it; it is gone when it is closed, or when this JVM ends.
+   * Creates the network, which exists until it is closed or the JVM exits.
    *
-   * @param loss the share of packets that are lost, each by itself
+   * @param loss the independent loss probability of each packet
    */
   static SlowNetwork open(int hosts, Duration oneWay, double loss, long seed)
       throws IOException, InterruptedException {
@@ -146,22 +146,22 @@ final class SlowNetwork implements AutoCloseable {
     Command.run(Path.of("/"), COMMAND_LIMIT, all).orThrow();
   }
 
-  /** Where host i, counted from 1, listens. */
+  /** Returns the listen address of host i, counted from 1. */
   static String near(int i) {
     return "198.18.0." + i;
   }
 
-  /** Where the others reach it. */
+  /** Returns the address at which peers reach host i. */
   static String far(int i) {
     return "198.19.0." + i;
   }
 
-  /** How many packets arrived. */
+  /** Returns the number of delivered packets. */
   long carried() {
     return carried.get();
   }
 
-  /** How many did not. */
+  /** Returns the number of dropped packets. */
   long lost() {
     return lost.get();
   }

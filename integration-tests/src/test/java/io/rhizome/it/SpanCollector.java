@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A collector of spans over OTLP/HTTP on a loopback port. Any thread. */
+/** An OTLP/HTTP span collector on a loopback port. Thread-safe. */
 final class SpanCollector implements AutoCloseable {
   private final HttpServer server;
   private final Queue<Received> spans = new ConcurrentLinkedQueue<>();
 
   /**
-   * A span as it came.
+   * A received span.
    *
-   * @param node the name of the node that sent it
-   * @param parent the id of the span above; empty for none
+   * @param node the name of the sending node
+   * @param parent the id of the parent span; empty for a root span
    */
   record Received(String node, String traceId, String id, String parent, Span span) {
-    /** The words of an attribute of an event, the event's name first. */
+    /** Returns the event name followed by the value of the given event attribute. */
     List<String> event(String attribute) {
       List<String> words = new ArrayList<>();
       for (Span.Event event : span.getEventsList()) {
@@ -46,7 +46,7 @@ final class SpanCollector implements AutoCloseable {
       return words;
     }
 
-    /** An attribute that is a number; 0 where it is absent. */
+    /** Returns a numeric attribute, or 0 if it is absent. */
     long number(String attribute) {
       return span.getAttributesList().stream()
           .filter(pair -> pair.getKey().equals(attribute))
@@ -61,12 +61,12 @@ final class SpanCollector implements AutoCloseable {
     server.start();
   }
 
-  /** Where nodes send to. */
+  /** Returns the OTLP endpoint. */
   String url() {
     return "http://127.0.0.1:" + server.getAddress().getPort();
   }
 
-  /** What came of one trace so far. */
+  /** Returns the spans received so far for a trace. */
   List<Received> of(String traceId) {
     return spans.stream().filter(span -> span.traceId().equals(traceId)).toList();
   }

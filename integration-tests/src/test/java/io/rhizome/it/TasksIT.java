@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a repository's name to a readable answer, with a hub on loopback. */
+/** Tests pulling models from a mock hub and getting readable results from them. */
 @OnSharedMesh
 final class TasksIT {
   private static final Checkout CHECKOUT = Checkout.find();

@@ -26,8 +26,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Five nodes in three sites, real digits, a kill -9 and a return, and sentences: {@code [--stay]
- * [--json]}. Exit status 0 if everything held, 1 if not, 2 for a wrong call.
+ * The demo: five nodes in three sites classify digits, survive a kill -9 and compare sentences. The
+ * exit status is 0 if all checks passed, 1 on failure and 2 on a usage error.
  */
 public final class Demo {
   private static final int NODES = 5;
@@ -51,7 +51,7 @@ public final class Demo {
     this.narrator = narrator;
   }
 
-  /** See the class. */
+  /** Runs the demo. The arguments are {@code [--stay] [--json]}. */
   public static void main(String[] args) throws IOException, InterruptedException {
     List<String> words = List.of(args);
     boolean stay = words.contains("--stay");
@@ -70,35 +70,36 @@ public final class Demo {
     PortPlan ports =
         stay ? PortPlan.preferDocumented(NODES, new Random()) : PortPlan.free(NODES, new Random());
     narrator.text("Rhizome: five nodes, three sites, one machine, no hub\n");
-    narrator.step("founding a mesh: identities, roster, keys");
+    narrator.step("creating a mesh: identities, roster, keys");
     Map<String, Object> summary = new LinkedHashMap<>();
-    boolean held = false;
+    boolean passed = false;
     try (LocalMesh mesh = LocalMesh.found(checkout, NODES, SITES, ports)) {
       if (!stay) {
         mesh.useQuickJit();
       }
       try {
-        held = new Demo(checkout, mesh, digits, narrator).tell(summary);
+        passed = new Demo(checkout, mesh, digits, narrator).runSteps(summary);
       } catch (RuntimeException e) {
-        narrator.step("it broke off: %s", e);
+        narrator.step("the demo aborted: %s", e);
         narrator.text(mesh.logTails() + "\n");
         summary.put("error", e.toString());
       }
-      summary.put("held", held);
+      summary.put("held", passed);
       summary.put("seconds", Math.round(narrator.seconds() * 10) / 10.0);
-      if (stay && held) {
+      if (stay && passed) {
         stay(checkout, mesh, narrator);
       }
     }
-    narrator.step(held ? "everything held; all nodes stopped" : "IT DID NOT HOLD; nodes stopped");
+    narrator.step(
+        passed ? "all checks passed; all nodes stopped" : "THE DEMO FAILED; nodes stopped");
     if (json) {
       System.out.println(new ObjectMapper().writeValueAsString(summary));
     }
-    return held;
+    return passed;
   }
 
-  /** The whole story; whether all of it held. */
-  private boolean tell(Map<String, Object> summary) throws IOException, InterruptedException {
+  /** Runs all steps and returns true if all checks passed. */
+  private boolean runSteps(Map<String, Object> summary) throws IOException, InterruptedException {
     start();
     spreadTheModel();
     boolean accurate = askEveryNode(summary);
@@ -109,23 +110,27 @@ public final class Demo {
     summary.put("slowest_answer_ms", outage.slowest().toMillis());
     summary.put("restart_s", outage.restart().toMillis() / 1e3);
     summary.put("serves_again", outage.servesAgain());
-    boolean pictured = askWithAPicture(summary);
+    boolean imageClassified = askWithImage(summary);
     boolean understood = askWithSentences(summary);
-    narrator.step("the verdict");
+    narrator.step("results");
     verdict(accurate, "every node answers as PyTorch does");
     verdict(outage.failures() == 0, "no request that entered at a survivor failed");
     verdict(outage.servesAgain(), "the killed node came back and serves");
-    verdict(pictured, "a picture is answered by way of a node without the model");
-    verdict(understood, "of two sentences, the one that means the same is found");
-    return accurate && outage.failures() == 0 && outage.servesAgain() && pictured && understood;
+    verdict(imageClassified, "an image is classified through a node without the model");
+    verdict(understood, "the sentence with the same meaning scores highest");
+    return accurate
+        && outage.failures() == 0
+        && outage.servesAgain()
+        && imageClassified
+        && understood;
   }
 
-  private void verdict(boolean held, String what) {
-    narrator.line("%s  %s", held ? "held  " : "FAILED", what);
+  private void verdict(boolean passed, String what) {
+    narrator.line("%s  %s", passed ? "passed" : "FAILED", what);
   }
 
   private void start() throws IOException, InterruptedException {
-    narrator.step("starting %d nodes, each a process of its own", NODES);
+    narrator.step("starting %d nodes, one process each", NODES);
     mesh.startAll();
     mesh.awaitMembers();
     Map<String, NodeInfo> known = new TreeMap<>();
@@ -165,22 +170,22 @@ public final class Demo {
     narrator.step(
         "asking every node for all %d held-out digits; PyTorch itself gets %d right",
         digits.size(), digits.correctInPyTorch());
-    Map<String, DigitsAccuracy> surveys = new LinkedHashMap<>();
+    Map<String, DigitsAccuracy> accuracies = new LinkedHashMap<>();
     for (int i = 1; i <= NODES; i++) {
-      DigitsAccuracy survey = DigitsAccuracy.of(digits, mesh.client(i));
-      surveys.put(mesh.node(i).name(), survey);
+      DigitsAccuracy accuracy = DigitsAccuracy.of(digits, mesh.client(i));
+      accuracies.put(mesh.node(i).name(), accuracy);
       narrator.line(
           "%s  %d of %d right, logits at most %.1e from PyTorch's",
-          mesh.node(i).name(), survey.right(), digits.size(), survey.difference());
+          mesh.node(i).name(), accuracy.right(), digits.size(), accuracy.difference());
     }
     ReportTable paths = new ReportTable("by way of", "answers");
     Map<String, Integer> right = new LinkedHashMap<>();
     Map<String, Integer> served = new TreeMap<>();
-    surveys.forEach(
-        (name, survey) -> {
-          right.put(name, survey.right());
-          survey.paths().forEach(paths::row);
-          survey.servedBy().forEach((by, count) -> served.merge(by, count, Integer::sum));
+    accuracies.forEach(
+        (name, accuracy) -> {
+          right.put(name, accuracy.right());
+          accuracy.paths().forEach(paths::row);
+          accuracy.servedBy().forEach((by, count) -> served.merge(by, count, Integer::sum));
         });
     ReportTable engines = new ReportTable("served by", "answers");
     served.forEach(engines::row);
@@ -190,29 +195,29 @@ public final class Demo {
     summary.put("right", right);
     summary.put(
         "max_logit_difference",
-        surveys.values().stream().mapToDouble(DigitsAccuracy::difference).max().orElse(0));
+        accuracies.values().stream().mapToDouble(DigitsAccuracy::difference).max().orElse(0));
     summary.put("served_by", served);
-    return surveys.values().stream().allMatch(survey -> survey.matches(digits));
+    return accuracies.values().stream().allMatch(accuracy -> accuracy.matches(digits));
   }
 
-  private boolean askWithAPicture(Map<String, Object> summary)
+  private boolean askWithImage(Map<String, Object> summary)
       throws IOException, InterruptedException {
-    Path picture = checkout.sevenImage();
+    Path image = checkout.sevenImage();
     narrator.step(
-        "sending a picture of a seven, %d bytes, to %s as any user would",
-        Files.size(picture), mesh.node(BYSTANDER).name());
+        "sending an image of a seven, %d bytes, to %s with the CLI",
+        Files.size(image), mesh.node(BYSTANDER).name());
     Command answer =
         mesh.rhizome(
             "infer",
             Digits.MODEL,
             "--input",
-            picture.toString(),
+            image.toString(),
             "--node",
             mesh.node(BYSTANDER).address());
-    String said = (answer.out() + answer.err()).strip();
-    said.lines().forEach(line -> narrator.line("%s", line));
-    summary.put("picture", said.lines().findFirst().orElse(""));
-    return answer.exit() == 0 && said.startsWith("7 (");
+    String output = (answer.out() + answer.err()).strip();
+    output.lines().forEach(line -> narrator.line("%s", line));
+    summary.put("picture", output.lines().findFirst().orElse(""));
+    return answer.exit() == 0 && output.startsWith("7 (");
   }
 
   private boolean askWithSentences(Map<String, Object> summary)
@@ -229,15 +234,16 @@ public final class Demo {
     List<String> words = new ArrayList<>(List.of("infer", SENTENCES));
     texts.forEach(text -> words.addAll(List.of("--text", text)));
     Command answer = mesh.ask(BYSTANDER, words.toArray(String[]::new));
-    String said = (answer.out() + answer.err()).strip();
-    said.lines().forEach(line -> narrator.line("%s", line));
-    summary.put("sentences", said.lines().toList());
-    return answer.exit() == 0 && mostAlike(said).endsWith(meant);
+    String output = (answer.out() + answer.err()).strip();
+    output.lines().forEach(line -> narrator.line("%s", line));
+    summary.put("sentences", output.lines().toList());
+    return answer.exit() == 0 && mostAlike(output).endsWith(meant);
   }
 
-  /** The line with the highest number, of those such as {@code 0.742 A text}; empty if none. */
-  private static String mostAlike(String said) {
-    return said.lines()
+  /** Returns the line, such as {@code 0.742 A text}, with the highest score, or an empty string. */
+  private static String mostAlike(String output) {
+    return output
+        .lines()
         .map(String::strip)
         .filter(line -> line.matches("-?[0-9]\\.[0-9]+ .*"))
         .max(Comparator.comparingDouble(line -> Double.parseDouble(line.split(" ", 2)[0])))

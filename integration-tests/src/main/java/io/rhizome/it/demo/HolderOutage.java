@@ -17,14 +17,14 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * A holder dies under load and comes back.
+ * The result of killing and restarting a model holder under load.
  *
- * @param answers right answers at the nodes that lived on
- * @param failures errors and wrong answers there
- * @param lost requests that failed because they had entered at the node that died
- * @param slowest the longest that any answer at a survivor took
- * @param restart how long the killed node took to be ready again
- * @param servesAgain whether it then answered from its own engine, told by nobody
+ * @param answers the correct responses at surviving nodes
+ * @param failures the errors and incorrect responses at surviving nodes
+ * @param lost the failed requests that had entered at the killed node
+ * @param slowest the highest latency at a surviving node
+ * @param restart the time from restart until the node was ready
+ * @param servesAgain true if the node resumed serving the model without intervention
  */
 record HolderOutage(
     long answers,
@@ -41,15 +41,14 @@ record HolderOutage(
   private static final Duration RETURN_LIMIT = Duration.ofSeconds(20);
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-  /** How the killed node came back. */
-  private record Return(Duration restart, boolean servesAgain) {}
+  private record RestartResult(Duration restart, boolean servesAgain) {}
 
-  /** Kills the node, goes on, restarts it; the load runs throughout. */
+  /** Kills and restarts the node under continuous load. */
   static HolderOutage of(LocalMesh mesh, Digits digits, int victim, Narrator narrator)
       throws IOException, InterruptedException {
     Map<String, SteadyLoad.Entry> survivors = new LinkedHashMap<>();
-    SteadyLoad.Entry doomed;
-    Return back;
+    SteadyLoad.Entry atVictim;
+    RestartResult back;
     String name = mesh.node(victim).name();
     try (SteadyLoad load = new SteadyLoad(digits)) {
       for (int i = 1; i <= mesh.nodes().size(); i++) {
@@ -58,18 +57,18 @@ record HolderOutage(
               mesh.node(i).name(), load.enter(mesh.client(i), CLIENTS_AT_SURVIVOR, false));
         }
       }
-      doomed = load.enter(mesh.client(victim), CLIENTS_AT_VICTIM, true);
+      atVictim = load.enter(mesh.client(victim), CLIENTS_AT_VICTIM, true);
       narrator.step(
           "load: %d clients at each of %d nodes, %d at %s; none retries",
           CLIENTS_AT_SURVIVOR, survivors.size(), CLIENTS_AT_VICTIM, name);
       watch(survivors, SECONDS_BEFORE, narrator);
       back = killAndRestart(mesh, digits, victim, survivors, narrator);
     }
-    report(survivors, name, doomed, narrator);
+    report(survivors, name, atVictim, narrator);
     return new HolderOutage(
         answered(survivors),
         failed(survivors),
-        doomed.failed(),
+        atVictim.failed(),
         survivors.values().stream()
             .map(SteadyLoad.Entry::slowest)
             .max(Duration::compareTo)
@@ -78,7 +77,7 @@ record HolderOutage(
         back.servesAgain());
   }
 
-  private static Return killAndRestart(
+  private static RestartResult killAndRestart(
       LocalMesh mesh,
       Digits digits,
       int victim,
@@ -95,10 +94,10 @@ record HolderOutage(
     boolean servesAgain = servesByItself(mesh, digits, victim);
     narrator.line(
         servesAgain
-            ? "it serves the model again; nobody told it to"
+            ? "it serves the model again without operator action"
             : "it did not serve the model within " + RETURN_LIMIT.toSeconds() + " s");
     watch(survivors, SECONDS_AFTER, narrator);
-    return new Return(restart, servesAgain);
+    return new RestartResult(restart, servesAgain);
   }
 
   private static void watch(Map<String, SteadyLoad.Entry> survivors, int seconds, Narrator narrator)
@@ -138,7 +137,7 @@ record HolderOutage(
   private static void report(
       Map<String, SteadyLoad.Entry> survivors,
       String victim,
-      SteadyLoad.Entry doomed,
+      SteadyLoad.Entry atVictim,
       Narrator narrator) {
     ReportTable table =
         new ReportTable("entry", "answered", "failed", "slowest ms", "by way of " + victim);
@@ -158,6 +157,6 @@ record HolderOutage(
         (name, entry) -> entry.failures().forEach(why -> narrator.line("%s: %s", name, why)));
     narrator.line(
         "%s itself had answered %d; %d in flight through it were lost with it",
-        victim, doomed.answered(), doomed.failed());
+        victim, atVictim.answered(), atVictim.failed());
   }
 }

@@ -4,7 +4,7 @@ package io.rhizome.it.demo;
 import java.io.PrintStream;
 import java.util.Locale;
 
-/** Tells a person what happens, with the seconds since the start. */
+/** Prints the demo's progress with the elapsed time. */
 final class Narrator {
   private final PrintStream out;
   private final long startNanos = System.nanoTime();
@@ -13,19 +13,19 @@ final class Narrator {
     this.out = out;
   }
 
-  /** A step begins. */
+  /** Prints the heading of a step. */
   void step(String format, Object... values) {
     out.println();
     out.printf(
         Locale.ROOT, "[%5.1f s] %s%n", seconds(), String.format(Locale.ROOT, format, values));
   }
 
-  /** Something worth a line within a step. */
+  /** Prints an indented line within a step. */
   void line(String format, Object... values) {
     out.println("          " + String.format(Locale.ROOT, format, values));
   }
 
-  /** Text of several lines, as it is. */
+  /** Prints text verbatim. */
   void text(Object text) {
     out.print(text);
   }

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A model that knows which sentences mean the same: all-MiniLM-L6-v2 by the authors of
- * sentence-transformers, quantised, as a jar on Maven Central has it.
+ * A sentence embedding model: the quantised all-MiniLM-L6-v2 by the authors of
+ * sentence-transformers, from a jar on Maven Central.
  */
 final class SentenceModel {
-  /** The files of its repository, by their paths there, and where they lie on the class path. */
+  /** Maps each path in the model repository to its class path resource. */
   private static final Map<String, String> FILES =
       Map.of(
           "model.onnx", "/all-minilm-l6-v2-q.onnx",
@@ -24,7 +24,7 @@ final class SentenceModel {
 
   private SentenceModel() {}
 
-  /** Writes the model into that directory, as {@code rhizome model push} takes it. */
+  /** Writes the model to a directory in the layout that {@code rhizome model push} expects. */
   static Path unpack(Path directory) throws IOException {
     for (var file : FILES.entrySet()) {
       Path target = directory.resolve(file.getKey());

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The demonstration: five nodes, real digits, a kill -9 and a return. Start reading at {@link
+ * The demo: five nodes serve models while one is killed and restarted. Start reading at {@link
  * io.rhizome.it.demo.Demo}.
  */
 @NullMarked

@@ -20,13 +20,16 @@ import java.util.Random;
  * @param commit names the release, and its folder
  */
 record Release(Checkout checkout, String commit) {
-  /** The first release with a promise that its data opens later. */
+  /** The first release whose data later releases must be able to read. */
   static final String FIRST = "b2f5de6";
 
   /** The size of the stored mesh: nodes 1 and 3 are at site a, node 2 at site b. */
   static final int NODES = 3;
 
-  /** Compile quickly; and jobs, which are waited for, run at the priority of all else. */
+  /**
+   * Uses only the C1 compiler, and runs jobs at normal thread priority because the tests wait for
+   * them.
+   */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=0";
 
   private static final Duration FETCH_LIMIT = Duration.ofMinutes(2);
@@ -35,7 +38,7 @@ record Release(Checkout checkout, String commit) {
     return checkout.root().resolve("integration-tests/src/test/released/" + commit + "/" + name);
   }
 
-  /** The mesh that it stored, on free ports; nothing runs yet. */
+  /** Restores the release's stored mesh on free ports, without starting it. */
   LocalMesh storedMesh() throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
     LocalMesh mesh = LocalMesh.unpack(checkout, file("mesh.tar.gz"), NODES, ports);

@@ -14,7 +14,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
 
-/** Asks one node over REST, once. Any thread. */
+/** A REST client of one node that never retries. Thread-safe. */
 record RestClient(HttpClient http, NodeProcess node) {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -35,7 +35,7 @@ record RestClient(HttpClient http, NodeProcess node) {
     return outputs.path(outputs.size() - 1).at("/data/0").asText();
   }
 
-  /** Submits a job of JSON lines; whether it was accepted. */
+  /** Submits a job of JSON lines and returns true if it was accepted. */
   boolean submit(String id, String model, String lines) throws IOException, InterruptedException {
     String path = "/v1/jobs?model=" + model + "&id=" + id;
     return !send(request(path).POST(BodyPublishers.ofString(lines))).isEmpty();

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A mesh of an earlier release becomes one of the present release, one node after the other. */
+/** Upgrades a mesh from an earlier release to the current build, one node at a time. */
 final class RollingUpgradeIT {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final int ITEMS = 400;
@@ -57,7 +57,7 @@ final class RollingUpgradeIT {
     return new RestClient(http, mesh.node(i));
   }
 
-  /** Restarts node i by that launcher in the midst of a job of its neighbour's. */
+  /** Restarts node i with the given launcher while a neighbour runs a job. */
   private void restart(LocalMesh mesh, UpgradeTraffic traffic, int i, Path launcher)
       throws IOException, InterruptedException {
     String lines =

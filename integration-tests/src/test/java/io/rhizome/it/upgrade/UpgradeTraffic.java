@@ -13,9 +13,9 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Two clients of a mesh that is being upgraded: one asks a model and never retries, one writes
- * policy until each write is acknowledged. Both take the nodes in turn, except the one that is
- * about to stop.
+ * Two clients that run during an upgrade. One sends inference requests without retries; the other
+ * retries each policy write until it is acknowledged. Both use the nodes round-robin, except the
+ * node that is about to stop.
  */
 final class UpgradeTraffic implements AutoCloseable {
   private static final long PAUSE_NANOS = 20_000_000;
@@ -42,7 +42,7 @@ final class UpgradeTraffic implements AutoCloseable {
     return traffic;
   }
 
-  /** Returns when no client uses node i, which none does from now on; 0 for no such node. */
+  /** Excludes node i and waits until no client uses it. Pass 0 to exclude no node. */
   void avoid(int i) {
     entries.writeLock().lock();
     try {
