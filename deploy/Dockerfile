@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-# One node of a mesh. deploy/image builds it; by hand, from the root of a checkout, after a build:
+# The node image, built by deploy/image. To build it manually, run this in the root of a built checkout:
 #
 #   docker build --build-arg BASE=rhizome-base -t rhizome -f deploy/Dockerfile node/daemon/target/rhizome
 #
-# BASE is a Debian (or a relative of it) with Java 17 or newer; deploy/base-image makes one.
+# BASE is a Debian-based image with Java 17 or newer; deploy/base-image makes one.
 #
 # A node keeps everything in /data: rhizome.yaml, roster, keys, models. Nothing else is written, so run
 # it with a read-only root and a /tmp in memory; deploy/compose.yaml shows how.
@@ -16,7 +16,7 @@ RUN groupadd --system --gid 10001 rhizome \
   && install --directory --mode=0750 --owner=rhizome --group=rhizome /data
 
 COPY . /opt/rhizome
-# The engine is unpacked and classes recorded here, once; any user may run them, none may change them.
+# Unpack the engine and create the class archive at build time. Both are read-only at run time.
 ENV DJL_CACHE_DIR=/opt/rhizome/engines
 RUN /opt/rhizome/bin/rhizome prepare \
   && chmod -R a+rX,go-w "$DJL_CACHE_DIR" \
@@ -24,7 +24,7 @@ RUN /opt/rhizome/bin/rhizome prepare \
 
 USER rhizome
 VOLUME /data
-# Clients' HTTP and gRPC; peers' gRPC and gossip.
+# HTTP and gRPC for clients; gRPC and gossip for peers.
 EXPOSE 8000/tcp 8001/tcp 7700/tcp 7700/udp
 HEALTHCHECK --interval=15s --timeout=5s --start-period=30s --retries=2 CMD ["rhizome", "health", "/data"]
 ENTRYPOINT ["rhizome"]

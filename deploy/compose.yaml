@@ -3,11 +3,11 @@
 #
 #   deploy/image
 #   deploy/rhizome init --hosts node-1,node-2,node-3,node-4,node-5 --sites north,south,east mesh
-#   export RHIZOME_USER=$(id -u):$(id -g)     # whoever owns ./mesh; it holds the nodes' keys
+#   export RHIZOME_USER=$(id -u):$(id -g)     # the owner of ./mesh, which holds the nodes' keys
 #   docker compose -f deploy/compose.yaml --project-directory . up -d
 #
-# Clients' ports are published on this machine's loopback only, so they speak plain text here, and
-# this mesh may be open to clients without keys:
+# Client ports are published only on the host's loopback, so they use plaintext, and
+# you can allow clients without API keys:
 #
 #   export RHIZOME_OPERATOR_KEY=mesh/operator.key
 #   printf 'kind: Mesh\nname: mesh\nspec: {clients: open}\n' > mesh/open.yaml
@@ -28,7 +28,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
-  # A node drains for 10 s, and ends itself 5 s later if something hangs.
+  # A node drains for 10 s, and forces its exit 5 s later if shutdown hangs.
   stop_grace_period: 20s
   networks: [mesh]
 

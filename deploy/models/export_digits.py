@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Train a small CNN on scikit-learn's bundled handwritten digits and export it.
 
-Writes beside itself: digits.pt (TorchScript), digits-test.json (the held-out images with their
+Writes to this directory: digits.pt (TorchScript), digits-test.json (the held-out images with their
 labels and PyTorch's own logits) and seven.json (one request for `rhizome infer`).
 
 Run from this directory: /usr/bin/python3 export_digits.py
@@ -50,7 +50,7 @@ def train(images, labels):
     """Trains on images [n,1,8,8] in 0..1; the held-out ones play no part in it."""
     net = Digits()
     optimizer = torch.optim.Adam(net.parameters(), 2e-3)
-    loss = nn.CrossEntropyLoss(label_smoothing=0.1)  # keeps logits small, their rounding too
+    loss = nn.CrossEntropyLoss(label_smoothing=0.1)  # keeps logits and rounding errors small
     schedule = torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, EPOCHS)
     net.train()
     for _ in range(EPOCHS):

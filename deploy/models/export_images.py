@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Write the held-out digits as PNG files: export_images.py [DIRECTORY]
 
-Without a directory: seven.png beside this file, the picture in seven.json. With one: all 360 images
+Without a directory: seven.png beside this file, the image in seven.json. With one: all 360 images
 of digits-test.json as DIRECTORY/NNN-is-L.png, L being the label.
 
 The images are 8 by 8, gray. A pixel of 0 to 16 becomes 15 times that, 0 to 240, so that decoding
@@ -16,7 +16,7 @@ from PIL import Image
 
 HERE = Path(__file__).parent
 SIDE = 8
-LEVELS = 15  # gray levels to one of scikit-learn's
+LEVELS = 15  # gray levels per scikit-learn pixel level
 
 
 def write(pixels, path):

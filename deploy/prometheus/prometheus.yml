@@ -1,8 +1,8 @@
-# Scrapes the five nodes of `deploy/demo --stay`. Every node tells of itself alone: list them all.
+# Scrapes the five nodes of `deploy/demo --stay`. Each node reports only its own metrics, so list all nodes.
 scrape_configs:
   - job_name: rhizome
     scrape_interval: 5s
-    # For nodes off loopback, which speak TLS and ask for a key (ca.pem is from `rhizome init --hosts`):
+    # Nodes on non-loopback addresses require TLS and an API key (ca.pem is from `rhizome init --hosts`):
     #
     # scheme: https
     # tls_config: {ca_file: ca.pem}
