@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 
-/** An answer of a model with a task as lines that people read; none for an answer of tensors. */
+/** Formats the response of a task as readable lines. Plain tensors yield no lines. */
 final class AnswerLines {
   /** An element of a classification: its score, index and, if it has one, label. */
   private static final Pattern CLASS =
@@ -28,7 +28,7 @@ final class AnswerLines {
   /**
    * A result and its score.
    *
-   * @param score a number as the model's node wrote it; empty for none
+   * @param score the number as the serving node wrote it; empty if there is none
    */
   record Scored(String text, String score) {
     /** Reads {@code score:index} or {@code score:index:label}; empty for any other text. */
@@ -42,9 +42,9 @@ final class AnswerLines {
   }
 
   /**
-   * Lines of a response in the JSON form of the Open Inference Protocol v2.
+   * Wraps a response in the JSON form of the Open Inference Protocol v2.
    *
-   * @param inputs the names of the rows' inputs, in their order; shown if there are several
+   * @param inputs the name of each row's input; shown if there are several
    */
   AnswerLines(JsonNode response, List<String> inputs) {
     this.response = response;
@@ -118,7 +118,7 @@ final class AnswerLines {
     return rows;
   }
 
-  /** A class as people read it; any other text as it is. */
+  /** Formats a classification element. Returns any other text unchanged. */
   private static String readable(String element) {
     return Scored.ofClass(element)
         .map(one -> scored(one.text(), Double.parseDouble(one.score())))
@@ -141,10 +141,7 @@ final class AnswerLines {
         .toList();
   }
 
-  /**
-   * The things that a JSON list names, as in {@code Ada Lovelace PER (0.999)} or {@code cat
-   * (0.998)}.
-   */
+  /** Formats a JSON list of entities or detections, as in {@code Ada Lovelace PER (0.999)}. */
   private static String findings(String list) {
     try {
       List<String> found = new ArrayList<>();
@@ -175,7 +172,7 @@ final class AnswerLines {
         .toList();
   }
 
-  /** The likeness of each further text to the first: the cosine of their vectors. */
+  /** Returns the cosine similarity of each further text to the first. */
   private List<String> similarities() {
     double[] elements = numbers(TaskOutputs.EMBEDDING);
     int size = output(TaskOutputs.EMBEDDING).path("shape").path(1).asInt();

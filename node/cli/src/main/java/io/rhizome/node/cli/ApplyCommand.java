@@ -16,12 +16,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome apply}: commits declared resources, all or none. */
+/** {@code rhizome apply}: commits declared resources atomically. */
 @Command(
     name = "apply",
     description =
-        "Commit the resources of a file or directory at once: at most 64 that change, of 32 KiB"
-            + " each and 48 KiB together.")
+        "Commit the resources of a file or directory atomically. Limits: 64 changed "
+            + "resources, 32 KiB each, 48 KiB in total.")
 final class ApplyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -33,31 +33,31 @@ final class ApplyCommand implements Callable<Integer> {
       description = "YAML documents, or a directory of .yaml and .yml files.")
   Path file = Path.of("");
 
-  @Option(names = "--dry-run", description = "Say what would change; change nothing.")
+  @Option(names = "--dry-run", description = "Show the changes without applying them.")
   boolean dryRun;
 
   @Override
   public Integer call() throws IOException {
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
-      List<PlannedChange> staged =
+      List<PlannedChange> planned =
           documents.stream().map(document -> PlannedChange.of(document, view)).toList();
       List<Change> changes =
-          staged.stream()
-              .filter(one -> one.effect() != PlannedChange.Effect.UNCHANGED)
+          planned.stream()
+              .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
               .map(PlannedChange::change)
               .toList();
       long version = view.snapshot().version();
       if (!dryRun && !changes.isEmpty()) {
         version = view.propose(changes);
       }
-      print(staged, version);
+      print(planned, version);
       warn(documents, view);
       return 0;
     }
   }
 
-  /** Says what policy now asks for that the mesh does not have. */
+  /** Warns about model versions that policy refers to but no node has loaded. */
   private void warn(List<ResourceDocument> documents, PolicyView view) {
     List<NodeInfo> nodes = view.nodes();
     if (!nodes.isEmpty()) {
@@ -67,23 +67,24 @@ final class ApplyCommand implements Callable<Integer> {
     }
   }
 
-  private void print(List<PlannedChange> staged, long version) {
+  private void print(List<PlannedChange> planned, long version) {
     PrintWriter out = spec.commandLine().getOut();
     if (policy.json) {
       ObjectNode root = Json.MAPPER.createObjectNode();
       root.put("version", version).put("dry_run", dryRun);
       var resources = root.putArray("resources");
-      for (PlannedChange one : staged) {
+      for (PlannedChange change : planned) {
         resources
             .addObject()
-            .put("resource", one.document().key().toString())
-            .put("effect", one.effect().text());
+            .put("resource", change.document().key().toString())
+            .put("effect", change.effect().text());
       }
       out.println(Json.document(root));
       return;
     }
-    for (PlannedChange one : staged) {
-      out.println(one.document().key() + " " + one.effect().text() + (dryRun ? " (dry run)" : ""));
+    for (PlannedChange change : planned) {
+      out.println(
+          change.document().key() + " " + change.effect().text() + (dryRun ? " (dry run)" : ""));
     }
     out.println("policy version " + version);
   }

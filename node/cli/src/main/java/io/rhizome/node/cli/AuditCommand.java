@@ -8,10 +8,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome audit}: who changed or admitted what, and when. */
+/** {@code rhizome audit}: prints the audit log of policy. */
 @Command(
     name = "audit",
-    description = "Show who changed or admitted what, and when: the last 1024 changes of policy.")
+    description = "Show the last 1024 policy changes and admissions, with author and time.")
 final class AuditCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

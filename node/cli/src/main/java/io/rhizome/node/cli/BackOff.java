@@ -6,9 +6,9 @@ import io.rhizome.node.jobs.JobException;
 import java.io.PrintWriter;
 
 /**
- * Waits between tries against a node that breaks off, and says why: 0.25 s, then twice as long each
- * time, 8 s at most. {@value #MAX_TRIES} tries that get nowhere are enough, or {@value
- * #MAX_STARTING_TRIES} while the site's job store starts. One thread.
+ * Exponential backoff, from 0.25 s to 8 s, for calls to an unavailable node. Prints the reason for
+ * waiting. Gives up after {@value #MAX_TRIES} retries without progress, or {@value
+ * #MAX_STARTING_TRIES} while the site's job store is starting. Not thread-safe.
  */
 final class BackOff {
   private static final int MAX_TRIES = 8;
@@ -20,9 +20,9 @@ final class BackOff {
   private final Pause pause;
   private final PrintWriter err;
   private int tries;
-  private String said = "";
+  private String lastReason = "";
 
-  /** Lets time pass. */
+  /** Sleeps; replaced in tests. */
   interface Pause {
     void millis(long millis) throws InterruptedException;
   }
@@ -32,26 +32,26 @@ final class BackOff {
     this.err = err;
   }
 
-  /** In real time. */
+  /** Returns a backoff that sleeps in real time. */
   static BackOff sleeping(PrintWriter err) {
     return new BackOff(Thread::sleep, err);
   }
 
-  /** Something was got done: tries are counted anew. */
+  /** Resets the retry count. */
   void progressed() {
     tries = 0;
   }
 
-  /** Waits, and returns true; false at once if there is no use in another try. */
+  /** Waits and returns true if the call should be retried. Otherwise returns false immediately. */
   boolean again(Status status) throws InterruptedException {
     String reason = String.valueOf(status.getDescription());
     int most = reason.contains(JobException.STARTING) ? MAX_STARTING_TRIES : MAX_TRIES;
     if (status.getCode() != Status.Code.UNAVAILABLE || tries >= most) {
       return false;
     }
-    if (!reason.equals(said)) {
+    if (!reason.equals(lastReason)) {
       err.println("waiting: " + reason);
-      said = reason;
+      lastReason = reason;
     }
     pause.millis(Math.min(FIRST_MILLIS << Math.min(tries, DOUBLINGS), LONGEST_MILLIS));
     tries++;

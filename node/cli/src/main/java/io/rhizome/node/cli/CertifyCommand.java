@@ -32,12 +32,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome certify NODE}: a certificate for a node's public ports. */
+/** {@code rhizome certify NODE}: issues a certificate for a node's public ports. */
 @Command(
     name = "certify",
     description = {
-      "Give nodes new certificates of the mesh's authority, whose key lies beside the operator's.",
-      "Clients that trust ca.pem then recognise them. Nodes fetch them by themselves."
+      "Issue node certificates, signed by the mesh's CA (ca.key next to the operator " + "key).",
+      "Nodes install them automatically. Clients verify them with ca.pem."
     })
 final class CertifyCommand implements Callable<Integer> {
   /** The most certificates that fit into one proposal. */
@@ -57,15 +57,15 @@ final class CertifyCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "HOST",
       description =
-          "Names and addresses by which clients reach the node, beside the one that it advertises,"
-              + " such as a load balancer's.")
+          "Host names and addresses to certify in addition to the advertised one, such as a "
+              + "load balancer's.")
   List<String> hosts = List.of();
 
   @Option(
       names = "--new-authority",
       description =
-          "Make an authority, in a mesh without one or whose ca.key is lost. Clients then have to"
-              + " trust the new ca.pem.")
+          "Create a CA if the mesh has none or ca.key is lost. Clients must then trust the "
+              + "new ca.pem.")
   boolean newAuthority;
 
   @Override
@@ -98,7 +98,7 @@ final class CertifyCommand implements Callable<Integer> {
     if (Files.exists(key) == newAuthority) {
       throw new ConfigException(
           newAuthority
-              ? "%s: the authority's key is there; leave --new-authority out".formatted(key)
+              ? "%s: the CA key already exists; omit --new-authority".formatted(key)
               : "%s: no such file; `rhizome init --hosts` wrote it beside operator.key. If the mesh has no authority, make one with --new-authority"
                   .formatted(key));
     }
@@ -114,7 +114,7 @@ final class CertifyCommand implements Callable<Integer> {
     }
     certified.forEach(
         (name, known) -> out.println("certified " + name + " for " + String.join(", ", known)));
-    out.println("clients recognise them by " + authority);
+    out.println("clients verify them with " + authority);
   }
 
   private List<Resource> chosen(PolicyView view, List<NodeInfo> up) {

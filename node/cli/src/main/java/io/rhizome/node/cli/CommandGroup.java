@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that does nothing without one of its subcommands. */
+/** A command that requires a subcommand. */
 abstract class CommandGroup implements Runnable {
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -16,7 +16,7 @@ abstract class CommandGroup implements Runnable {
     int last = names.size() - 1;
     throw new ParameterException(
         spec.commandLine(),
-        "which command: %s or %s?"
+        "missing command: %s or %s"
             .formatted(String.join(", ", names.subList(0, last)), names.get(last)));
   }
 }

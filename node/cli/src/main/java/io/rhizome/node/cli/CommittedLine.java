@@ -4,7 +4,7 @@ package io.rhizome.node.cli;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.PrintWriter;
 
-/** Says what one committed change did. */
+/** Prints the result of a committed change. */
 final class CommittedLine {
   private CommittedLine() {}
 
@@ -12,7 +12,7 @@ final class CommittedLine {
     print(key, key.toString(), effect, version, json, out);
   }
 
-  /** The same, where people know the resource by another text than its key. */
+  /** Prints the result, with {@code text} as the resource's display name. */
   static void print(
       ResourceKey key, String text, String effect, long version, boolean json, PrintWriter out) {
     if (json) {

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome completion SHELL}: a script that completes commands and options. */
+/** {@code rhizome completion SHELL}: prints a shell completion script. */
 @Command(
     name = CompletionCommand.NAME,
     description = "Print a script that completes commands and options in a shell.",
@@ -28,7 +28,7 @@ final class CompletionCommand implements Runnable {
 
   @Override
   public void run() {
-    // One script serves both: it loads zsh's support for bash completion by itself.
+    // The bash script also works in zsh, because it loads zsh's bash completion support.
     spec.commandLine()
         .getOut()
         .print(AutoComplete.bash(spec.root().name(), spec.root().commandLine()));

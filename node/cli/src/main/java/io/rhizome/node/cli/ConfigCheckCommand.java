@@ -18,12 +18,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome config check}: every problem of the file, the environment, flags and identity
- * files. Whether the ports are free is for {@code up} to say.
+ * {@code rhizome config check}: validates the file, environment, flags and identity files. Does not
+ * check that the ports are free.
  */
 @Command(
     name = "check",
-    description = "Name every problem of a node's configuration; fail if there is one.")
+    description =
+        "Validate a node's configuration. Lists all problems and exits 1 if there are any.")
 final class ConfigCheckCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -44,7 +45,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     return count == 0 ? 0 : Main.FAILED;
   }
 
-  /** The reason why the node would not know its mesh; empty if it would. Reads only. */
+  /** Returns the error that loading the initial admissions would cause, if any. Writes nothing. */
   private static Optional<String> identityProblem(NodeConfig config) {
     try {
       var unused =

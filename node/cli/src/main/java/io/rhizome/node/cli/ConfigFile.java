@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The configuration that a command is about: a file, this process's environment, and flags. */
+/** Options that select a configuration: a file, overridden by the environment and by flags. */
 final class ConfigFile {
   @Parameters(
       arity = "0..1",
       paramLabel = "DIR|FILE",
-      description = "A directory with rhizome.yaml in it, or such a file (default: here).")
+      description = "A rhizome.yaml, or its directory (default: the current directory).")
   @Nullable Path path;
 
   @Option(
@@ -33,7 +33,7 @@ final class ConfigFile {
     return ConfigReport.read(existing(file), System.getenv(), new TreeMap<>(set));
   }
 
-  /** The file, which must be there. */
+  /** Returns the file, or throws if it does not exist. */
   static Path existing(Path file) {
     if (!Files.exists(file)) {
       throw new ConfigException(

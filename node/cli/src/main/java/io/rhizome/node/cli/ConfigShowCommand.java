@@ -13,10 +13,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome config show}: what a node would run with, and who says so. */
+/** {@code rhizome config show}: prints the effective settings and their sources. */
 @Command(
     name = "show",
-    description = "Show every key's value, and whether default, file, environment or flag set it.")
+    description = "Show each setting's value and source: default, file, environment or flag.")
 final class ConfigShowCommand implements Callable<Integer> {
   private static final Pattern URL_USER = Pattern.compile("(?<=:)//[^/]*@");
 
@@ -30,7 +30,7 @@ final class ConfigShowCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     ConfigReport report = file.read();
-    report.config(); // Refuses what cannot run: half of it would mislead.
+    report.config(); // Throws if invalid: partial output would mislead.
     PrintWriter out = spec.commandLine().getOut();
     PrintWriter err = spec.commandLine().getErr();
     report.warnings().forEach(warning -> err.println("warning: " + warning));

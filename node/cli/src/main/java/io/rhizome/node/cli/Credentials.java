@@ -7,19 +7,18 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a client shows, and the files by which it recognises nodes.
+ * A client's credentials and trust anchors.
  *
- * @param apiKey empty for none
- * @param client its key for TLS; null for none
- * @param operator the file of an operator's key, which proves calls that only read too; null for
- *     none
- * @param known the files that vouch for nodes
+ * @param apiKey empty if there is none
+ * @param client the TLS client key, or null
+ * @param operator the operator key file, or null; also authenticates read-only calls
+ * @param known the trust anchors for verifying nodes
  */
 record Credentials(
     String apiKey, @Nullable Identity client, @Nullable Path operator, KnownMesh known) {
   static final Credentials NONE = new Credentials("", null, null, KnownMesh.NOTHING);
 
-  /** The same for a connection to the node with that id. */
+  /** Returns a copy that expects the given node's key. */
   Credentials expecting(NodeId node) {
     return new Credentials(apiKey, client, operator, known.of(node));
   }

@@ -13,22 +13,26 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome delete}: takes one resource out of policy. */
+/** {@code rhizome delete}: deletes a policy resource. */
 @Command(name = "delete", description = "Delete one resource.")
 final class DeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "KIND/NAME", description = "Which resource.")
+  @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
   String resource = "";
 
   @Override
   public Integer call() throws IOException {
-    delete(policy, resource, resource + " does not exist; list what does with: rhizome get", spec);
+    delete(policy, resource, resource + " does not exist; list resources with: rhizome get", spec);
     return 0;
   }
 
-  /** Deletes it and says so; {@link ConfigException} with those words where it does not exist. */
+  /**
+   * Deletes a resource and prints the result.
+   *
+   * @param absent the message of the {@link ConfigException} if the resource does not exist
+   */
   static void delete(PolicyOption policy, String resource, String absent, CommandSpec spec)
       throws IOException {
     try (PolicyView view = policy.open()) {

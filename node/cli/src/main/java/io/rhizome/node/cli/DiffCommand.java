@@ -16,10 +16,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome diff}: what applying would change. Exit status 1 where it would change any. */
+/**
+ * {@code rhizome diff}: shows the changes that {@code apply} would make. Exits 1 if there are any.
+ */
 @Command(
     name = "diff",
-    description = "Show what apply would change, line by line; fails if there is anything.")
+    description = "Show the changes that apply would make. Exits 1 if there are any.")
 final class DiffCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -38,7 +40,7 @@ final class DiffCommand implements Callable<Integer> {
       List<PlannedChange> differing =
           documents.stream()
               .map(document -> PlannedChange.of(document, view))
-              .filter(one -> one.effect() != PlannedChange.Effect.UNCHANGED)
+              .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
               .toList();
       print(differing);
       return differing.isEmpty() ? 0 : Main.FAILED;
@@ -48,14 +50,16 @@ final class DiffCommand implements Callable<Integer> {
   private void print(List<PlannedChange> differing) {
     PrintWriter out = spec.commandLine().getOut();
     ArrayNode json = Json.MAPPER.createArrayNode();
-    for (PlannedChange one : differing) {
-      List<String> lines = LineDiff.of(oldLines(one), newLines(one));
+    for (PlannedChange change : differing) {
+      List<String> lines = LineDiff.of(oldLines(change), newLines(change));
       if (policy.json) {
         var entry = json.addObject();
-        entry.put("resource", one.document().key().toString()).put("effect", one.effect().text());
+        entry
+            .put("resource", change.document().key().toString())
+            .put("effect", change.effect().text());
         lines.forEach(entry.putArray("lines")::add);
       } else {
-        out.println("# " + one.document().key() + " would be " + one.effect().text());
+        out.println("# " + change.document().key() + " would be " + change.effect().text());
         lines.forEach(out::println);
       }
     }
@@ -64,15 +68,17 @@ final class DiffCommand implements Callable<Integer> {
     }
   }
 
-  private static List<String> oldLines(PlannedChange one) {
-    return one.old()
+  private static List<String> oldLines(PlannedChange change) {
+    return change
+        .old()
         .map(old -> ResourceYaml.print(old.key(), OptionalLong.empty(), old.body()))
         .map(text -> text.lines().toList())
         .orElse(List.of());
   }
 
-  private static List<String> newLines(PlannedChange one) {
-    return ResourceYaml.print(one.document().key(), OptionalLong.empty(), one.document().body())
+  private static List<String> newLines(PlannedChange change) {
+    return ResourceYaml.print(
+            change.document().key(), OptionalLong.empty(), change.document().body())
         .lines()
         .toList();
   }

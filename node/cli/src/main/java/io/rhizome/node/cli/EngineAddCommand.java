@@ -20,13 +20,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome engine add URL}: makes the models of an engine models of the mesh. */
+/** {@code rhizome engine add URL}: attaches an engine, so that the mesh serves its models. */
 @Command(
     name = "add",
     description = {
-      "Attach an engine to a node: Ollama, llama.cpp, LM Studio, vLLM, SGLang, or any server with"
-          + " the API of OpenAI.",
-      "Every node then answers for its models. The node keeps it over restarts."
+      "Attach an engine to a node: Ollama, llama.cpp, LM Studio, vLLM, SGLang, or any "
+          + "OpenAI-compatible server.",
+      "Its models become available through every node. It stays attached across restarts."
     })
 final class EngineAddCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -41,20 +41,19 @@ final class EngineAddCommand implements Callable<Integer> {
       names = "--name",
       paramLabel = "MESH=OWN",
       description =
-          "Call the engine's model OWN by the name MESH in the mesh; may be given again (default:"
-              + " a name made from the engine's own).")
+          "Publish the engine's model OWN as MESH; repeatable (default: derived from OWN).")
   Map<String, String> names = new TreeMap<>();
 
   @Option(
       names = "--site",
       paramLabel = "SITE",
-      description = "The site where the engine stands (default: that of the node).")
+      description = "The engine's site (default: the node's site).")
   String site = "";
 
   @Option(
       names = "--key-file",
       paramLabel = "FILE",
-      description = "A file with the API key that the engine wants; the node keeps the key.")
+      description = "A file with the engine's API key. The node stores the key.")
   @Nullable Path keyFile;
 
   @Override

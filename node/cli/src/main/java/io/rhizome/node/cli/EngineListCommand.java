@@ -68,6 +68,6 @@ final class EngineListCommand implements Callable<Integer> {
     if (!model.getHidden().isEmpty() || !engine.getProblem().isEmpty()) {
       return model.getHidden().isEmpty() ? engine.getProblem() : model.getHidden();
     }
-    return model.getLoaded() ? "" : "loaded when a request comes";
+    return model.getLoaded() ? "" : "loaded on demand";
   }
 }

@@ -12,10 +12,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome engine rm URL}: detaches an engine, which runs on. */
+/** {@code rhizome engine rm URL}: detaches an engine without stopping it. */
 @Command(
     name = "rm",
-    description = "Detach an engine from a node. The engine runs on, and finishes what it has.")
+    description =
+        "Detach an engine from a node. The engine keeps running and finishes its requests.")
 final class EngineRemoveCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();

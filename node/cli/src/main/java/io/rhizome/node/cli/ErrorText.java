@@ -14,7 +14,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
-/** Says in one line what went wrong and what helps. */
+/** Formats a failure as one line, with a remedy if one is known. */
 final class ErrorText {
   private static final int MAX_CAUSES = 16;
 
@@ -29,7 +29,7 @@ final class ErrorText {
     }
     if (portInUse(failure)) {
       return failure.getMessage()
-          + "; a port is in use: stop what listens there, or choose others, as in"
+          + "; a port is in use: stop the process that uses it, or choose other ports, as in"
           + " --set api.port=8011 --set mesh.port=7710";
     }
     if (failure instanceof NoSuchFileException e) {
@@ -42,21 +42,21 @@ final class ErrorText {
     if (message == null) {
       return failure.getClass().getSimpleName() + " (run with --debug for details)";
     }
-    boolean meantForPeople =
+    boolean userFacing =
         failure instanceof ConfigException
             || failure instanceof IllegalArgumentException
             || failure instanceof ModelException
             || failure instanceof InferenceException
             || failure instanceof HubException
             || failure.getClass() == IOException.class;
-    return meantForPeople ? message : failure.getClass().getSimpleName() + ": " + message;
+    return userFacing ? message : failure.getClass().getSimpleName() + ": " + message;
   }
 
   private static boolean portInUse(Throwable failure) {
     Throwable at = failure;
     for (int i = 0; i < MAX_CAUSES && at != null; i++) {
       String message = at.getMessage();
-      // Netty's epoll transport has an exception of its own, known by the kernel's words only.
+      // Netty's epoll transport throws its own type, recognisable only by the message.
       if (at instanceof BindException
           || (message != null && message.contains("Address already in use"))) {
         return true;
@@ -73,7 +73,7 @@ final class ErrorText {
         : description + " (" + status.getCode() + ")";
   }
 
-  /** The first cause of that kind. */
+  /** Returns the first throwable of the given type in the cause chain, or null. */
   static <T extends Throwable> @Nullable T find(Throwable failure, Class<T> kind) {
     Throwable at = failure;
     for (int i = 0; i < MAX_CAUSES && at != null; i++) {

@@ -11,11 +11,13 @@ final class Expiry {
 
   private Expiry() {}
 
-  /** From now on, for how long. */
+  /** Parses the time until expiry. */
   static Duration after(String text) {
     return Durations.parse(text)
         .filter(duration -> duration.compareTo(LONGEST) <= 0)
         .orElseThrow(
-            () -> new ConfigException("--expires must be such as 12h or 30d, not '" + text + "'"));
+            () ->
+                new ConfigException(
+                    "--expires must be a duration such as 12h or 30d, not '" + text + "'"));
   }
 }

@@ -16,10 +16,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome explain}: where a request would go, and why; exit status 1 where nowhere. */
+/**
+ * {@code rhizome explain}: explains a routing decision. Exits 1 if no node can serve the request.
+ */
 @Command(
     name = "explain",
-    description = "Tell where a request for a model would go now, and why; nothing is sent.")
+    description = "Show how a request for a model would be routed, without sending it.")
 final class ExplainCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -30,22 +32,22 @@ final class ExplainCommand implements Callable<Integer> {
   @Option(
       names = "--version",
       paramLabel = "N",
-      description = "Which version (default: the current one).")
+      description = "The model version (default: the current one).")
   long version;
 
   @Option(
       names = "--from",
       paramLabel = "NODE",
-      description = "Where the request would enter, by name or id (default: the node asked).")
+      description = "The entry node's name or id (default: --node).")
   String from = "";
 
   @Option(
       names = "--origin",
       paramLabel = "REGION",
-      description = "Where it would come from (default: the entry node's region).")
+      description = "The request's origin region (default: the entry node's region).")
   String origin = "";
 
-  @Option(names = "--tenant", paramLabel = "NAME", description = "Whose it would be.")
+  @Option(names = "--tenant", paramLabel = "NAME", description = "The request's tenant.")
   String tenant = "";
 
   @Option(
@@ -54,7 +56,7 @@ final class ExplainCommand implements Callable<Integer> {
       description = "interactive, standard or batch (default: standard).")
   String priority = "";
 
-  @Option(names = "--bytes", paramLabel = "N", description = "Its size (default: 1000).")
+  @Option(names = "--bytes", paramLabel = "N", description = "The request's size (default: 1000).")
   long bytes;
 
   @Option(names = "--json", description = "Print JSON.")
@@ -133,12 +135,12 @@ final class ExplainCommand implements Callable<Integer> {
   private static String outcome(ExplainResponse response) {
     String router = " (router " + response.getRouter() + ")";
     if (response.getChosen().isEmpty()) {
-      return "nobody can serve it: "
+      return "no node can serve it: "
           + switch (response.getRefusal()) {
             case "NO_HOLDER" -> "no usable node holds it";
             case "FORBIDDEN" -> "policy forbids every holder";
             case "OVERLOADED" -> "every holder is full";
-            case "HOP_LIMIT" -> "it may not hop any further";
+            case "HOP_LIMIT" -> "the hop limit is reached";
             default -> "no holder can be reached";
           }
           + router;
@@ -156,7 +158,7 @@ final class ExplainCommand implements Callable<Integer> {
     String relay =
         response.getRelay().isEmpty()
             ? ""
-            : ", passed on by " + NodeChoice.shortId(response.getRelay());
+            : ", relayed by " + NodeChoice.shortId(response.getRelay());
     return where + relay + router;
   }
 

@@ -19,10 +19,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome get}: what policy holds. */
+/** {@code rhizome get}: prints policy resources. */
 @Command(name = "get", description = "Show the resources of the mesh's policy.")
 final class GetCommand implements Callable<Integer> {
-  /** Forms of the output. */
+  /** Output formats. */
   enum Output {
     TABLE,
     YAML,
@@ -35,7 +35,7 @@ final class GetCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "KIND[/NAME]",
-      description = "Only those (default: all).")
+      description = "The kind or resource to show (default: all).")
   @Nullable String wanted;
 
   @Option(
@@ -48,12 +48,12 @@ final class GetCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (PolicyView view = policy.open()) {
       PolicyNames names = new PolicyNames(view);
-      print(found(view, names), policy.json ? Output.JSON : output, names);
+      print(resources(view, names), policy.json ? Output.JSON : output, names);
       return 0;
     }
   }
 
-  private List<Resource> found(PolicyView view, PolicyNames names) {
+  private List<Resource> resources(PolicyView view, PolicyNames names) {
     if (wanted == null) {
       return List.copyOf(view.snapshot().resources().values());
     }
@@ -65,27 +65,27 @@ final class GetCommand implements Callable<Integer> {
             .orElseThrow(
                 () ->
                     new ConfigException(
-                        wanted + " does not exist; list what does with: rhizome get")));
+                        wanted + " does not exist; list resources with: rhizome get")));
   }
 
-  /** Returns whether {@code apply} takes it; the mesh keeps kinds of its own in policy, too. */
+  /** Returns true for kinds that {@code apply} accepts, false for the mesh's internal kinds. */
   private static boolean isDeclared(Resource resource) {
     return Kind.of(resource.key().kind()).isPresent();
   }
 
-  private void print(List<Resource> found, Output form, PolicyNames names) throws IOException {
+  private void print(List<Resource> resources, Output form, PolicyNames names) throws IOException {
     PrintWriter out = spec.commandLine().getOut();
     switch (form) {
       case YAML ->
           out.print(
-              found.stream()
+              resources.stream()
                   .filter(resource -> wanted != null || isDeclared(resource))
                   .map(ResourceYaml::print)
                   .collect(Collectors.joining("---\n")));
-      case JSON -> out.println(json(found));
+      case JSON -> out.println(json(resources));
       case TABLE -> {
         Table table = new Table("RESOURCE", "VERSION", "CHANGED", "BY");
-        for (Resource resource : found) {
+        for (Resource resource : resources) {
           table.row(
               names.text(resource.key()),
               Long.toString(resource.version()),
@@ -97,9 +97,9 @@ final class GetCommand implements Callable<Integer> {
     }
   }
 
-  private static Json.Document json(List<Resource> found) throws IOException {
+  private static Json.Document json(List<Resource> resources) throws IOException {
     var root = Json.MAPPER.createArrayNode();
-    for (Resource resource : found) {
+    for (Resource resource : resources) {
       ObjectNode one = root.addObject();
       one.put("kind", resource.key().kind())
           .put("name", resource.key().name())

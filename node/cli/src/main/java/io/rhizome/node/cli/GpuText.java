@@ -4,13 +4,13 @@ package io.rhizome.node.cli;
 import io.rhizome.v1.Gpu;
 import java.util.Locale;
 
-/** Memory and load of a GPU in few words. */
+/** Formats a GPU's utilisation and memory. */
 final class GpuText {
   private static final double GIB = 1 << 30;
 
   private GpuText() {}
 
-  /** As in {@code 37%, 1.0 of 24.0 GiB}; without the percentage if the GPU does not tell it. */
+  /** Returns text such as {@code 37%, 1.0 of 24.0 GiB}. Omits the percentage if it is unknown. */
   static String of(Gpu gpu) {
     String memory =
         String.format(

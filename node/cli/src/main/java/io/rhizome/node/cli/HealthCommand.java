@@ -21,10 +21,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome health}: what a container's health check or a script asks. */
+/** {@code rhizome health}: a health check for containers and scripts. */
 @Command(
     name = "health",
-    description = "Succeed if a node serves; fail while it starts or drains, or is not there.")
+    description = "Exit 0 if a node is serving, 1 if it is starting, draining or unreachable.")
 final class HealthCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -34,8 +34,8 @@ final class HealthCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "DIR",
       description =
-          "The directory of a node on this machine, whose configuration and key say how to ask it"
-              + " (default: --node).")
+          "The directory of a local node, from which its address and key are read (default: "
+              + "use --node).")
   @Nullable Path dir;
 
   @Override

@@ -19,7 +19,7 @@ final class HelpCommand implements Runnable {
   @Parameters(
       arity = "0..*",
       paramLabel = "COMMAND",
-      description = "Which command, such as: model push (default: a list of all).")
+      description = "A command, such as: model push (default: list all commands).")
   List<String> words = List.of();
 
   @Override

@@ -14,15 +14,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome history}: who changed one resource, and when. */
+/** {@code rhizome history}: prints the changes of one resource. */
 @Command(
     name = "history",
-    description = "Show the changes of one resource, of the last 1024 that policy remembers.")
+    description = "Show a resource's history within the last 1024 policy changes.")
 final class HistoryCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "KIND/NAME", description = "Which resource.")
+  @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
   String resource = "";
 
   @Override

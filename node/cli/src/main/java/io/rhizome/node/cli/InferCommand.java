@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome infer MODEL --input FILE}: asks any node for a prediction. */
 @Command(
     name = "infer",
-    description = "Ask a node for a prediction; it hops to one that holds the model.")
+    description = "Send an inference request. The mesh routes it to a node that holds the model.")
 final class InferCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -52,17 +52,17 @@ final class InferCommand implements Callable<Integer> {
   @Option(
       names = "--version",
       paramLabel = "N",
-      description = "Which version (default: the current one).")
+      description = "The model version (default: the current one).")
   String version = "";
 
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
       defaultValue = "30",
-      description = "How long to wait (${DEFAULT-VALUE}).")
+      description = "The request timeout (default: ${DEFAULT-VALUE}).")
   long timeoutSeconds;
 
-  @Option(names = "--json", description = "Print the response as JSON of the same protocol.")
+  @Option(names = "--json", description = "Print the response as Open Inference Protocol v2 JSON.")
   boolean json;
 
   @Override
@@ -99,14 +99,14 @@ final class InferCommand implements Callable<Integer> {
     }
   }
 
-  /** The only file as a request; null if the files are images or recordings, or none. */
+  /** Parses the single file as a JSON request. Returns null for media files or no files. */
   private @Nullable InferBody parse(List<ByteString> files) {
     if (files.isEmpty() || files.stream().anyMatch(InferCommand::isMedia)) {
       return null;
     }
     if (files.size() > 1) {
       throw new ConfigException(
-          "--input: only images and recordings can be several: pass one request as JSON");
+          "--input can be repeated only for images and recordings: pass one request as JSON");
     }
     try {
       return InferRequestReader.read(files.get(0).toByteArray());
@@ -119,7 +119,7 @@ final class InferCommand implements Callable<Integer> {
     return MediaFormat.isDecoded(file.asReadOnlyByteBuffer());
   }
 
-  /** The time limit: the option's, or the request's own if that is shorter. */
+  /** Returns the shorter of {@code --timeout} and the request's own timeout. */
   private long timeoutMicros(@Nullable InferBody request) {
     long most = TimeUnit.SECONDS.toMicros(timeoutSeconds);
     return request == null || request.timeoutMicros() == 0

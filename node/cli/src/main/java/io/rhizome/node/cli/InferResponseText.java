@@ -19,14 +19,14 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/** A prediction for people, or as the JSON of the Open Inference Protocol v2. */
+/** Formats an inference response as text or as Open Inference Protocol v2 JSON. */
 final class InferResponseText {
   private static final int MAX_SHOWN = 16;
   private static final OutputForms ALL_JSON = new OutputForms(false, new TreeMap<>());
 
   private final JsonNode response;
 
-  /** A text of that answer; {@link IOException} says why it has none. */
+  /** Throws {@link IOException} if the response is malformed. */
   InferResponseText(ModelInferResponse response) throws IOException {
     try {
       this.response = Json.MAPPER.readTree(InferResponseWriter.write(response, ALL_JSON).bytes());
@@ -40,9 +40,9 @@ final class InferResponseText {
   }
 
   /**
-   * Prints a line for each row if the answer is made for people, else all outputs.
+   * Prints one line per row for a task's response, otherwise all output tensors.
    *
-   * @param inputs the names of the rows' inputs, in their order; printed if there are several
+   * @param inputs the name of each row's input; printed if there are several
    */
   void print(PrintWriter out, List<String> inputs) {
     List<String> lines = new AnswerLines(response, inputs).lines();
@@ -56,7 +56,7 @@ final class InferResponseText {
     }
   }
 
-  /** The first class and its score if an output names classes, else all values in one text. */
+  /** Returns the top class and its score, or all output values if there is no classification. */
   Scored summary() {
     List<String> values = new ArrayList<>();
     for (JsonNode output : response.path("outputs")) {
@@ -97,7 +97,7 @@ final class InferResponseText {
     return response.path("parameters").path(name).asText();
   }
 
-  /** The index of the highest; none where one is not a number. */
+  /** Returns the index of the largest element, or empty if any element is not a number. */
   private static OptionalInt argmax(JsonNode data) {
     int best = 0;
     for (int i = 0; i < data.size(); i++) {

@@ -27,11 +27,14 @@ final class InitCommand implements Callable<Integer> {
   Path dir = Path.of("");
 
   @ArgGroup(multiplicity = "1")
-  Where where = new Where();
+  NodeLayout layout = new NodeLayout();
 
   /** The number of nodes on this machine, or the hosts of the nodes. */
-  static final class Where {
-    @Option(names = "--nodes", paramLabel = "N", description = "How many nodes, on this machine.")
+  static final class NodeLayout {
+    @Option(
+        names = "--nodes",
+        paramLabel = "N",
+        description = "The number of nodes on this machine.")
     int nodes;
 
     @Option(
@@ -39,8 +42,8 @@ final class InitCommand implements Callable<Integer> {
         split = ",",
         paramLabel = "HOST",
         description =
-            "One node on each host: it listens on all addresses there and is known by that name."
-                + " Its directory holds all that it needs.")
+            "Create one node per host. Each node listens on all interfaces, advertises its host"
+                + " name, and has a self-contained directory.")
     List<String> hosts = List.of();
   }
 
@@ -48,72 +51,72 @@ final class InitCommand implements Callable<Integer> {
       names = "--sites",
       split = ",",
       paramLabel = "SITE[:REGION]",
-      description = "Sites, given to the nodes in turn; a region is its site's name unless given.")
+      description =
+          "Sites, assigned to the nodes round-robin. The region defaults to the site name.")
   List<String> sites = List.of();
 
   @Option(
       names = "--api-port",
       defaultValue = "8001",
-      description = "Client port of node 1 (${DEFAULT-VALUE}).")
+      description = "Client gRPC port of node 1 (default: ${DEFAULT-VALUE}).")
   int apiPort;
 
   @Option(
       names = "--http-port",
       defaultValue = "8000",
-      description = "Client HTTP port of node 1 (${DEFAULT-VALUE}).")
+      description = "Client HTTP port of node 1 (default: ${DEFAULT-VALUE}).")
   int httpPort;
 
   @Option(
       names = "--mesh-port",
       defaultValue = "7700",
-      description = "Mesh port of node 1, TCP and UDP (${DEFAULT-VALUE}).")
+      description = "Mesh port of node 1, TCP and UDP (default: ${DEFAULT-VALUE}).")
   int meshPort;
 
   @Option(
       names = "--port-step",
       defaultValue = "10",
-      description = "From one node's ports to the next's (${DEFAULT-VALUE}).")
+      description = "Port offset between consecutive nodes (default: ${DEFAULT-VALUE}).")
   int portStep;
 
   @Override
   public Integer call() throws IOException {
-    boolean here = where.hosts.isEmpty();
-    NewMeshFiles foundation =
-        here
+    boolean local = layout.hosts.isEmpty();
+    NewMeshFiles files =
+        local
             ? NewMeshFiles.onLoopback(
                 dir,
-                where.nodes,
+                layout.nodes,
                 sites,
                 new NewMeshFiles.Ports(apiPort, httpPort, meshPort, portStep))
-            : NewMeshFiles.onHosts(dir, where.hosts, sites, apiPort, httpPort, meshPort);
-    foundation.write();
-    int nodes = here ? where.nodes : where.hosts.size();
+            : NewMeshFiles.onHosts(dir, layout.hosts, sites, apiPort, httpPort, meshPort);
+    files.write();
+    int nodes = local ? layout.nodes : layout.hosts.size();
     PrintWriter out = spec.commandLine().getOut();
     out.println("founded a mesh of " + nodes + " in " + dir);
-    out.println("  operator.key   lets its holder change things: keep it secret");
-    if (here) {
+    out.println("  operator.key   authorizes changes to the mesh: keep it secret");
+    if (local) {
       out.println("start each node, in a terminal of its own:");
     } else {
-      out.println("  ca.pem         by it browsers and other clients recognise the nodes");
-      out.println(
-          "  ca.key         makes certificates for nodes: keep it as secret as operator.key");
+      out.println("  ca.pem         lets browsers and other clients verify the nodes");
+      out.println("  ca.key         signs node certificates: keep it as secret as operator.key");
       out.println("copy each node's directory to its host, and start it there:");
     }
     int shown = Math.min(nodes, MAX_SHOWN);
     for (int i = 1; i <= shown; i++) {
-      String where = here ? "" : "   # on " + this.where.hosts.get(i - 1);
-      out.println("  rhizome up " + dir.resolve(NewMeshFiles.nodeName(i)) + where);
+      String hostNote = local ? "" : "   # on " + layout.hosts.get(i - 1);
+      out.println("  rhizome up " + dir.resolve(NewMeshFiles.nodeName(i)) + hostNote);
     }
     if (nodes > shown) {
       out.println("  ... up to " + dir.resolve(NewMeshFiles.nodeName(nodes)));
     }
-    String first = new Endpoint(here ? "127.0.0.1" : where.hosts.get(0), apiPort).toString();
+    String first = new Endpoint(local ? "127.0.0.1" : layout.hosts.get(0), apiPort).toString();
     String as = " --node " + first + " --operator-key " + dir.resolve(NewMeshFiles.OPERATOR_KEY);
-    out.println("then look at the mesh, and give it a model:");
+    out.println("then list the nodes and push a model:");
     out.println("  rhizome nodes" + as);
     out.println("  rhizome model push FILE.onnx --name NAME" + as);
-    if (!here) {
-      out.println("and whoever is to use it a key:");
+    if (!local) {
+      out.println("and create an API key for each client:");
       out.println("  rhizome key create NAME" + as);
     }
     return 0;

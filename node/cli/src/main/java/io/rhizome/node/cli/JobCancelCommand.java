@@ -7,8 +7,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome job cancel}: gives up what has not run. */
-@Command(name = "cancel", description = "Give up what has not run; results so far stay.")
+/** {@code rhizome job cancel}: cancels a job's remaining items. */
+@Command(
+    name = "cancel",
+    description = "Cancel a job's remaining items. Existing results are kept.")
 final class JobCancelCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin JobChoice choice = new JobChoice();

@@ -7,7 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A job, the node to ask for it, and the form of the output. */
+/** Options that select a job, a node and the output format. */
 final class JobChoice {
   @Mixin NodeOption node = new NodeOption();
 

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** {@code rhizome job ...}. */
 @Command(
     name = "job",
-    description = "Run a model on many items, durably: submit, follow, read results.",
+    description = "Submit and manage durable batch jobs, and read their results.",
     subcommands = {
       JobSubmitCommand.class,
       JobListCommand.class,

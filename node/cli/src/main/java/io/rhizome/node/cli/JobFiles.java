@@ -19,14 +19,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Files whose bytes are items as they are, for a model that decodes them. A file's name is the id
- * of its request, which its result has, too.
+ * Job input with one item per file, for a model that decodes files. The file name becomes the id of
+ * the request and its result.
  *
- * @param model what takes them
- * @param files in their {@linkplain NaturalOrder natural order}
+ * @param model the target model's metadata
+ * @param files the files in {@linkplain NaturalOrder natural order}
  */
 record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInput {
-  /** Windows writes these into directories of images, and hides them there only. */
+  /** Files that Windows creates in image directories. Other systems do not hide them. */
   private static final Set<String> HIDDEN_ON_WINDOWS = Set.of("thumbs.db", "desktop.ini");
 
   JobFiles {
@@ -71,7 +71,7 @@ record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInp
   public Items from(int first) throws IOException {
     if (first > files.size()) {
       throw new ConfigException(
-          "the directory has %d files, but %d are at the node already: is it another input?"
+          "the directory has %d files, but %d are already uploaded: pass the original input or another --id"
               .formatted(files.size(), first));
     }
     long before = new JobFiles(model, files.subList(0, first)).bytes();

@@ -8,17 +8,17 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Watches a job until it has ended, through breaks of the connection. */
+/** Watches a job until it ends, reconnecting if the connection breaks. */
 final class JobFollower {
   private final NodeClient client;
   private final BackOff backOff;
-  private final Consumer<JobInfo> told;
+  private final Consumer<JobInfo> listener;
 
-  /** Each state that the node tells of goes to {@code told}. */
-  JobFollower(NodeClient client, BackOff backOff, Consumer<JobInfo> told) {
+  /** Passes each job state received to {@code listener}. */
+  JobFollower(NodeClient client, BackOff backOff, Consumer<JobInfo> listener) {
     this.client = client;
     this.backOff = backOff;
-    this.told = told;
+    this.listener = listener;
   }
 
   /** Waits for the end of a job, and returns its last state. */
@@ -43,7 +43,7 @@ final class JobFollower {
     JobInfo last = null;
     for (JobInfo now = states.read(); now != null; now = states.read()) {
       backOff.progressed();
-      told.accept(now);
+      listener.accept(now);
       last = now;
     }
     return last;

@@ -12,21 +12,21 @@ import java.nio.file.StandardCopyOption;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The input of a job. It can be read again from any item, as when a connection broke. */
+/** The input of a job. Reading can restart at any item, to resume an upload. */
 interface JobInput extends AutoCloseable {
   /** The size of the input. */
   long bytes() throws IOException;
 
-  /** The items from that one on. */
+  /** Opens the items, starting at index {@code first}. */
   Items from(int first) throws IOException;
 
-  /** Forgets what was copied. */
+  /** Deletes any temporary copy. */
   @Override
   default void close() throws IOException {}
 
-  /** Items in their order. */
+  /** A cursor over the items. */
   interface Items extends AutoCloseable {
-    /** The next; null after the last. */
+    /** Returns the next item, or null at the end. */
     @Nullable ModelInferRequest next() throws IOException;
 
     /** The number of the input's bytes before the next item. */
@@ -40,7 +40,7 @@ interface JobInput extends AutoCloseable {
    * Opens an input: a file of JSON lines, a directory, or {@code -} for JSON lines on standard
    * input, which are copied to a temporary file first.
    *
-   * @param model describes the model, which files need
+   * @param model supplies the model's metadata; needed only for a directory
    */
   static JobInput of(String input, InputStream stdin, Supplier<ModelMetadataResponse> model)
       throws IOException {

@@ -19,16 +19,15 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file whose lines are requests of the Open Inference Protocol v2 as JSON; blank lines do not
- * count.
+ * Job input with one Open Inference Protocol v2 JSON request per line. Blank lines are skipped.
  *
- * @param name what people call it
- * @param temporary whether it is deleted when done with
+ * @param name the name used in messages
+ * @param temporary true to delete the file on close
  */
 record JobLines(String name, Path path, boolean temporary) implements JobInput {
   private static final int BLOCK_BYTES = 64 << 10;
   private static final SizeLimit LIMIT =
-      new SizeLimit(Integer.MAX_VALUE - Long.BYTES, "the most that a line may have");
+      new SizeLimit(Integer.MAX_VALUE - Long.BYTES, "the maximum line length");
 
   @Override
   public long bytes() throws IOException {
@@ -104,7 +103,7 @@ record JobLines(String name, Path path, boolean temporary) implements JobInput {
       }
       if (ended && items < first) {
         throw new ConfigException(
-            "%s: has %d items, but %d are at the node already: is it another input?"
+            "%s: has %d items, but %d are already uploaded: pass the original input or another --id"
                 .formatted(name, items, first));
       }
     }

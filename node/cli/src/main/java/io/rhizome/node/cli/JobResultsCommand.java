@@ -19,10 +19,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome job results}: what there is of a job's results. */
+/** {@code rhizome job results}: reads the results available so far. */
 @Command(
     name = "results",
-    description = "Print the results that there are now as lines of JSON, or write them to files.")
+    description = "Print the available results as JSON lines, or write them to files.")
 final class JobResultsCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -33,26 +33,28 @@ final class JobResultsCommand implements Callable<Integer> {
   @Option(
       names = "--out",
       paramLabel = "DIR",
-      description = "Write a file for each item there; those that failed to DIR/failed.")
+      description = "Write one file per item to DIR. Failed items go to DIR/failed.")
   @Nullable Path directory;
 
   @Option(
       names = "--csv",
-      description =
-          "Print a table for spreadsheets, with the names of files or the ids of requests.")
+      description = "Print CSV, with the file name or request id of each item.")
   boolean csv;
 
   @Option(names = "--failed", description = "Only items that failed, with their errors.")
   boolean failedOnly;
 
-  @Option(names = "--first", paramLabel = "N", description = "Begin with that item (0).")
+  @Option(
+      names = "--first",
+      paramLabel = "N",
+      description = "The index of the first item (default: 0).")
   int first;
 
   @Override
   public Integer call() throws IOException, StatusException, InterruptedException {
     Path to = directory;
     if (csv && to != null) {
-      throw new ParameterException(spec.commandLine(), "--csv prints, --out writes: pass one");
+      throw new ParameterException(spec.commandLine(), "pass either --csv or --out, not both");
     }
     try (NodeClient client = node.connect()) {
       if (csv) {
@@ -74,9 +76,9 @@ final class JobResultsCommand implements Callable<Integer> {
         .print(new String(JobResultWriter.line(result), StandardCharsets.UTF_8));
   }
 
-  /** Takes the results, one at a time. */
+  /** Receives results one at a time. */
   private interface Sink {
-    void take(JobResult result) throws IOException;
+    void accept(JobResult result) throws IOException;
   }
 
   private void read(NodeClient client, Sink sink)
@@ -93,7 +95,7 @@ final class JobResultsCommand implements Callable<Integer> {
       try {
         BlockingClientCall<?, JobResult> results = client.jobStreams().readResults(request);
         for (JobResult result = results.read(); result != null; result = results.read()) {
-          sink.take(result);
+          sink.accept(result);
           next = result.getItem() + 1;
           backOff.progressed();
         }

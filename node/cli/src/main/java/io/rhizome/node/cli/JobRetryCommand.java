@@ -7,8 +7,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome job retry}: runs again what failed. */
-@Command(name = "retry", description = "Run items again that failed, or that a cancel left.")
+/** {@code rhizome job retry}: reruns failed and cancelled items. */
+@Command(name = "retry", description = "Rerun a job's failed and cancelled items.")
 final class JobRetryCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin JobChoice choice = new JobChoice();

@@ -9,8 +9,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome job status}: one job. */
-@Command(name = "status", description = "Show how far a job is, and why what waits does.")
+/** {@code rhizome job status}: shows a job's progress. */
+@Command(name = "status", description = "Show a job's progress and why items are waiting.")
 final class JobStatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin JobChoice choice = new JobChoice();

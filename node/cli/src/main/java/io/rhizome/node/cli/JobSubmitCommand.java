@@ -23,10 +23,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome job submit}: gives a job to a node's site. */
+/** {@code rhizome job submit}: submits a job to a node's site. */
 @Command(
     name = "submit",
-    description = "Run a model on every item of an input; goes on where a connection broke.")
+    description =
+        "Run a model on every item of an input. Resumes the upload if the connection " + "breaks.")
 final class JobSubmitCommand implements Callable<Integer> {
   private static final long METADATA_SECONDS = 30;
 
@@ -40,20 +41,21 @@ final class JobSubmitCommand implements Callable<Integer> {
       index = "1",
       paramLabel = "INPUT",
       description =
-          "A file whose lines are requests of the Open Inference Protocol v2 as JSON, - for"
-              + " standard input, or a directory whose files are items, such as PNGs.")
+          "A file with one Open Inference Protocol v2 JSON request per line, - for standard "
+              + "input, or a directory with one file per item, such as PNGs.")
   String input = "";
 
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "What names the job; the same id again is the same job (default: a new one).")
+      description =
+          "The job id. Submitting the same id again creates no second job (default: random).")
   String id = "";
 
   @Option(
       names = "--version",
       paramLabel = "N",
-      description = "Which version (default: the current one).")
+      description = "The model version (default: the current one).")
   long version;
 
   @Option(
@@ -65,27 +67,27 @@ final class JobSubmitCommand implements Callable<Integer> {
   @Option(
       names = "--expires",
       paramLabel = "TIME",
-      description = "When it is deleted with its results, such as 12h (default: 7d).")
+      description = "Delete the job and its results after this time, such as 12h (default: 7d).")
   String expires = "";
 
   @Option(
       names = "--objective",
       paramLabel = "GOAL",
-      description = "What is to be kept low: latency, cost or energy (default: latency).")
+      description = "The quantity to minimise: latency, cost or energy (default: latency).")
   String objective = "";
 
   @Option(
       names = "--window",
       paramLabel = "HOURS",
       description =
-          "When items may begin, such as 22:00-06:00, or '22:00-06:00 Europe/Rome' for hours of"
-              + " another time zone than this machine's (default: at any time).")
+          "The daily window in which items may start: 22:00-06:00 in this machine's time "
+              + "zone, or '22:00-06:00 Europe/Rome' (default: any time).")
   String window = "";
 
-  @Option(names = "--on-mains", description = "Only at nodes that are on mains power.")
+  @Option(names = "--on-mains", description = "Run only on nodes with mains power.")
   boolean onMains;
 
-  @Option(names = "--wait", description = "Wait until it has ended, as job watch does.")
+  @Option(names = "--wait", description = "Wait for the job to end, like job watch.")
   boolean wait;
 
   @Option(names = "--json", description = "Print JSON.")
@@ -126,14 +128,15 @@ final class JobSubmitCommand implements Callable<Integer> {
     }
   }
 
-  /** The same hours, of this machine's zone where they have none. */
+  /** Appends this machine's time zone to a window that has none. */
   static String zoned(String window, ZoneId machine) {
     if (window.isEmpty() || window.contains(" ")) {
       return window;
     }
     String zone = machine.getId();
     if (zone.startsWith("GMT+") || zone.startsWith("GMT-")) {
-      // Java made it of rules such as TZ=CET-1CEST,M3.5.0,M10.5.0/3, and lost those for summer.
+      // Java reduces rules such as TZ=CET-1CEST,M3.5.0,M10.5.0/3 to a fixed offset, which loses
+      // daylight saving time.
       throw new ConfigException(
           ("--window: this machine's time zone has no name; add the zone, as in '%s Europe/Rome',"
                   + " or '%s %s' if its clocks never change")
@@ -148,7 +151,10 @@ final class JobSubmitCommand implements Callable<Integer> {
     return "job-" + HexFormat.of().formatHex(suffix);
   }
 
-  /** A job may come before its model; a wrong name would wait until the job expires. */
+  /**
+   * Warns about an unknown model. A job may be submitted before its model is pushed, but a
+   * misspelled name would make it wait until it expires.
+   */
   private void warnIfUnknown(NodeClient client, PrintWriter err) {
     try {
       var unused = metadata(client);
@@ -158,7 +164,7 @@ final class JobSubmitCommand implements Callable<Integer> {
             "warning: %s; the job waits until a node has it, see: rhizome model ls"
                 .formatted(e.getStatus().getDescription()));
       }
-      // Any other trouble is for the submission to tell.
+      // The submission itself reports any other error.
     }
   }
 

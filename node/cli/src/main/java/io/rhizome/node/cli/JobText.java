@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 
-/** Jobs for people. */
+/** Formats jobs as text. */
 final class JobText {
   private static final String RUNNING = "RUNNING";
   private static final String DONE = "DONE";
@@ -24,7 +24,7 @@ final class JobText {
     return job.getState().equals(RUNNING);
   }
 
-  /** 0 where every item has a good result. */
+  /** Returns 0 if every item succeeded. */
   static int exitStatus(JobInfo job) {
     return job.getState().equals(DONE) && job.getFailed() == 0 ? 0 : Main.FAILED;
   }
@@ -41,7 +41,7 @@ final class JobText {
     return Instant.ofEpochSecond(Math.floorDiv(millis, 1_000)).toString();
   }
 
-  /** One line. */
+  /** Returns a one-line summary. */
   static String line(JobInfo job) {
     return "job %s is %s: %d of %d items have results, %d of them failed"
         .formatted(job.getId(), state(job), job.getDone(), job.getItems(), job.getFailed());
@@ -63,7 +63,7 @@ final class JobText {
     table.print(out);
   }
 
-  /** All of it. */
+  /** Prints all details of a job. */
   static void print(JobInfo job, PrintWriter out) {
     out.println(line(job));
     out.println("model      " + model(job));
@@ -76,7 +76,7 @@ final class JobText {
     job.getWaitingList().forEach(reason -> out.println("waiting    " + reason));
   }
 
-  /** Where and when its items run, where that is not as usual. */
+  /** Prints the placement settings that differ from the defaults. */
   private static void printPlacement(JobInfo job, PrintWriter out) {
     if (!job.getObjective().isEmpty() && !job.getObjective().equals(LATENCY)) {
       out.println("objective  " + job.getObjective());

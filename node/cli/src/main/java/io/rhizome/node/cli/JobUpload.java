@@ -12,14 +12,14 @@ import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
 
 /**
- * Streams a job to a node, no faster than the node takes it. Where that breaks, it asks what
- * arrived and goes on from there.
+ * Streams a job to a node with flow control. After a broken connection, resumes from the last item
+ * that the node received.
  */
 final class JobUpload {
   private final NodeClient client;
   private final ProgressBar bar;
   private final BackOff backOff;
-  private boolean broke;
+  private boolean resuming;
   private int arrived;
 
   JobUpload(NodeClient client, ProgressBar bar, BackOff backOff) {
@@ -29,17 +29,17 @@ final class JobUpload {
   }
 
   /**
-   * Sends all of it.
+   * Uploads the whole job.
    *
-   * @param fresh whether nothing of this id can be there yet
-   * @return the job as it was accepted
+   * @param fresh true if the id is new, so that no partial upload can exist
+   * @return the accepted job
    */
   JobInfo send(JobSpec spec, JobInput input, boolean fresh)
       throws IOException, StatusException, InterruptedException {
-    broke = !fresh;
+    resuming = !fresh;
     while (true) {
       try {
-        JobSpec now = spec.toBuilder().setFirstItem(broke ? arrived(spec.getId()) : 0).build();
+        JobSpec now = spec.toBuilder().setFirstItem(resuming ? arrived(spec.getId()) : 0).build();
         return sendOnce(now, input);
       } catch (StatusException e) {
         if (!backOff.again(e.getStatus())) {
@@ -50,7 +50,7 @@ final class JobUpload {
           throw e;
         }
       }
-      broke = true;
+      resuming = true;
     }
   }
 
@@ -76,7 +76,7 @@ final class JobUpload {
     BlockingClientCall<SubmitJobRequest, JobInfo> call = client.jobStreams().submitJob();
     try (JobInput.Items items = input.from(spec.getFirstItem())) {
       long bytes = input.bytes();
-      // False where the node has ended the call: read() then throws its reason.
+      // write() returns false if the node closed the call; read() then throws the status.
       boolean open = call.write(SubmitJobRequest.newBuilder().setSpec(spec).build());
       while (open) {
         ModelInferRequest item = items.next();

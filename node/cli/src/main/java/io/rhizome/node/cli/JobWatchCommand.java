@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome job watch}: waits until a job has ended. */
 @Command(
     name = "watch",
-    description = "Wait until a job has ended; fails if an item failed or it was cancelled.")
+    description = "Wait for a job to end. Exits 1 if an item failed or the job was cancelled.")
 final class JobWatchCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin JobChoice choice = new JobChoice();
@@ -26,7 +26,7 @@ final class JobWatchCommand implements Callable<Integer> {
     }
   }
 
-  /** Waits, shows how it goes on, and gives the exit status. */
+  /** Shows progress until the job ends, and returns the exit status. */
   static int watch(NodeClient client, String id, boolean json, CommandSpec spec)
       throws IOException, StatusException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
@@ -40,7 +40,7 @@ final class JobWatchCommand implements Callable<Integer> {
                     out.println(Json.of(job));
                     out.flush();
                   } else {
-                    bar.showCount(job.getDone(), job.getItems(), words(job));
+                    bar.showCount(job.getDone(), job.getItems(), failedSuffix(job));
                   }
                 })
             .follow(id);
@@ -50,7 +50,7 @@ final class JobWatchCommand implements Callable<Integer> {
     return JobText.exitStatus(last);
   }
 
-  private static String words(JobInfo job) {
+  private static String failedSuffix(JobInfo job) {
     return job.getFailed() == 0 ? "" : ", " + job.getFailed() + " failed";
   }
 }

@@ -37,8 +37,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome join}: makes a node of a directory, and lets a mesh admit it. */
-@Command(name = "join", description = "Make a node in a directory, admitted with a token.")
+/** {@code rhizome join}: creates a node directory and has a mesh admit the node. */
+@Command(name = "join", description = "Create a node in a directory and join a mesh with a token.")
 final class JoinCommand implements Callable<Integer> {
   private static final String ANY = "0.0.0.0";
 
@@ -48,72 +48,74 @@ final class JoinCommand implements Callable<Integer> {
       index = "0",
       paramLabel = "TOKEN",
       description =
-          "What `rhizome token create` printed; - reads it from standard input, which other users of"
-              + " this machine do not see.")
+          "A token from `rhizome token create`, or - to read it from standard input, which "
+              + "keeps it out of the process list.")
   String token = "";
 
   @Parameters(
       index = "1",
       paramLabel = "DIR",
-      description = "Where the node is to live: an absent or empty directory, or one that began.")
+      description = "The node's directory: absent, empty, or left by an interrupted join.")
   Path dir = Path.of("");
 
-  @Option(names = "--name", paramLabel = "NAME", description = "What people call it.")
+  @Option(names = "--name", paramLabel = "NAME", description = "The node's name.")
   String name = "";
 
   @Option(
       names = "--label",
       paramLabel = "NAME=VALUE",
-      description = "Where the token leaves a choice: region, security, site or tier.")
+      description =
+          "Choose a label value if the token allows several: region, security, site or tier.")
   Map<String, String> labels = new TreeMap<>();
 
   @Option(
       names = "--host",
       paramLabel = "HOST",
       description =
-          "The name or address by which others reach it: it then listens on all addresses. Without,"
-              + " it listens on loopback.")
+          "The host name or address to advertise. The node then listens on all interfaces "
+              + "(default: loopback only).")
   String host = "";
 
   @Option(
       names = "--api-port",
       defaultValue = "8001",
-      description = "Client port (${DEFAULT-VALUE}).")
+      description = "Client gRPC port (default: ${DEFAULT-VALUE}).")
   int apiPort;
 
   @Option(
       names = "--http-port",
       defaultValue = "8000",
-      description = "Client HTTP port (${DEFAULT-VALUE}).")
+      description = "Client HTTP port (default: ${DEFAULT-VALUE}).")
   int httpPort;
 
   @Option(
       names = "--mesh-port",
       defaultValue = "7700",
-      description = "Mesh port, TCP and UDP (${DEFAULT-VALUE}).")
+      description = "Mesh port, TCP and UDP (default: ${DEFAULT-VALUE}).")
   int meshPort;
 
-  @Option(names = "--up", description = "Run it at once, as `rhizome up DIR` does.")
+  @Option(names = "--up", description = "Start the node after joining, like `rhizome up DIR`.")
   boolean up;
 
   @Override
   public Integer call() throws Exception {
-    JoinToken shown = JoinText.parse(token.equals("-") ? readLine() : token);
-    requireOwn();
+    JoinToken joinToken = JoinText.parse(token.equals("-") ? readLine() : token);
+    requireUnusedDirectory();
     Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
-    String called = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
+    String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
     PrintWriter err = spec.commandLine().getErr();
-    JoinResponse welcome =
-        new JoinClient(identity, shown).join(called, claims(shown), line -> err.println(line));
-    keep(welcome, identity);
-    // Last: what has a configuration is complete.
-    DurableFile.write(dir.resolve(NodeConfig.FILE), yaml(called, shown));
+    JoinResponse response =
+        new JoinClient(identity, joinToken)
+            .join(nodeName, claims(joinToken), line -> err.println(line));
+    saveAdmissions(response, identity);
+    // Written last: the configuration file marks the directory as complete.
+    DurableFile.write(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
     PrintWriter out = spec.commandLine().getOut();
-    out.println("joined as " + called + " (" + identity.nodeId() + ")");
+    out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     if (!host.isEmpty()) {
       out.println(
-          "clients recognise it by ca.pem once it is up and an operator typed: rhizome certify "
-              + called);
+          "to let clients verify it with ca.pem, start it and have an operator run: rhizome certify "
+              + nodeName);
     }
     if (!up) {
       out.println("start it with: rhizome up " + dir);
@@ -127,13 +129,13 @@ final class JoinCommand implements Callable<Integer> {
     String line =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
     if (line == null) {
-      throw new ConfigException("no token came on standard input");
+      throw new ConfigException("no token on standard input");
     }
     return line.trim();
   }
 
-  /** A join that was broken off may be tried again; a node that is complete is left alone. */
-  private void requireOwn() throws IOException {
+  /** Accepts an absent or empty directory, or one left by an interrupted join. */
+  private void requireUnusedDirectory() throws IOException {
     if (Files.exists(dir.resolve(NodeConfig.FILE))) {
       throw new ConfigException(
           dir + " is a node already; start it with `rhizome up`, or join with another directory");
@@ -148,10 +150,10 @@ final class JoinCommand implements Callable<Integer> {
     }
   }
 
-  /** What was asked for, and what the token leaves no choice of. */
-  private SortedMap<String, String> claims(JoinToken shown) {
+  /** Returns the requested labels plus those for which the token allows only one value. */
+  private SortedMap<String, String> claims(JoinToken joinToken) {
     SortedMap<String, String> claims = new TreeMap<>(labels);
-    shown
+    joinToken
         .getLabelsMap()
         .forEach(
             (label, claim) -> {
@@ -159,36 +161,40 @@ final class JoinCommand implements Callable<Integer> {
                 claims.putIfAbsent(label, claim.getValues(0));
               } else if (!claims.containsKey(label)) {
                 throw new ConfigException(
-                    "the token leaves a choice: --label %s=%s"
+                    "the token allows several values; choose one: --label %s=%s"
                         .formatted(label, String.join("|", claim.getValuesList())));
               }
             });
     return claims;
   }
 
-  private void keep(JoinResponse welcome, Identity identity) throws IOException {
+  private void saveAdmissions(JoinResponse response, Identity identity) throws IOException {
     Admissions admissions =
-        Admissions.of(PolicyCodec.image(welcome.getAdmissions().toByteArray()).snapshot());
+        Admissions.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
     if (!admissions.isNode(identity.nodeId())) {
-      throw new IOException("the mesh let this node in, but does not know it; try again");
+      throw new IOException(
+          "the mesh accepted the join but does not list this node as admitted; try again");
     }
     Path policy = dir.resolve("policy");
     new AdmissionFile(policy).save(admissions);
     FollowerPolicyStore.keep(
         new PolicyCopyFile(policy.resolve("copy")),
-        welcome.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),
+        response.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),
         PolicyImage.EMPTY);
   }
 
-  private String yaml(String called, JoinToken shown) {
+  private String yaml(String nodeName, JoinToken joinToken) {
     return new NodeYaml(
-            called,
+            nodeName,
             "",
             "",
             host.isEmpty() ? "127.0.0.1" : ANY,
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
-            shown.getSeedsList().stream().map(JoinSeed::getAddress).map(Endpoint::parse).toList())
+            joinToken.getSeedsList().stream()
+                .map(JoinSeed::getAddress)
+                .map(Endpoint::parse)
+                .toList())
         .text();
   }
 }

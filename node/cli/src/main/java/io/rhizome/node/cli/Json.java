@@ -8,15 +8,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
 import io.rhizome.node.text.MessageJson;
 
-/** Protobuf messages as JSON for scripts. */
+/** Formats protobuf messages as JSON. */
 final class Json {
   static final ObjectMapper MAPPER = new ObjectMapper();
 
   private Json() {}
 
   /**
-   * JSON in several lines. Line ends within its texts are escaped already, so that its own can
-   * stay.
+   * Pretty-printed JSON. Line breaks inside strings are already escaped, so the remaining ones are
+   * safe to print.
    */
   record Document(String text) {}
 
@@ -24,7 +24,7 @@ final class Json {
     try {
       return new Document(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a JSON tree can be written", e);
+      throw new IllegalStateException("cannot serialize a JSON tree", e);
     }
   }
 

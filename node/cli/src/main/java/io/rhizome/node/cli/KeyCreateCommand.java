@@ -35,35 +35,35 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome key create NAME}: a new key, which is shown this once. */
+/** {@code rhizome key create NAME}: creates an API key and prints it once. */
 @Command(
     name = "create",
-    description = "Make an API key and print it, this once: policy keeps only a hash of it.")
+    description = "Create an API key and print it once. Policy stores only its hash.")
 final class KeyCreateCommand implements Callable<Integer> {
   private static final String DEFAULT_TENANT = "default";
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "NAME", description = "What to call it.")
+  @Parameters(paramLabel = "NAME", description = "The key's name.")
   String name = "";
 
   @Option(
       names = "--tenant",
       paramLabel = "T",
-      description = "Whose it is (default: the tenant 'default', which is made if need be).")
+      description = "The key's tenant (default: 'default', which is created if necessary).")
   @Nullable String tenant;
 
   @Option(
       names = "--role",
       paramLabel = "ROLE",
-      description = "client (predictions) or viewer (looks only); default client.")
+      description = "client (inference) or viewer (read-only) (default: client).")
   Role role = Role.CLIENT;
 
   @Option(
       names = "--origin",
       paramLabel = "REGION",
-      description = "Where its requests come from (default: the region of the node they enter by).")
+      description = "The origin region of the key's requests (default: the entry node's region).")
   String origin = "";
 
   @Option(
@@ -76,7 +76,7 @@ final class KeyCreateCommand implements Callable<Integer> {
       names = "--certificate",
       paramLabel = "FILE",
       description =
-          "Let its holder prove this certificate's key by TLS (gRPC), in place of a secret.")
+          "Authenticate with this TLS client certificate's key (gRPC) instead of a secret.")
   @Nullable Path certificate;
 
   @Override
@@ -145,12 +145,13 @@ final class KeyCreateCommand implements Callable<Integer> {
     }
     out.println(text.text());
     PrintWriter err = spec.commandLine().getErr();
-    err.println("keep it: it is not shown again. Its id, for `rhizome key delete`: " + text.id());
+    err.println(
+        "save the key: it is not shown again. Its id, for `rhizome key delete`: " + text.id());
     List<NodeInfo> nodes = view.nodes();
     for (NodeInfo info : nodes) {
       if (info.getSelf()) {
-        err.println("its holder types:");
-        err.println("  " + use(text, view.address(info), model(nodes)));
+        err.println("example use:");
+        err.println("  " + exampleCommand(text, view.address(info), model(nodes)));
       }
     }
   }
@@ -163,9 +164,9 @@ final class KeyCreateCommand implements Callable<Integer> {
         .orElse("MODEL");
   }
 
-  /** A command for the key's holder, on any machine. */
-  private String use(KeyText text, NodeAddress node, String model) {
-    // Standard error that is no terminal may end in a log: no place for the secret.
+  /** Returns an example command that uses the key from any machine. */
+  private String exampleCommand(KeyText text, NodeAddress node, String model) {
+    // Redirected standard error may end up in a log, so omit the secret.
     String key = Boolean.getBoolean("rhizome.terminal") ? text.text() : "KEY";
     String command = role == Role.VIEWER ? "nodes" : "infer " + model + " --input FILE";
     return "RHIZOME_API_KEY=%s rhizome %s --node %s".formatted(key, command, node);

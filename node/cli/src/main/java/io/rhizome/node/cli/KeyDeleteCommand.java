@@ -10,8 +10,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome key delete ID}: a key that opens nothing any more. */
-@Command(name = "delete", description = "Delete an API key: it opens nothing from then on.")
+/** {@code rhizome key delete ID}: deletes an API key. */
+@Command(name = "delete", description = "Delete an API key. Nodes stop accepting it.")
 final class KeyDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

@@ -14,8 +14,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome key list}: which API keys there are. */
-@Command(name = "list", description = "Show which API keys there are.")
+/** {@code rhizome key list}: lists API keys. */
+@Command(name = "list", description = "List API keys.")
 final class KeyListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

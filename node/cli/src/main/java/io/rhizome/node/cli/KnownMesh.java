@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files by which a client recognises nodes. Nothing is read before it is needed.
+ * The trust anchors with which a client verifies nodes. Files are read lazily.
  *
- * @param authority certificates that vouch for hosts' names; null for none
- * @param roster the first nodes, with their keys; null for none
- * @param node the key that another node told of, in place of those in the roster; null for none
+ * @param authority the CA certificates, or null
+ * @param roster the founding nodes and their keys, or null
+ * @param node a key reported by another node, used instead of the roster, or null
  */
 record KnownMesh(@Nullable Path authority, @Nullable Path roster, @Nullable NodeId node) {
   static final KnownMesh NOTHING = new KnownMesh(null, null, null);
@@ -34,7 +34,7 @@ record KnownMesh(@Nullable Path authority, @Nullable Path roster, @Nullable Node
     return Files.exists(file) ? file : null;
   }
 
-  /** The same with that authority. */
+  /** Returns a copy with the given CA certificate. */
   KnownMesh with(Path certificate) {
     if (!Files.exists(certificate)) {
       throw new ConfigException("--ca: " + certificate + ": no such file");
@@ -42,7 +42,7 @@ record KnownMesh(@Nullable Path authority, @Nullable Path roster, @Nullable Node
     return new KnownMesh(certificate, roster, node);
   }
 
-  /** For a connection to that node alone. */
+  /** Returns a copy that trusts the given key instead of the roster. */
   KnownMesh of(NodeId expected) {
     return new KnownMesh(authority, null, expected);
   }
@@ -51,7 +51,7 @@ record KnownMesh(@Nullable Path authority, @Nullable Path roster, @Nullable Node
     return authority == null && roster == null && node == null;
   }
 
-  /** The keys that are known. */
+  /** Returns the trusted node keys. */
   Set<NodeId> keys() {
     if (roster == null) {
       return node == null ? Set.of() : Set.of(node);

@@ -4,14 +4,18 @@ package io.rhizome.node.cli;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The shortest way from some lines to others, by their longest common subsequence. */
+/** Computes a line diff from the longest common subsequence. */
 final class LineDiff {
-  /* A resource has at most 32 KiB; the table of one with more lines would be too large. */
+  /*
+   * Bounds the quadratic table. Longer inputs are shown as fully replaced.
+   */
   private static final int MAX_LINES = 2_000;
 
   private LineDiff() {}
 
-  /** Every line, after {@code "- "} where it goes, {@code "+ "} where it comes, two spaces else. */
+  /**
+   * Returns all lines, prefixed with {@code "- "} if removed, {@code "+ "} if added, or two spaces.
+   */
   static List<String> of(List<String> from, List<String> to) {
     List<String> lines = new ArrayList<>();
     if (from.size() > MAX_LINES || to.size() > MAX_LINES) {
@@ -35,7 +39,7 @@ final class LineDiff {
     return lines;
   }
 
-  /** How many lines the ends from (i, j) on have in common, in order. */
+  /** Returns the length of the longest common subsequence for each pair of suffixes (i, j). */
   private static int[][] common(List<String> from, List<String> to) {
     int[][] common = new int[from.size() + 1][to.size() + 1];
     for (int i = from.size() - 1; i >= 0; i--) {

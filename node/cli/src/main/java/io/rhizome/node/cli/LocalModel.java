@@ -26,13 +26,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * A model as its user has it on disk.
+ * A model on the user's disk.
  *
- * @param engine the engine that runs it
- * @param files where each of its files lies, by its name in the manifest
- * @param inputs as the file declares them; empty if it does not
- * @param outputs likewise
- * @param repository what else the model's author put beside it
+ * @param engine the engine that runs the model
+ * @param files the path of each file, by its name in the manifest
+ * @param inputs the inputs that the file declares, if any
+ * @param outputs the outputs that the file declares, if any
+ * @param repository the task files next to the model
  */
 record LocalModel(
     String engine,
@@ -50,9 +50,10 @@ record LocalModel(
   private static final List<String> ONNX_FOLDERS = List.of("", ONNX_FOLDER);
 
   /**
-   * Reads what a file, or the folder around it, says of a model.
+   * Reads a model from a file or folder.
    *
-   * @param described whether the user describes inputs and outputs: then the file need not
+   * @param described true if the user declares inputs and outputs, so they are not read from the
+   *     file
    */
   static LocalModel read(Path given, boolean described) throws IOException, ModelException {
     Path file = Files.isDirectory(given) ? onnxIn(given) : given;
@@ -80,20 +81,20 @@ record LocalModel(
     return new LocalModel(ModelFile.ONNX, files, inputs, outputs, repository(file));
   }
 
-  /** The files beside a model or, if it is in the folder for ONNX files, beside that. */
+  /** Finds the task files in the model's folder, or in the parent of an {@code onnx} folder. */
   private static TaskFiles repository(Path file) {
     Path folder = file.toAbsolutePath().resolveSibling("");
     return TaskFiles.in(folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder);
   }
 
-  /** The same model with further files, by their names in the manifest. */
+  /** Returns a copy with additional files, keyed by their names in the manifest. */
   LocalModel with(SortedMap<String, Path> more) {
     SortedMap<String, Path> all = new TreeMap<>(files);
     all.putAll(more);
     return new LocalModel(engine, all, inputs, outputs, repository);
   }
 
-  /** The full-precision file if a folder has several. */
+  /** Finds a folder's ONNX file, preferring the full-precision {@code model.onnx}. */
   private static Path onnxIn(Path folder) throws IOException {
     List<Path> found = new ArrayList<>();
     for (String name : ONNX_FOLDERS) {
@@ -122,7 +123,7 @@ record LocalModel(
     return found.get(0);
   }
 
-  /** The files with their sizes and digests; reads them whole. */
+  /** Reads all files and returns their sizes and digests. */
   List<Manifest.File> describe() throws IOException {
     List<Manifest.File> described = new ArrayList<>();
     for (var entry : files.entrySet()) {

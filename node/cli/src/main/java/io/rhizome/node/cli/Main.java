@@ -65,7 +65,9 @@ public final class Main implements Runnable {
           CompletionCommand.class,
           HelpCommand.class);
 
-  /* Held here, for the logging framework forgets levels of loggers that nobody holds. */
+  /*
+   * A strong reference: java.util.logging loses the level of a garbage-collected logger.
+   */
   private static final Logger GRPC_LOG = Logger.getLogger("io.grpc");
   private static final Logger CHANNEL_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
@@ -89,21 +91,22 @@ public final class Main implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "which command? list them with: rhizome help");
+    throw new ParameterException(
+        spec.commandLine(), "missing command; list commands with: rhizome help");
   }
 
   /** Runs one command and ends the process with its exit status. */
   public static void main(String[] args) {
-    // Commands other than `up` and `join --up` log nothing but warnings; the logger reads this when
-    // it starts.
-    if (!called(args).equals(Optional.of("up")) && !List.of(args).contains("--up")) {
+    // Commands other than `up` and `join --up` log only warnings. Must be set before logging
+    // initialises.
+    if (!commandName(args).equals(Optional.of("up")) && !List.of(args).contains("--up")) {
       System.setProperty("rhizome.log", "warn");
       GRPC_LOG.setLevel(Level.OFF);
     }
-    // It tells of each name that is not found with a stack; who asked for it tells once.
+    // The channel logs a stack trace for every failed DNS lookup; callers report it once.
     CHANNEL_LOG.setLevel(Level.OFF);
-    // By default a name that was not found is not there for ten seconds more: too long for a node
-    // that is back on its network. What looks names up bounds how often it does.
+    // The JVM caches failed DNS lookups for 10 s, too long for a node that regains its network.
+    // Callers limit their own lookup rate.
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -117,7 +120,7 @@ public final class Main implements Runnable {
     Main main = new Main();
     CommandLine commands = new CommandLine(main);
     needed(args).forEach(commands::addSubcommand);
-    // What follows `sim` is the simulator's to read, options too.
+    // The simulator parses everything after `sim`, including options.
     CommandLine sim = commands.getSubcommands().get(SimCommand.NAME);
     if (sim != null) {
       sim.setStopAtPositional(true);
@@ -154,14 +157,14 @@ public final class Main implements Runnable {
     return status;
   }
 
-  private static Optional<String> called(String... args) {
+  private static Optional<String> commandName(String... args) {
     return Stream.of(args).filter(arg -> !arg.startsWith("-")).findFirst();
   }
 
-  /** The command that is called, because to look at all of them takes half a second; else all. */
+  /** Returns only the invoked command if possible, because loading all takes half a second. */
   private static List<Class<?>> needed(String... args) {
     Optional<String> word =
-        called(args)
+        commandName(args)
             .filter(name -> !name.equals(HelpCommand.NAME) && !name.equals(CompletionCommand.NAME));
     List<Class<?>> needed =
         COMMANDS.stream()

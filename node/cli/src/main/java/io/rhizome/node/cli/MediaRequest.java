@@ -14,18 +14,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * A request that brings images or recordings as they are; the node that runs the model decodes
- * them.
- */
+/** Builds requests with encoded images or recordings, which the serving node decodes. */
 final class MediaRequest {
   private MediaRequest() {}
 
   /**
-   * The metadata of the version that files go to: of those loaded, the newest that takes files
-   * where the current one does not.
+   * Returns the metadata of the version to send files to. If the current version accepts no files,
+   * picks the newest loaded version that does.
    *
-   * @param version as the user asked; empty for any
+   * @param version the requested version; empty for any
    */
   static ModelMetadataResponse model(
       GRPCInferenceServiceBlockingStub node, String name, String version) {
@@ -56,7 +53,7 @@ final class MediaRequest {
       throw new ConfigException(
           "model '"
               + model.getName()
-              + "' takes no files as they are: pass a request as FILE.json, or push the model with"
+              + "' does not accept encoded files: pass a request as FILE.json, or push the model with"
               + " --preprocess");
     }
     TensorMetadata input = model.getInputs(0);

@@ -15,18 +15,18 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome model gc}: frees what belongs to no model on a node's disk. */
+/** {@code rhizome model gc}: deletes unreferenced files from a node's model store. */
 @Command(
     name = "gc",
     description = {
-      "Delete from a node's disk what belongs to none of its models.",
+      "Delete files that no model references from a node's model store.",
       "Models are never deleted; see `rhizome model rm`."
     })
 final class ModelGarbageCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();
 
-  @Option(names = "--dry-run", description = "Only tell what would be deleted.")
+  @Option(names = "--dry-run", description = "List the files without deleting them.")
   boolean dryRun;
 
   @Option(names = "--json", description = "Print JSON.")

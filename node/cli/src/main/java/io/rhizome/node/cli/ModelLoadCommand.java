@@ -18,7 +18,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome model load}: makes a node serve a model, fetching it from a holder if need be. */
-@Command(name = "load", description = "Make nodes serve a model; they fetch what they lack.")
+@Command(
+    name = "load",
+    description = "Load a model on nodes, which fetch missing files from their peers.")
 final class ModelLoadCommand implements Callable<Integer> {
   private static final String FETCHING = "FETCHING";
 
@@ -28,14 +30,17 @@ final class ModelLoadCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "Which version (default: newest).")
+  @Option(
+      names = "--version",
+      paramLabel = "N",
+      description = "The model version (default: newest).")
   long version;
 
   @Option(
       names = "--device",
       paramLabel = "DEVICE",
       description = {
-        "auto, cpu or a GPU such as gpu:0; it holds until the model is unloaded (default: the node's",
+        "auto, cpu or a GPU such as gpu:0; applies until the model is unloaded (default: the node's",
         "executor.device)."
       })
   String device = "";

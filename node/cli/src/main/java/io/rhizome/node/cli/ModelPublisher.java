@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** Describes a model, signs that, and gives both to a node: what push and pull have in common. */
+/** Builds and signs a manifest and uploads the model. Shared by push and pull. */
 final class ModelPublisher {
   @Mixin NodesChoice target = new NodesChoice();
   @Mixin StepOptions steps = new StepOptions();
@@ -29,7 +29,7 @@ final class ModelPublisher {
   @Option(
       names = "--model-version",
       paramLabel = "N",
-      description = "Its version counter (default: the newest known there + 1).")
+      description = "The version number (default: the newest known version + 1).")
   long version;
 
   @Option(
@@ -37,7 +37,7 @@ final class ModelPublisher {
       paramLabel = "NAME:TYPE[DIMS]",
       description = {
         "An input, in the model's order, as in pixels:FP32[-1,1,8,8]; repeatable.",
-        "An ONNX file says it by itself."
+        "Optional for ONNX files."
       })
   List<String> inputs = List.of();
 
@@ -46,14 +46,14 @@ final class ModelPublisher {
       paramLabel = "NAME:TYPE[DIMS]",
       description = {
         "An output, in the model's order, as in logits:FP32[-1,10]; repeatable.",
-        "An ONNX file says it by itself."
+        "Optional for ONNX files."
       })
   List<String> outputs = List.of();
 
   @Option(names = "--param", paramLabel = "KEY=VALUE", description = "An engine parameter.")
   Map<String, String> parameters = new TreeMap<>();
 
-  /** True if the user describes inputs and outputs, so that the file need not. */
+  /** Returns true if the options declare both inputs and outputs. */
   boolean describesAll() {
     return !inputs.isEmpty() && !outputs.isEmpty();
   }
@@ -117,7 +117,7 @@ final class ModelPublisher {
         });
   }
 
-  /** The user's description, or the file's if there is none. */
+  /** Returns the tensor specs from the options, or from the file if none are given. */
   private static List<TensorSpec> specs(
       String what, List<String> given, List<TensorSpec> declared) {
     if (given.isEmpty() && declared.isEmpty()) {

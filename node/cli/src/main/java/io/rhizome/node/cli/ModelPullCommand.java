@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "pull",
     description = {
-      "Fetch a model from a Hugging Face repository or a web server, sign it with the operator's key",
-      "and give it to a node. HF_TOKEN opens gated models, HF_ENDPOINT names a mirror."
+      "Download a model from Hugging Face or a web server, sign it and push it to a node.",
+      "Set HF_TOKEN for gated models and HF_ENDPOINT for a mirror."
     })
 final class ModelPullCommand implements Callable<Integer> {
   private static final String HUB_SCHEME = "hf://";
@@ -50,7 +50,7 @@ final class ModelPullCommand implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description = "Which ONNX file of the repository (default: the full-precision one).")
+      description = "The ONNX file in the repository (default: the full-precision one).")
   String file = "";
 
   @Option(
@@ -63,7 +63,9 @@ final class ModelPullCommand implements Callable<Integer> {
       names = "--downloads",
       paramLabel = "DIR",
       defaultValue = "${env:XDG_CACHE_HOME:-${sys:user.home}/.cache}/rhizome/downloads",
-      description = "Keeps files until the node has them, so that an interrupted pull can go on.")
+      description =
+          "Directory for downloads until they are pushed, so that an interrupted pull can "
+              + "resume.")
   Path downloads = Path.of("");
 
   @Override
@@ -93,7 +95,7 @@ final class ModelPullCommand implements Callable<Integer> {
     return status;
   }
 
-  /** The file that runs, those beside it that hold its weights, and those that tell its task. */
+  /** Downloads the model file, its external weights and its task files. */
   private Path fetch(HubClient hub, HubSnapshot snapshot, Path folder)
       throws IOException, ModelException {
     HubFile chosen = snapshot.model(file);
@@ -117,7 +119,7 @@ final class ModelPullCommand implements Callable<Integer> {
   private Checksum checksum() {
     if (sha256.isEmpty()) {
       throw new ConfigException(
-          "pass --sha256 HEX: a model is code, and nothing else tells whose file this is");
+          "pass --sha256 HEX: a model is code, so the download must be verified");
     }
     return Checksum.sha256(sha256);
   }

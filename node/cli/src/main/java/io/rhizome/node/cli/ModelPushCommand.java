@@ -19,10 +19,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome model push}: describes a model, signs that, and gives both to a node. */
+/** {@code rhizome model push}: signs a model's manifest and uploads the model to a node. */
 @Command(
     name = "push",
-    description = "Give a model to a node, signed with the operator's key; it is tried there.")
+    description = "Sign a model with the operator key and upload it to a node, which tests it.")
 final class ModelPushCommand implements Callable<Integer> {
   private static final Set<String> FILE_ENGINES = Set.of(ModelFile.ONNX, ModelFile.PYTORCH);
 
@@ -43,7 +43,7 @@ final class ModelPushCommand implements Callable<Integer> {
 
   @Option(
       names = "--engine",
-      description = "onnx, pytorch, echo or timer (default: what runs the file).")
+      description = "onnx, pytorch, echo or timer (default: detected from the file).")
   @Nullable String engine;
 
   @Override

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome model show}: what a model that a node stores is made of. */
+/** {@code rhizome model show}: prints a stored model's manifest and files. */
 @Command(name = "show", description = "Show a stored model's manifest, files and signer.")
 final class ModelShowCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -31,7 +31,10 @@ final class ModelShowCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "Which version (default: newest).")
+  @Option(
+      names = "--version",
+      paramLabel = "N",
+      description = "The model version (default: newest).")
   long version;
 
   @Option(names = "--json", description = "Print JSON.")

@@ -17,7 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Streams one signed model to a node, no faster than the node takes it. */
+/** Streams a signed model to a node with flow control. */
 final class ModelUpload {
   private static final int CHUNK_BYTES = 256 << 10;
 
@@ -36,7 +36,7 @@ final class ModelUpload {
       throws IOException, StatusException, InterruptedException {
     BlockingClientCall<PushModelRequest, PushModelResponse> call =
         client.proven(operator).pushModel();
-    // False where the node has refused already: read() then throws its reason.
+    // write() returns false if the node closed the call; read() then throws the status.
     boolean open = call.write(PushModelRequest.newBuilder().setManifest(signed(manifest)).build());
     long total = manifest.files().stream().mapToLong(Manifest.File::bytes).sum();
     long sent = 0;

@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome model verify}: has a node read its files through and repair them; exit status 1
- * where any is still damaged.
+ * {@code rhizome model verify}: verifies and repairs a node's model files. Exits 1 if any remains
+ * damaged.
  */
 @Command(
     name = "verify",
@@ -29,10 +29,13 @@ final class ModelVerifyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice target = new NodeChoice();
 
-  @Parameters(arity = "0..1", paramLabel = "MODEL", description = "Which model (default: all).")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "MODEL",
+      description = "The model's name (default: all).")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "Which version (default: all).")
+  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
   long version;
 
   @Option(names = "--json", description = "Print JSON.")

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A command that does something to one or all versions of a model on each chosen node. */
+/** A command that acts on one or all versions of a model on each selected node. */
 abstract class ModelVersionsCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodesChoice target = new NodesChoice();
@@ -19,17 +19,17 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "Which version (default: all).")
+  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
   long version;
 
-  private final String done;
+  private final String resultFormat;
 
-  /** Says {@code done} in words, with the count, the model and the node's address to fill in. */
-  ModelVersionsCommand(String done) {
-    this.done = done;
+  /** Takes the format of the result line, whose arguments are count, model and node address. */
+  ModelVersionsCommand(String resultFormat) {
+    this.resultFormat = resultFormat;
   }
 
-  /** Does it to a version, 0 for all; returns to how many. */
+  /** Acts on one version, or on all if it is 0. Returns the number of versions affected. */
   abstract int apply(AdminServiceBlockingV2Stub node, String model, long version)
       throws StatusException;
 
@@ -42,7 +42,7 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
           int count = apply(client.proven(key), model, version);
           spec.commandLine()
               .getOut()
-              .println(prefix + done.formatted(count, model, client.address()));
+              .println(prefix + resultFormat.formatted(count, model, client.address()));
           return 0;
         });
   }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome model where}: the nodes that hold a model; exit status 1 where there is none. */
-@Command(name = "where", description = "Tell which nodes serve a model or store it.")
+/** {@code rhizome model where}: lists a model's holders. Exits 1 if there are none. */
+@Command(name = "where", description = "List the nodes that serve or store a model.")
 final class ModelWhereCommand implements Callable<Integer> {
   private static final int SHORT_DIGEST = 12;
 
@@ -29,7 +29,7 @@ final class ModelWhereCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "Which version (default: all).")
+  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
   long version;
 
   @Option(names = "--json", description = "Print JSON.")
@@ -62,7 +62,7 @@ final class ModelWhereCommand implements Callable<Integer> {
       return;
     }
     if (places.isEmpty()) {
-      out.println("no node that is known here holds " + model);
+      out.println("no known node holds " + model);
       return;
     }
     Table table = new Table("NODE", "STATUS", "VERSION", "MANIFEST", "STATE", "API");

@@ -26,9 +26,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The files of a new mesh. Its nodes listen on loopback of one machine, each on ports of its own,
- * or each on a host of its own, all on the same ports. On hosts, a node's directory is complete by
- * itself, so that it can be carried there.
+ * Writes the files of a new mesh. Nodes either share one machine's loopback interface with distinct
+ * ports, or run on separate hosts with the same ports. For separate hosts, each node directory is
+ * self-contained.
  */
 final class NewMeshFiles {
   static final String OPERATOR_KEY = "operator.key";
@@ -51,16 +51,16 @@ final class NewMeshFiles {
   private final Ports ports;
 
   /**
-   * The ports of node 1, and how far apart the nodes' are.
+   * The port layout.
    *
-   * @param api gRPC, for clients
-   * @param http HTTP, for clients
-   * @param mesh for peers
-   * @param step from one node's to the next's; 0 where each has a host of its own
+   * @param api the client gRPC port of node 1
+   * @param http the client HTTP port of node 1
+   * @param mesh the mesh port of node 1
+   * @param step the offset between consecutive nodes; 0 for separate hosts
    */
   record Ports(int api, int http, int mesh, int step) {}
 
-  /** On loopback, so many nodes; {@link ConfigException} names what does not fit. */
+  /** Plans a mesh on loopback. Throws {@link ConfigException} for invalid options. */
   static NewMeshFiles onLoopback(Path dir, int nodes, List<String> sites, Ports ports) {
     if (nodes < 1 || nodes > MAX_NODES) {
       throw new ConfigException(
@@ -73,7 +73,7 @@ final class NewMeshFiles {
     return new NewMeshFiles(dir, Collections.nCopies(nodes, LOOPBACK), sites, ports);
   }
 
-  /** On these hosts, one node each; {@link ConfigException} names what does not fit. */
+  /** Plans one node per host. Throws {@link ConfigException} for invalid options. */
   static NewMeshFiles onHosts(
       Path dir, List<String> hosts, List<String> sites, int api, int http, int mesh) {
     for (String host : hosts) {
@@ -102,19 +102,21 @@ final class NewMeshFiles {
     requirePorts("--api-port", ports.api());
     requirePorts("--http-port", ports.http());
     requirePorts("--mesh-port", ports.mesh());
-    if (meet(ports.api(), ports.mesh())
-        || meet(ports.api(), ports.http())
-        || meet(ports.http(), ports.mesh())) {
+    if (collide(ports.api(), ports.mesh())
+        || collide(ports.api(), ports.http())
+        || collide(ports.http(), ports.mesh())) {
       throw new ConfigException(
-          "two nodes' ports would meet; choose --api-port, --http-port, --mesh-port and --port-step"
-              + " apart");
+          "two ports would collide; change --api-port, --http-port, --mesh-port or "
+              + "--port-step");
     }
   }
 
-  private boolean meet(int first, int other) {
-    int apart = Math.abs(first - other);
-    return apart == 0
-        || (ports.step() > 0 && apart % ports.step() == 0 && apart / ports.step() < hosts.size());
+  private boolean collide(int first, int other) {
+    int distance = Math.abs(first - other);
+    return distance == 0
+        || (ports.step() > 0
+            && distance % ports.step() == 0
+            && distance / ports.step() < hosts.size());
   }
 
   private void requirePorts(String option, int first) {
@@ -126,13 +128,13 @@ final class NewMeshFiles {
               + first
               + " with --port-step "
               + ports.step()
-              + " leaves 1 to 65535 within "
+              + " exceeds the port range 1 to 65535 for "
               + hosts.size()
               + " nodes");
     }
   }
 
-  private boolean apart() {
+  private boolean onSeparateHosts() {
     return ports.step() == 0;
   }
 
@@ -149,7 +151,7 @@ final class NewMeshFiles {
         }
       }
     }
-    MeshAuthority authority = apart() ? MeshAuthority.loadOrCreate(dir) : null;
+    MeshAuthority authority = onSeparateHosts() ? MeshAuthority.loadOrCreate(dir) : null;
     List<Roster.Entry> admitted = new ArrayList<>();
     for (int i = 1; i <= hosts.size(); i++) {
       Path home = dir.resolve(nodeName(i));
@@ -166,7 +168,7 @@ final class NewMeshFiles {
     Roster.Entry owner = Roster.Entry.of("operator", operator, new TreeMap<>());
     MeshKey.create(dir.resolve(MESH_KEY));
     new Roster(admitted, List.of(owner)).write(dir.resolve(Roster.FILE));
-    if (apart()) {
+    if (onSeparateHosts()) {
       for (int i = 1; i <= hosts.size(); i++) {
         copyInto(dir.resolve(nodeName(i)));
       }
@@ -175,7 +177,7 @@ final class NewMeshFiles {
 
   private void copyInto(Path home) throws IOException {
     for (String file : List.of(MESH_KEY, Roster.FILE)) {
-      // With attributes: the copy of a secret is as secret.
+      // Copy the attributes to keep the secret's file permissions.
       Files.copy(dir.resolve(file), home.resolve(file), StandardCopyOption.COPY_ATTRIBUTES);
     }
   }
@@ -196,13 +198,13 @@ final class NewMeshFiles {
 
   private String yaml(int index) {
     String host = hosts.get(index - 1);
-    String shared = apart() ? "" : "../";
+    String shared = onSeparateHosts() ? "" : "../";
     return new NodeYaml(
             nodeName(index),
             shared + Roster.FILE,
             shared + MESH_KEY,
-            apart() ? ANY : LOOPBACK,
-            apart() ? host : "",
+            onSeparateHosts() ? ANY : LOOPBACK,
+            onSeparateHosts() ? host : "",
             new NodeYaml.Ports(
                 port(ports.api(), index), port(ports.http(), index), port(ports.mesh(), index)),
             IntStream.rangeClosed(1, Math.min(hosts.size(), MAX_SEEDS))

@@ -7,18 +7,18 @@ import io.rhizome.node.config.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a node's public gRPC port, and its transport. Immutable.
+ * The address and transport of a node's public gRPC port. Immutable.
  *
- * @param endpoint its address
+ * @param endpoint the host and port
  * @param transport the protocol below gRPC
- * @param key the key that must be at the far end of TLS; null where the node may have any that is
- *     known, or a certificate for its host
+ * @param key the pinned server key; null to accept any trusted key or a valid certificate for the
+ *     host
  */
 record NodeAddress(Endpoint endpoint, Transport transport, @Nullable NodeId key) {
-  /** The port that commands use unless told otherwise. */
+  /** The default gRPC port. */
   static final int PORT = 8001;
 
-  /** The port that HTTP clients use unless told otherwise. */
+  /** The default HTTP port. */
   static final int REST_PORT = 8000;
 
   private static final String TLS = "tls://";
@@ -26,17 +26,17 @@ record NodeAddress(Endpoint endpoint, Transport transport, @Nullable NodeId key)
 
   /** The protocol below gRPC. */
   enum Transport {
-    /** TLS, and nothing else will do. */
+    /** TLS only. */
     TLS,
     /** Plain text. */
     PLAIN,
-    /** Either: a probe finds out. */
-    FOUND
+    /** TLS or plain text, detected by {@link PortProbe}. */
+    DETECTED
   }
 
-  /** An address whose port may speak either. */
+  /** Returns an address whose transport is detected when connecting. */
   static NodeAddress of(Endpoint endpoint) {
-    return new NodeAddress(endpoint, Transport.FOUND, null);
+    return new NodeAddress(endpoint, Transport.DETECTED, null);
   }
 
   /** Reads {@code HOST:PORT}, {@code tls://HOST:PORT}, the same with {@code #ID}, or plain://. */
@@ -65,7 +65,7 @@ record NodeAddress(Endpoint endpoint, Transport transport, @Nullable NodeId key)
   @Override
   public String toString() {
     return switch (transport) {
-      case FOUND -> endpoint.toString();
+      case DETECTED -> endpoint.toString();
       case PLAIN -> PLAIN + endpoint;
       case TLS -> TLS + endpoint + (key == null ? "" : "#" + key);
     };

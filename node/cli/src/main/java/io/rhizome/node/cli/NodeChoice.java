@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The node that should act: {@code --node} itself, or another that it knows, by {@code --on}. */
+/** Selects the target node: the one given by {@code --on}, or else {@code --node}. */
 final class NodeChoice {
   private static final int SHORT_LENGTH = 8;
   private static final List<String> UP = List.of("ALIVE", "SUSPECT");
@@ -19,21 +19,23 @@ final class NodeChoice {
   @Option(
       names = "--on",
       paramLabel = "NODE",
-      description = "Act on that node: a name, an id or the start of one (default: --node itself).")
+      description = "The target node: a name, id or id prefix (default: --node).")
   @Nullable String on;
 
-  /** Connects to the node that should act; the caller closes. */
+  /** Connects to the target node. The caller closes the client. */
   NodeClient connect() {
     if (on == null) {
       return node.connect();
     }
-    try (NodeClient door = node.connect()) {
-      List<NodeInfo> known = door.nodes();
+    try (NodeClient entry = node.connect()) {
+      List<NodeInfo> known = entry.nodes();
       return node.connectTo(choose(known, on));
     }
   }
 
-  /** The one node that this text means; {@link ConfigException} lists the choices otherwise. */
+  /**
+   * Resolves a name or id prefix. Throws {@link ConfigException} unless exactly one node matches.
+   */
   static NodeInfo choose(List<NodeInfo> known, String text) {
     List<NodeInfo> named = known.stream().filter(info -> name(info).equals(text)).toList();
     List<NodeInfo> found =
@@ -60,7 +62,7 @@ final class NodeChoice {
     return info.getLabelsOrDefault("name", shortId(info.getNodeId()));
   }
 
-  /** Returns whether a node takes part in the mesh, as far as the one that was asked knows. */
+  /** Returns whether the node is alive or suspected. */
   static boolean isUp(NodeInfo info) {
     return UP.contains(info.getStatus());
   }

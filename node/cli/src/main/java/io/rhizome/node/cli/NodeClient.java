@@ -53,12 +53,11 @@ final class NodeClient implements AutoCloseable {
   private final NodeAddress address;
   private final Credentials credentials;
 
-  /** Null over plain text. */
+  /** Null for a plain-text connection. */
   private final @Nullable NodeTrust trust;
 
   private final ManagedChannel channel;
 
-  /** A connection to that address. */
   NodeClient(NodeAddress address, Credentials credentials) {
     this.address = address;
     this.credentials = credentials;
@@ -73,7 +72,9 @@ final class NodeClient implements AutoCloseable {
                     address.endpoint().host(), address.endpoint().port()))
             .directExecutor()
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .intercept(new SayWhere(), MetadataUtils.newAttachHeadersInterceptor(headers))
+            .intercept(
+                new ConnectionErrorInterceptor(),
+                MetadataUtils.newAttachHeadersInterceptor(headers))
             .build();
   }
 
@@ -84,12 +85,12 @@ final class NodeClient implements AutoCloseable {
     try {
       return builder.sslContext(MeshTls.publicClient(trust, credentials.client()));
     } catch (SSLException e) {
-      throw new IllegalStateException("this machine cannot do TLS 1.3", e);
+      throw new IllegalStateException("this machine does not support TLS 1.3", e);
     }
   }
 
   private boolean speaksTls() {
-    if (address.transport() != NodeAddress.Transport.FOUND) {
+    if (address.transport() != NodeAddress.Transport.DETECTED) {
       return address.transport() == NodeAddress.Transport.TLS;
     }
     boolean tls = PortProbe.speaksTls(address.endpoint());
@@ -98,7 +99,7 @@ final class NodeClient implements AutoCloseable {
         && !credentials.apiKey().isEmpty()
         && !NodeTrust.isLoopback(address.endpoint().host())) {
       throw new ConfigException(
-          "%s does not speak TLS, though %s vouches for the nodes of this mesh: the API key would cross the network in the clear; if that is meant: --node plain://%s"
+          "%s does not speak TLS, though the mesh has the CA %s: the API key would cross the network in the clear; to allow that: --node plain://%s"
               .formatted(address.endpoint(), credentials.known().authority(), address.endpoint()));
     }
     return tls;
@@ -108,18 +109,18 @@ final class NodeClient implements AutoCloseable {
     return address;
   }
 
-  /** The address by which other machines reach this node and recognise it. */
+  /** Returns the node's advertised address, with its key pinned if possible. */
   NodeAddress address(NodeInfo self) {
     Endpoint endpoint = Endpoint.parse(self.getApiAddress());
     if (trust == null) {
       return NodeAddress.of(endpoint);
     }
-    // A certificate of the operator's own has another key.
+    // An operator-supplied certificate does not carry the node's key.
     NodeId id = NodeId.parse(self.getNodeId());
     return new NodeAddress(endpoint, NodeAddress.Transport.TLS, trust.saw(id) ? id : null);
   }
 
-  /** For one call that only reads: it ends within seconds. */
+  /** Returns a stub for one read-only call, with a short deadline. */
   AdminServiceGrpc.AdminServiceBlockingStub admin() {
     return asOperator(reading());
   }
@@ -129,7 +130,7 @@ final class NodeClient implements AutoCloseable {
     return admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList();
   }
 
-  /** Proves the call as well, if there is an operator's key. */
+  /** Adds an operator proof if an operator key is configured. */
   private <S extends AbstractStub<S>> S asOperator(S stub) {
     Path operator = credentials.operator();
     if (operator == null) {
@@ -147,27 +148,27 @@ final class NodeClient implements AutoCloseable {
         .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** For the one call that comes next. */
+  /** Fetches a challenge and returns a proof for a single call. */
   private OperatorProof proof(Identity by) {
     return new OperatorProof(by, reading().challenge(ChallengeRequest.getDefaultInstance()));
   }
 
-  /** For a health check: it ends within a moment. */
+  /** Returns a health stub with a short deadline. */
   HealthGrpc.HealthBlockingStub health() {
     return HealthGrpc.newBlockingStub(channel).withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** For inference; the caller sets the deadline. */
+  /** Returns an inference stub. The caller sets the deadline. */
   GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub inference() {
     return GRPCInferenceServiceGrpc.newBlockingStub(channel);
   }
 
-  /** For one call that changes something; ends when the node ends it. */
+  /** Returns a stub for one call with an operator proof and no deadline. */
   AdminServiceGrpc.AdminServiceBlockingV2Stub proven(Identity by) {
     return AdminServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
 
-  /** A stub for one call that attaches or detaches an engine; ends when the node ends it. */
+  /** Returns an engine stub for one call with an operator proof and no deadline. */
   EngineServiceGrpc.EngineServiceBlockingV2Stub engines(Identity by) {
     return EngineServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
@@ -180,29 +181,29 @@ final class NodeClient implements AutoCloseable {
         .listEngines(ListEnginesRequest.getDefaultInstance());
   }
 
-  /** For one call about how policy stands. */
+  /** Returns a stub for one policy status call. */
   PolicyServiceGrpc.PolicyServiceBlockingStub policyStatus() {
     return asOperator(policy());
   }
 
-  /** For proposals, which prove themselves: they end within seconds. */
+  /** Returns a stub with a short deadline for proposals, which carry their own signatures. */
   PolicyServiceGrpc.PolicyServiceBlockingStub policy() {
     return PolicyServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** For one call that reads all of policy. */
+  /** Returns a policy stub for one call with an operator proof. */
   PolicyServiceGrpc.PolicyServiceBlockingStub provenPolicy(Identity by) {
     return policy().withInterceptors(proof(by));
   }
 
-  /** For one call about jobs that ends within seconds. */
+  /** Returns a job stub with a short deadline. */
   JobServiceGrpc.JobServiceBlockingStub jobs() {
     return JobServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** For jobs that are sent, watched or read: ends when the node ends it. */
+  /** Returns a stub for streaming job calls, without a deadline. */
   JobServiceGrpc.JobServiceBlockingV2Stub jobStreams() {
     return JobServiceGrpc.newBlockingV2Stub(channel);
   }
@@ -212,8 +213,8 @@ final class NodeClient implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  /** Turns a failure to connect into a line that names the node and the cure. */
-  private final class SayWhere implements ClientInterceptor {
+  /** Adds the node's address and a remedy to connection errors. */
+  private final class ConnectionErrorInterceptor implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
@@ -243,7 +244,7 @@ final class NodeClient implements AutoCloseable {
       String description = String.valueOf(status.getDescription());
       if (untrusted != null || description.contains("invalid content-type")) {
         return status.withDescription(
-            "%s is the REST port; commands use %d, or what api.port says there"
+            "%s is the REST port; commands use %d, or the node's api.port"
                 .formatted(address.endpoint(), NodeAddress.PORT));
       }
       if (status.getCode() == Status.Code.UNAVAILABLE && cause != null) {

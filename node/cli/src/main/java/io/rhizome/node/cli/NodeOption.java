@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The node to ask, the caller's credentials, and the files that vouch for the node. */
+/** Options for connecting to a node: address, credentials and trust anchors. */
 final class NodeOption {
   private static final String LOCAL = "127.0.0.1:" + NodeAddress.PORT;
 
@@ -40,8 +40,8 @@ final class NodeOption {
       paramLabel = "FILE",
       defaultValue = "${env:RHIZOME_CA:-}",
       description =
-          "Certificates that vouch for nodes, as PEM (RHIZOME_CA; default ca.pem beside the"
-              + " operator's key).")
+          "CA certificates for verifying nodes, as PEM (RHIZOME_CA; default ca.pem next to "
+              + "the operator key).")
   String ca = "";
 
   @Option(
@@ -49,8 +49,8 @@ final class NodeOption {
       paramLabel = "KEY",
       defaultValue = "${env:RHIZOME_API_KEY:-}",
       description =
-          "An API key, where the node asks for one (RHIZOME_API_KEY). Other users of this machine"
-              + " see it in the list of processes: prefer the variable, or --api-key-file.")
+          "The API key, if the node requires one (RHIZOME_API_KEY). Visible in the process "
+              + "list: prefer the variable or --api-key-file.")
   String apiKey = "";
 
   @Option(
@@ -62,10 +62,12 @@ final class NodeOption {
   @Option(
       names = "--client-key",
       paramLabel = "FILE",
-      description = "A key file to prove by TLS, in place of an API key's secret.")
+      description = "A private key for TLS client authentication, instead of an API key.")
   @Nullable Path clientKey;
 
-  /** Connects; the caller closes. No call is made yet, but to find the node of a name. */
+  /**
+   * Connects to the node. Makes a call only to resolve a node name. The caller closes the client.
+   */
   NodeClient connect() {
     Credentials credentials = credentials();
     return address.contains(":")
@@ -73,10 +75,10 @@ final class NodeOption {
         : connectByName(credentials);
   }
 
-  /** A node's name, as another node knows it, or else a host's. */
+  /** Resolves the option as a node name, falling back to a host name. */
   private NodeClient connectByName(Credentials credentials) {
     String reason;
-    try (NodeClient client = new NodeClient(door(), credentials)) {
+    try (NodeClient client = new NodeClient(entryAddress(), credentials)) {
       List<NodeInfo> nodes = client.nodes();
       for (NodeInfo info : nodes) {
         if (NodeChoice.name(info).equals(address)) {
@@ -100,19 +102,22 @@ final class NodeOption {
     return new NodeClient(NodeAddress.of(new Endpoint(address, NodeAddress.PORT)), credentials);
   }
 
-  /** The node that knows the others: the usual one where this option names another. */
-  private NodeAddress door() {
+  /**
+   * Returns the first node to contact: {@code --node} if it is an address, otherwise the default.
+   */
+  private NodeAddress entryAddress() {
     String usual = System.getenv().getOrDefault("RHIZOME_NODE", LOCAL);
     return NodeAddress.parse(address.contains(":") ? address : usual.contains(":") ? usual : LOCAL);
   }
 
-  /** Connects to another node that this one told of, as it does to this one. */
+  /** Connects to a peer with the same credentials, expecting its key. */
   NodeClient connectTo(NodeInfo peer) {
     return connectTo(peer, credentials());
   }
 
   private NodeClient connectTo(NodeInfo peer, Credentials credentials) {
-    Transport transport = door().transport() == Transport.TLS ? Transport.TLS : Transport.FOUND;
+    Transport transport =
+        entryAddress().transport() == Transport.TLS ? Transport.TLS : Transport.DETECTED;
     return new NodeClient(
         new NodeAddress(Endpoint.parse(peer.getApiAddress()), transport, null),
         credentials.expecting(NodeId.parse(peer.getNodeId())));

@@ -24,17 +24,16 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises a node at a public port: by its key, or by a certificate that a known authority issued
- * for the host. If the address says which key to expect, only that one will do.
+ * Verifies a node's public port by its key, or by a certificate that a trusted CA issued for the
+ * host. If the address pins a key, only that key is accepted.
  *
- * <p>Where no file says anything of the mesh, a node on this machine's loopback is believed, as it
- * is over plain text.
+ * <p>Without trust anchors, any node on loopback is accepted, as it would be over plain text.
  */
 final class NodeTrust extends X509ExtendedTrustManager {
   private final NodeAddress address;
   private final KnownMesh known;
   private final Set<NodeId> keys;
-  private volatile @Nullable NodeId shown;
+  private volatile @Nullable NodeId presentedKey;
 
   NodeTrust(NodeAddress address, KnownMesh known) {
     this.address = address;
@@ -42,22 +41,22 @@ final class NodeTrust extends X509ExtendedTrustManager {
     this.keys = known.keys();
   }
 
-  /** Returns whether only this machine can be at the far end. */
+  /** Returns whether the host is {@code localhost} or a loopback address literal. */
   static boolean isLoopback(String host) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
   }
 
-  /** Returns whether the far end proved that key at the last connection. */
+  /** Returns whether the server presented this key in the last handshake. */
   boolean saw(NodeId key) {
-    NodeId last = shown;
+    NodeId last = presentedKey;
     return last != null && last.equals(key);
   }
 
   private void check(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
     NodeId key = NodeId.ofPublicKey(chain[0].getPublicKey().getEncoded());
-    shown = key;
+    presentedKey = key;
     NodeId expected = address.key();
     if (expected == null ? keys.contains(key) : expected.equals(key)) {
       return;
@@ -78,20 +77,20 @@ final class NodeTrust extends X509ExtendedTrustManager {
     String pinned = "--node tls://" + address.endpoint() + "#" + key;
     throw new CertificateException(
         chain[0].getSubjectAlternativeNames() == null
-            ? "%s shows a bare key, as the port for other nodes does; commands use %d. If it is a node of an earlier release, check that %s is the id in its log, and connect with: %s"
+            ? "%s presents a certificate without host names, as the mesh port does; commands use %d. If it is a node of an earlier release, check that %s is the id in its log, and connect with: %s"
                 .formatted(address.endpoint(), NodeAddress.PORT, key, pinned)
-            : "%s speaks TLS, and nothing here vouches for it%s; name the mesh's certificate authority with --ca ca.pem, or check that %s is the id in the node's log, and connect with: %s"
+            : "%s presents an untrusted certificate%s; name the mesh's certificate authority with --ca ca.pem, or check that %s is the id in the node's log, and connect with: %s"
                 .formatted(address.endpoint(), why, key, pinned));
   }
 
-  /** The reason why an authority does not vouch for the host; null if it does. */
+  /** Returns the reason why the chain fails validation against the CA, or null if it is valid. */
   private static @Nullable String refusal(
       @Nullable Path authority, X509Certificate[] chain, String authType, SSLEngine engine) {
     try {
       authority(authority).checkServerTrusted(chain, authType, engine);
       return null;
     } catch (CertificateException e) {
-      // Only an unknown issuer has a cause, which says nothing to people.
+      // Only an unknown issuer has a cause, and its message does not help users.
       return e.getCause() == null ? ": " + e.getMessage() : "";
     }
   }
@@ -107,7 +106,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
           return found;
         }
       }
-      throw new IllegalStateException("every JDK checks X.509 certificates");
+      throw new IllegalStateException("this JDK has no X.509 trust manager");
     } catch (GeneralSecurityException | IOException e) {
       throw new ConfigException("--ca: %s: %s".formatted(file, e.getMessage()), e);
     }
@@ -134,7 +133,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType) {
-    throw new IllegalStateException("a connection says to which host it goes");
+    throw new IllegalStateException("host verification requires an SSLEngine");
   }
 
   @Override
@@ -144,7 +143,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType) {
-    throw new IllegalStateException("commands have no clients");
+    throw new IllegalStateException("this trust manager verifies servers only");
   }
 
   @Override

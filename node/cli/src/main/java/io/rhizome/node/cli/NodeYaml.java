@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The configuration that a new node begins with.
+ * The initial configuration of a new node.
  *
- * @param name what people call it
- * @param roster a path, for one of the first nodes; empty for one that joins
- * @param meshKey likewise
- * @param bind the address that it listens on
- * @param advertise the host that others are told; empty where that is {@code bind}
+ * @param name the node's name
+ * @param roster the roster's path; empty for a node that joins with a token
+ * @param meshKey the mesh key's path; empty for a node that joins with a token
+ * @param bind the listen address
+ * @param advertise the advertised host; empty to use {@code bind}
  * @param seeds mesh addresses to join through
  */
 record NodeYaml(
@@ -23,7 +23,7 @@ record NodeYaml(
     String advertise,
     Ports ports,
     List<Endpoint> seeds) {
-  /** Its ports: gRPC and HTTP for clients, and the mesh's. */
+  /** The gRPC, HTTP and mesh ports. */
   record Ports(int api, int http, int mesh) {}
 
   private String identity() {
@@ -31,23 +31,23 @@ record NodeYaml(
         ? ""
         : """
           identity:
-            # Who founds the mesh, with which labels: the same file for the first nodes. Policy holds it
-            # from their first start on.
+            # The founding nodes and their labels. All founders need the same file, which is copied
+            # into policy at the first start.
             roster: %s
-            # What seals the mesh's gossip, until policy says otherwise. Secret to others.
+            # The key that encrypts gossip until policy replaces it. Keep it secret.
             meshKey: %s
 
           """
             .formatted(roster, meshKey);
   }
 
-  /** The lines of one port's section that say where it listens and what others are told. */
+  /** Returns the bind, port and advertise lines of a section. */
   private String listen(int port) {
     return String.join(
         "\n",
         "  bind: " + bind,
         "  port: " + port,
-        "  # The host that others are told: as bind says, or the address that the machine has.",
+        "  # The advertised host. Defaults to the bind address, or the machine's address.",
         advertise.isEmpty()
             ? "  # advertise: node.example.org"
             : "  advertise: \"" + advertise + "\"");
@@ -60,32 +60,32 @@ record NodeYaml(
         # (--set mesh.port=7710). Relative paths start at this file.
 
         node:
-          # What people call it.
+          # The node's name.
           name: %s
 
-        # Its directory: identity/, policy/, models/ and a lock lie there. One node each.
+        # The data directory: identity/, policy/, models/ and a lock file. One per node.
         data: .
 
         %smesh:
-          # Where peers reach it: TCP (mutual TLS) and UDP (sealed gossip).
+          # The port for peers: TCP (mutual TLS) and UDP (encrypted gossip).
         %s
 
         api:
-          # Where clients reach it: gRPC. Off loopback it speaks TLS by the node's own key and asks
-          # for API keys; plain text must be asked for:
+          # The gRPC port for clients. Unless bound to loopback, it uses TLS with the node's key
+          # and requires API keys. To turn TLS off:
           # plaintext: true
         %s
-          # Whether any client may load and unload models here, as Triton's do. An operator
-          # always may, with a key: rhizome model load.
+          # Lets any client load and unload models on this node, as in Triton. An operator
+          # can always do so with: rhizome model load.
           # allowModelControl: true
 
         http:
-          # Where clients reach it: REST.
+          # The REST port for clients.
           bind: %s
           port: %d
-          # As for gRPC.
+          # To turn TLS off:
           # plaintext: true
-          # Origins whose pages may call it from a browser; none unless named.
+          # Origins allowed by CORS; none by default.
           # corsOrigins:
           #   - https://app.example.org
 
@@ -98,25 +98,25 @@ record NodeYaml(
         #   rack: r12
 
         executor:
-          # How many requests run at once; 0 means one per core.
+          # The number of concurrent requests; 0 means one per core.
           workers: 0
-          # How many more may wait.
+          # The number of requests that may wait for a worker.
           queue: 256
 
         request:
-          # How long a request may take where the client sets no deadline.
+          # The timeout of requests without a deadline.
           defaultTimeout: 30s
           # The largest request.
           maxBytes: 16MiB
 
-        # Batch jobs of the site. Two more ports, used once there are jobs; unless said otherwise those
+        # Batch jobs of the site. Two more ports, used once there are jobs; by default the two
         # after mesh.port.
         # jobs:
         #   enabled: true
         #   maxBytes: 4GiB
 
         policy:
-          # How long a voter must have been gone until another node gets its vote.
+          # The time after which an unreachable voter is replaced.
           replaceVoterAfter: 60s
         """
         .formatted(

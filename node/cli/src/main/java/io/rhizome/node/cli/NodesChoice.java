@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The nodes that should act: {@code --node} itself, or others that it knows, by {@code --on}. */
+/** Selects the target nodes: those given by {@code --on}, or else {@code --node}. */
 final class NodesChoice {
-  private static final int MOST_AT_ONCE = 16;
+  private static final int MAX_CONCURRENCY = 16;
 
   @Mixin NodeOption node = new NodeOption();
 
@@ -26,24 +26,24 @@ final class NodesChoice {
       names = "--on",
       paramLabel = "NODE[,NODE]",
       description =
-          "Act on those nodes: names, ids, starts of ids, or a label such as site=berlin (default:"
-              + " --node itself).")
+          "The target nodes: names, ids, id prefixes, or a label such as site=berlin "
+              + "(default: --node).")
   @Nullable String on;
 
-  /** Work at one node. */
+  /** An operation on one node. */
   interface Action {
     /**
-     * Does it, and returns the exit status.
+     * Runs the operation and returns the exit status.
      *
-     * @param prefix begins each line that is printed; names the node if there are several
+     * @param prefix the prefix for printed lines; names the node if there are several
      */
     int run(NodeClient client, String prefix) throws Exception;
   }
 
   /**
-   * Acts on all chosen nodes at once; a failure at one does not stop the others.
+   * Runs the action on all targets concurrently. One failure does not stop the others.
    *
-   * @param err tells which of several nodes failed, and why
+   * @param err receives each node's error if there are several targets
    * @return the exit status
    */
   int onEach(PrintWriter err, Action action) throws Exception {
@@ -65,7 +65,7 @@ final class NodesChoice {
     for (NodeInfo info : chosen) {
       calls.add(() -> run(info, err, action));
     }
-    ExecutorService threads = Executors.newFixedThreadPool(Math.min(calls.size(), MOST_AT_ONCE));
+    ExecutorService threads = Executors.newFixedThreadPool(Math.min(calls.size(), MAX_CONCURRENCY));
     try {
       int status = 0;
       for (Future<Integer> each : threads.invokeAll(calls)) {
@@ -88,7 +88,7 @@ final class NodesChoice {
   }
 
   /**
-   * The nodes that a text means, each once; {@link ConfigException} names a part that fits none.
+   * Resolves a selector to distinct nodes. Throws {@link ConfigException} if a part matches none.
    */
   static List<NodeInfo> choose(List<NodeInfo> known, String text) {
     if (known.stream().anyMatch(info -> NodeChoice.name(info).equals(text))) {

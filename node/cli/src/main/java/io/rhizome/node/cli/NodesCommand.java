@@ -22,11 +22,11 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome nodes}: the mesh as one node sees it. */
 @Command(
     name = "nodes",
-    description = "List the mesh as one node sees it.",
+    description = "List the members of the mesh as one node sees them.",
     footer = {
-      "RTT is the round trip from that node. LOAD is requests in flight, of those that run at",
-      "once; WAIT how long a new request would wait there; RUN how long one typically runs.",
-      "GPUS shows how busy each GPU is, and its memory."
+      "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
+      "WAIT: expected queue delay. RUN: typical service time.",
+      "GPUS: utilisation and memory of each GPU."
     })
 final class NodesCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -78,7 +78,7 @@ final class NodesCommand implements Callable<Integer> {
     }
   }
 
-  /** A row of the table, with a last column but one if {@code gpus} is not null. */
+  /** Builds a row, with {@code gpus} as the second to last cell unless it is null. */
   private static String[] cells(@Nullable String gpus, List<String> others) {
     List<String> cells = new ArrayList<>(others);
     if (gpus != null) {

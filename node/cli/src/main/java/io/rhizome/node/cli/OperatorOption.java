@@ -9,16 +9,16 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** With whose key to prove a call. */
+/** The option that selects the operator key. */
 final class OperatorOption {
-  private static final Path USUAL = Path.of("operator.key");
+  private static final Path DEFAULT_FILE = Path.of("operator.key");
 
   @Option(
       names = "--operator-key",
       paramLabel = "FILE",
       description =
-          "The operator's key (RHIZOME_OPERATOR_KEY; default ./operator.key). Changing something"
-              + " takes one; for reading it serves in place of an API key.")
+          "The operator key (RHIZOME_OPERATOR_KEY; default ./operator.key). Required for "
+              + "changes; replaces an API key for reads.")
   @Nullable Path given;
 
   /** The file, which may be absent. */
@@ -27,7 +27,7 @@ final class OperatorOption {
       return given;
     }
     String variable = System.getenv("RHIZOME_OPERATOR_KEY");
-    return variable == null || variable.isEmpty() ? USUAL : Path.of(variable);
+    return variable == null || variable.isEmpty() ? DEFAULT_FILE : Path.of(variable);
   }
 
   Identity load() throws IOException {
@@ -44,7 +44,10 @@ final class OperatorOption {
     return Identity.load(file);
   }
 
-  /** For calls that need no operator: null if nobody named a file and the usual one is no help. */
+  /**
+   * Returns the key file for calls that do not require it. Returns null if the option is absent and
+   * the default file is unreadable.
+   */
   @Nullable Path fileIfThere() {
     return given == null && !Files.isReadable(file()) ? null : file();
   }

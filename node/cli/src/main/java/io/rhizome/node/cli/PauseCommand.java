@@ -9,13 +9,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome pause}: leaves a machine to its owner. */
+/** {@code rhizome pause}: stops a node from running new requests. */
 @Command(
     name = "pause",
     description = {
-      "Give a node no new requests, until `rhizome resume` or its next start.",
-      "Requests that run go on. The node stays in the mesh, and clients can still ask it: others"
-          + " answer."
+      "Stop running new requests on a node, until `rhizome resume` or a restart.",
+      "Running requests finish. The node stays in the mesh and forwards its clients' " + "requests."
     })
 class PauseCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -10,10 +10,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * One document beside what policy has.
+ * A resource document compared with the current policy.
  *
- * @param document as written
- * @param old as it is in policy
+ * @param document the desired resource
+ * @param old the current resource, if it exists
  */
 record PlannedChange(ResourceDocument document, Optional<Resource> old) {
   /** The effect of applying the document. */
@@ -27,7 +27,7 @@ record PlannedChange(ResourceDocument document, Optional<Resource> old) {
     }
   }
 
-  /** Compares; {@link ConfigException} where the document was written upon another version. */
+  /** Compares a document with policy. Throws {@link ConfigException} on a version conflict. */
   static PlannedChange of(ResourceDocument document, PolicyView policy) {
     Optional<Resource> old = policy.find(document.key());
     long found = policy.version(document.key());

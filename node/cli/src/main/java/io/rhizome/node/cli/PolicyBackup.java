@@ -16,9 +16,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * All of a mesh's policy but its secrets, in one file: a line that names the format, the mesh's id,
- * the image as {@link PolicyCodec} writes it, and the SHA-256 of all that. The same policy makes
- * the same bytes.
+ * A backup of a mesh's policy, without secrets. The file holds a format line, the mesh id, the
+ * image encoded by {@link PolicyCodec}, and a SHA-256 of the preceding bytes. Encoding is
+ * deterministic.
  */
 record PolicyBackup(String mesh, PolicyImage image) {
   private static final byte[] FORMAT =
@@ -45,7 +45,7 @@ record PolicyBackup(String mesh, PolicyImage image) {
     DurableFiles.replace(file.toAbsolutePath(), encode());
   }
 
-  /** Reads a file; {@link ConfigException} where it is none, or not whole. */
+  /** Reads a backup. Throws {@link ConfigException} if the file is damaged or not a backup. */
   static PolicyBackup read(Path file) throws IOException {
     if (Files.size(file) > MAX_FILE_BYTES) {
       throw new ConfigException(file + ": too large for a backup of policy");
@@ -53,12 +53,11 @@ record PolicyBackup(String mesh, PolicyImage image) {
     byte[] all = Files.readAllBytes(file);
     if (all.length < FORMAT.length + DIGEST_BYTES
         || !Arrays.equals(FORMAT, 0, FORMAT.length, all, 0, FORMAT.length)) {
-      throw new ConfigException(file + ": no backup of policy; `rhizome policy backup` writes one");
+      throw new ConfigException(file + ": not a policy backup; `rhizome policy backup` writes one");
     }
     int end = all.length - DIGEST_BYTES;
     if (!Arrays.equals(sha256(Arrays.copyOf(all, end)), Arrays.copyOfRange(all, end, all.length))) {
-      throw new ConfigException(
-          file + ": damaged: its SHA-256 is not the one at its end; use another copy of it");
+      throw new ConfigException(file + ": damaged: SHA-256 mismatch; use another copy");
     }
     try {
       ByteBuffer in = ByteBuffer.wrap(all, FORMAT.length, end - FORMAT.length);

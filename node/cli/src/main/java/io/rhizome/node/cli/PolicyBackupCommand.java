@@ -18,22 +18,21 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     description =
-        "Write the policy that a node has into a file: every resource and the remembered changes, but"
-            + " no secrets.")
+        "Write a node's policy to a file: all resources and their history, but no secrets.")
 final class PolicyBackupCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "FILE", description = "Where to write it.")
+  @Parameters(paramLabel = "FILE", description = "The output file.")
   Path file = Path.of("");
 
-  @Option(names = "--overwrite", description = "Replace the file if it is there.")
+  @Option(names = "--overwrite", description = "Replace the file if it exists.")
   boolean overwrite;
 
   @Override
   public Integer call() throws IOException {
     if (!overwrite && Files.exists(file)) {
-      throw new ConfigException(file + ": is there already; --overwrite replaces it");
+      throw new ConfigException(file + ": already exists; --overwrite replaces it");
     }
     try (PolicyView view = policy.open()) {
       PolicyBackup backup = new PolicyBackup(view.mesh(), view.image());
@@ -60,7 +59,7 @@ final class PolicyBackupCommand implements Callable<Integer> {
       return;
     }
     out.println(
-        "%s: policy version %d of mesh %s, %d resources, %d remembered changes, %d bytes"
+        "%s: policy version %d of mesh %s, %d resources, %d history records, %d bytes"
             .formatted(
                 file,
                 view.snapshot().version(),

@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Changes of policy, one a line: which version, when, by whom, what.
+ * Prints policy changes, one per line, with version, time and author.
  *
  * @param records the commits, oldest first
- * @param shown which of their changes count
- * @param names names for ids
+ * @param shown selects the changes to print
+ * @param names resolves ids to names
  */
 record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, PolicyNames names) {
   PolicyLines {
     records = List.copyOf(records);
   }
 
-  /** A leader's wall clock, to the second. */
+  /** Formats a commit's timestamp, taken from the leader's clock, to the second. */
   static String when(long stampMillis) {
     return Instant.ofEpochMilli(stampMillis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
@@ -38,7 +38,7 @@ record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, PolicyNa
     Table table = new Table("VERSION", "WHEN", "BY", "WHAT");
     for (PolicyRecord record : records) {
       if (record.beginsEpoch()) {
-        row(table, record, "recover: the voters before were lost, and one node went on alone");
+        row(table, record, "recover: the quorum was lost, and one node became the only voter");
       }
       record.changes().stream()
           .filter(shown)
@@ -78,7 +78,7 @@ record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, PolicyNa
     return root;
   }
 
-  /** The resource, and what people want to know of it. */
+  /** Returns the resource's name, with details for API keys and revocations. */
   private String subject(Change change) {
     String text = names.text(change.key());
     String body = change.body();

@@ -24,14 +24,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Names of nodes, operators and API keys, which policy lists by their ids. */
+/** Maps between the ids of nodes, operators and API keys in policy and their names. */
 final class PolicyNames {
-  /** As many characters of an id as {@code rhizome nodes} shows. */
+  /** The minimum length of an id prefix, as {@code rhizome nodes} prints it. */
   private static final int SHORTEST_ID = 8;
 
   private final PolicyView view;
 
-  /** All names that a key has had, the newest first, also of keys that were deleted. */
+  /** Every name that each resource has had, newest first. Includes deleted resources. */
   private final SortedMap<ResourceKey, Deque<String>> names = new TreeMap<>();
 
   PolicyNames(PolicyView view) {
@@ -43,7 +43,7 @@ final class PolicyNames {
         .resources()
         .values()
         .forEach(each -> add(each.key(), nameIn(each.key(), each.body())));
-    // The name in a node's settings may be another than the one that it was admitted with.
+    // A node's configured name may differ from the name it was admitted with.
     for (NodeInfo node : view.nodes()) {
       add(AdmissionKind.NODE.key(node.getNodeId()), node.getLabelsOrDefault("name", ""));
     }
@@ -55,7 +55,7 @@ final class PolicyNames {
     }
   }
 
-  /** The name that a body gives to its id; empty if it gives none. */
+  /** Returns the name in a resource body, or an empty string. */
   private static String nameIn(ResourceKey key, @Nullable String body) {
     if (body == null) {
       return "";
@@ -80,7 +80,7 @@ final class PolicyNames {
     return known == null ? key.name() : known.getFirst();
   }
 
-  /** {@code KIND/NAME} in place of a node's or an operator's id; other ids are short. */
+  /** Returns {@code KIND/NAME}, replacing the long id of a node or operator by its name. */
   String text(ResourceKey key) {
     return AdmissionKind.of(key.kind()).isPresent() ? key.kind() + "/" + name(key) : key.toString();
   }
@@ -100,8 +100,7 @@ final class PolicyNames {
   }
 
   /**
-   * The resource that {@code KIND/NAME} means, where NAME is a name, an id or the start of one. It
-   * need not exist.
+   * Resolves {@code KIND/NAME}, where NAME is a name, id or id prefix. The resource need not exist.
    */
   ResourceKey find(String text) {
     int slash = text.indexOf('/');
@@ -113,12 +112,13 @@ final class PolicyNames {
     return find(kind, name).orElseGet(() -> new ResourceKey(kind, name));
   }
 
-  /** The key of that name, id or start of an id; empty if none has it. */
+  /** Resolves a name, id or id prefix. Returns empty if nothing matches. */
   Optional<ResourceKey> find(String kind, String text) {
     List<ResourceKey> ever =
         names.entrySet().stream()
             .filter(each -> each.getKey().kind().equals(kind))
-            .filter(each -> each.getValue().contains(text) || isStart(text, each.getKey().name()))
+            .filter(
+                each -> each.getValue().contains(text) || isIdPrefix(text, each.getKey().name()))
             .map(Map.Entry::getKey)
             .toList();
     List<ResourceKey> now = ever.stream().filter(key -> view.find(key).isPresent()).toList();
@@ -159,7 +159,7 @@ final class PolicyNames {
                                     .toList()))));
   }
 
-  private static boolean isStart(String text, String id) {
+  private static boolean isIdPrefix(String text, String id) {
     return text.length() >= SHORTEST_ID && id.startsWith(text);
   }
 

@@ -7,7 +7,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The mesh whose policy to read or change, the key for that, and the form of the output. */
+/** Options shared by policy commands: node, operator key and output format. */
 final class PolicyOption {
   @Spec(Spec.Target.MIXEE)
   CommandSpec spec = CommandSpec.create();

@@ -20,13 +20,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome policy recover}: one node goes on alone. */
+/** {@code rhizome policy recover}: starts a new epoch with one node as the only voter. */
 @Command(
     name = "recover",
     description =
-        "When a majority of the voters is lost for good: let one node go on alone with the policy that"
-            + " it has. The old voters count no more, even if they come back; what only they knew is"
-            + " lost.")
+        "Recover from the permanent loss of a majority of voters. One node becomes the only"
+            + " voter, with its copy of policy. The old voters are ignored even if they return, "
+            + "and changes that only they had are lost.")
 final class PolicyRecoverCommand implements Callable<Integer> {
   private static final long LIMIT_SECONDS = 90;
 
@@ -37,12 +37,12 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       names = "--from",
       required = true,
       paramLabel = "NODE",
-      description = "Who goes on: a name, an id or the start of one, see: rhizome policy status.")
+      description = "The new voter's name, id or id prefix; see: rhizome policy status.")
   String from = "";
 
   @Option(
       names = "--lose-newer",
-      description = "Do it though another node that answers has a newer version.")
+      description = "Recover even if another reachable node has a newer policy version.")
   boolean loseNewer;
 
   @Option(names = "--json", description = "Print JSON.")
@@ -111,8 +111,8 @@ final class PolicyRecoverCommand implements Callable<Integer> {
                   .put("version", version)));
       return;
     }
-    out.println("node " + name + " goes on alone in epoch " + epoch);
+    out.println("node " + name + " is the only voter in epoch " + epoch);
     out.println("policy version " + version);
-    out.println("others follow it from now on, and get votes as they are seen to stay");
+    out.println("other nodes now follow it, and are promoted to voters once they are stable");
   }
 }

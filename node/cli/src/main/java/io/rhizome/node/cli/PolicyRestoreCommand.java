@@ -16,12 +16,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome policy restore}: makes policy what a backup says. */
+/** {@code rhizome policy restore}: restores policy from a backup. */
 @Command(
     name = "restore",
     description =
-        "Write a backup into a running mesh, in commits of at most 64 resources each. Interrupted, it"
-            + " can be run again. Versions and history are the running mesh's own.")
+        "Restore a backup into a running mesh, in commits of up to 64 resources. Safe to "
+            + "rerun if interrupted. The mesh keeps its own versions and history.")
 final class PolicyRestoreCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -31,13 +31,13 @@ final class PolicyRestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--replace",
-      description = "Change and delete what policy has now where the backup says otherwise.")
+      description = "Allow changing and deleting resources to match the backup.")
   boolean replace;
 
-  @Option(names = "--other-mesh", description = "Though the backup is of another mesh.")
+  @Option(names = "--other-mesh", description = "Allow a backup from another mesh.")
   boolean otherMesh;
 
-  @Option(names = "--dry-run", description = "Say what would change; change nothing.")
+  @Option(names = "--dry-run", description = "Show the changes without applying them.")
   boolean dryRun;
 
   @Override
@@ -47,7 +47,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
       boolean sameMesh = backup.mesh().equals(view.mesh());
       if (!sameMesh && !otherMesh) {
         throw new ConfigException(
-            "%s is of mesh %s, and this is mesh %s: pass --other-mesh if that is meant"
+            "%s is from mesh %s, but this is mesh %s: pass --other-mesh to restore it anyway"
                 .formatted(file, backup.mesh(), view.mesh()));
       }
       RestorePlan plan = RestorePlan.of(backup.image().snapshot(), view.snapshot(), sameMesh);

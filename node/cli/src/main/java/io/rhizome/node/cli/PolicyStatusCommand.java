@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome policy status}: who votes, who leads, and how far each node is. */
+/** {@code rhizome policy status}: shows the voters, the leader and each node's lag. */
 @Command(
     name = "status",
     description = "Show voters, leader, term, and each node's version and lag.")

@@ -15,11 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * How every node stands with policy.
+ * The policy status of every node.
  *
- * @param here what the node that was asked first answered
- * @param nodes all that it knows
- * @param answers by node id; nodes that did not answer are left out
+ * @param here the status of the node contacted first
+ * @param nodes the nodes known to that node
+ * @param answers the statuses by node id, without nodes that did not respond
  */
 record PolicyStatuses(
     PolicyStatusResponse here,
@@ -27,7 +27,7 @@ record PolicyStatuses(
     SortedMap<String, PolicyStatusResponse> answers) {
   private static final long PEER_SECONDS = 3;
 
-  /** Asks the node, then every other that it knows. */
+  /** Queries the connected node, then each of its peers. */
   static PolicyStatuses ask(NodeOption node, NodeClient client) {
     PolicyStatusResponse here =
         client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
@@ -52,22 +52,22 @@ record PolicyStatuses(
               .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
               .policyStatus(PolicyStatusRequest.getDefaultInstance()));
     } catch (StatusRuntimeException e) {
-      // Whoever looks sees that it did not answer.
+      // A missing entry is reported as "no answer".
       answers.remove(info.getNodeId());
     }
   }
 
-  /** The newest policy version that any of them has. */
+  /** Returns the highest policy version reported. */
   long newest() {
     return answers.values().stream().mapToLong(PolicyStatusResponse::getVersion).max().orElse(0);
   }
 
-  /** The newest epoch that any of them knows. */
+  /** Returns the highest epoch reported. */
   long epoch() {
     return answers.values().stream().mapToLong(PolicyStatusResponse::getEpoch).max().orElse(0);
   }
 
-  /** What a node is called; its short id where that is not known. */
+  /** Returns a node's name, or its short id if the name is unknown. */
   String name(String nodeId) {
     return nodes.stream()
         .filter(info -> info.getNodeId().equals(nodeId))
@@ -76,7 +76,7 @@ record PolicyStatuses(
         .orElse(NodeChoice.shortId(nodeId));
   }
 
-  /** What is wrong, and what helps, where those that vote and answer are no majority. */
+  /** Returns a diagnosis and remedy if no majority of the voters responded. */
   Optional<String> trouble() {
     List<String> voters = here.getVotersList();
     List<String> missing = voters.stream().filter(id -> !answers.containsKey(id)).toList();
@@ -86,8 +86,8 @@ record PolicyStatuses(
     if (voters.size() - missing.size() > voters.size() / 2) {
       return Optional.empty();
     }
-    // Of those with the newest version a voter: its log may hold more than it knows to be
-    // committed.
+    // Among nodes with the newest version, prefer a voter: its log may hold entries beyond its
+    // commit index.
     String from =
         answers.entrySet().stream()
             .max(

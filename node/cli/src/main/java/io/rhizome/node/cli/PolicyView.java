@@ -28,7 +28,7 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 
-/** The mesh's policy as one node had it, and changes to that, signed by an operator. */
+/** A snapshot of policy read from one node. Proposes operator-signed changes based on it. */
 final class PolicyView implements AutoCloseable {
   private final NodeClient client;
   private final Identity operator;
@@ -69,7 +69,7 @@ final class PolicyView implements AutoCloseable {
     }
   }
 
-  /** The id of the mesh whose policy it is. */
+  /** Returns the mesh id. */
   String mesh() {
     return mesh;
   }
@@ -86,12 +86,12 @@ final class PolicyView implements AutoCloseable {
     return snapshot().get(key.kind(), key.name());
   }
 
-  /** The resource's version as read, {@link Change#ABSENT} where it does not exist. */
+  /** Returns the resource's version, or {@link Change#ABSENT} if it does not exist. */
   long version(ResourceKey key) {
     return find(key).map(Resource::version).orElse(Change.ABSENT);
   }
 
-  /** The nodes that the asked one knows, and what they hold; empty where it does not say. */
+  /** Returns the known nodes and their models, or an empty list if the call fails. */
   List<NodeInfo> nodes() {
     try {
       return client
@@ -103,15 +103,15 @@ final class PolicyView implements AutoCloseable {
     }
   }
 
-  /** As {@link NodeClient#address(NodeInfo)}, of the asked node. */
+  /** See {@link NodeClient#address(NodeInfo)}. */
   NodeAddress address(NodeInfo self) {
     return client.address(self);
   }
 
   /**
-   * Commits all of these or none, upon what was read.
+   * Commits the changes atomically, based on this snapshot.
    *
-   * @return the policy version that they made
+   * @return the resulting policy version
    */
   long propose(List<Change> changes) {
     if (changes.size() > PolicyLimits.MAX_CHANGES) {

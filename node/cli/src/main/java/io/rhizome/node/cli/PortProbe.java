@@ -8,7 +8,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** Finds out whether a port speaks TLS, where its address does not say. */
+/** Detects whether a port uses TLS, for addresses without a scheme. */
 final class PortProbe {
   private static final int CONNECT_MILLIS = 3_000;
   private static final int ANSWER_MILLIS = 3_000;
@@ -19,7 +19,10 @@ final class PortProbe {
 
   private PortProbe() {}
 
-  /** Returns whether it does; false also if nobody answers, which the next call explains. */
+  /**
+   * Returns whether the port uses TLS. Returns false if it is unreachable; the next call reports
+   * that.
+   */
   static boolean speaksTls(Endpoint endpoint) {
     try (Socket socket = new Socket()) {
       try {
@@ -29,8 +32,8 @@ final class PortProbe {
       }
       socket.setSoTimeout(ANSWER_MILLIS);
       socket.getOutputStream().write(GREETING);
-      // HTTP/2 answers with a frame whose length begins with 0, HTTP/1.1 with its name. TLS answers
-      // with an alert, or closes.
+      // An HTTP/2 response starts with a zero length byte, HTTP/1.1 with 'H'. A TLS server sends
+      // an alert or closes.
       int first = socket.getInputStream().read();
       return first != 0 && first != 'H';
     } catch (SocketTimeoutException e) {

@@ -30,9 +30,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome prepare}: does once what would slow the first start of a node. It runs a node for
- * a moment in a directory of its own, lets another join it, and has the engines unpack their
- * libraries, while the launcher has the JVM record which classes that uses.
+ * {@code rhizome prepare}: speeds up later starts. Runs a temporary node, joins a second one, and
+ * unpacks the engines' libraries. Meanwhile the JVM records the loaded classes in a class data
+ * sharing archive.
  */
 @Command(
     name = "prepare",
@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
 final class PrepareCommand implements Callable<Integer> {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(5);
 
-  /** Long enough for a small machine that is busy: its first calls compile and unpack much. */
+  /** Allows for a small, busy machine, on which the first calls are slow. */
   private static final Duration CALL_LIMIT = Duration.ofSeconds(60);
 
   private static final long POLL_MILLIS = 20;
@@ -57,7 +57,7 @@ final class PrepareCommand implements Callable<Integer> {
       NewMeshFiles.onLoopback(dir, 1, List.of(), ports).write();
       try (Node node = start(dir.resolve(NewMeshFiles.nodeName(1)))) {
         useHttp(node);
-        letJoin(node, dir);
+        joinSecondNode(node, dir);
         LocalExecutor.prepare();
         node.drain(DRAIN_LIMIT);
       }
@@ -73,8 +73,8 @@ final class PrepareCommand implements Callable<Integer> {
     return Node.start(NodeConfig.load(dir.resolve(NodeConfig.FILE), none, none));
   }
 
-  /** Another node joins, as people let one, and both see each other. */
-  private static void letJoin(Node node, Path dir) throws IOException, InterruptedException {
+  /** Joins a second node through the CLI and waits until it sees the first. */
+  private static void joinSecondNode(Node node, Path dir) throws IOException, InterruptedException {
     String key = dir.resolve(NewMeshFiles.OPERATOR_KEY).toString();
     String address = node.apiEndpoint().toString();
     String token = eventually("token", "create", "--node", address, "--operator-key", key).trim();
@@ -101,7 +101,7 @@ final class PrepareCommand implements Callable<Integer> {
     }
   }
 
-  /** None while the node waits for the mesh's policy. */
+  /** Returns 0 while the node is waiting for policy. */
   private static int countNodes(NodeClient client) {
     try {
       return client.nodes().size();
@@ -113,12 +113,12 @@ final class PrepareCommand implements Callable<Integer> {
     }
   }
 
-  /** A command that may come too early for a mesh that is being founded. */
-  private static String eventually(String... words) throws IOException, InterruptedException {
+  /** Retries a command until it succeeds, because the mesh may still be bootstrapping. */
+  private static String eventually(String... args) throws IOException, InterruptedException {
     long end = System.nanoTime() + CALL_LIMIT.toNanos();
     while (true) {
       try {
-        return command(words);
+        return command(args);
       } catch (IOException e) {
         if (System.nanoTime() - end > 0) {
           throw e;
@@ -128,18 +128,16 @@ final class PrepareCommand implements Callable<Integer> {
     }
   }
 
-  private static String command(String... words) throws IOException {
+  private static String command(String... args) throws IOException {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    if (Main.run(new PrintWriter(out, true), new PrintWriter(err, true), words) != 0) {
-      throw new IOException("rhizome " + words[0] + " failed: " + err);
+    if (Main.run(new PrintWriter(out, true), new PrintWriter(err, true), args) != 0) {
+      throw new IOException("rhizome " + args[0] + " failed: " + err);
     }
     return out.toString();
   }
 
-  /**
-   * A request over REST makes its own way up to the models; that there is none of the name is fine.
-   */
+  /** Loads the classes of the REST path with a request for a missing model. */
   private static void useHttp(Node node) throws IOException, InterruptedException {
     URI infer = URI.create("http://" + node.httpEndpoint() + "/v2/models/none/infer");
     String body =
@@ -159,7 +157,7 @@ final class PrepareCommand implements Callable<Integer> {
     }
   }
 
-  /** Distinct ones: each is held until all are found. */
+  /** Returns distinct free ports, by keeping each bound until all are found. */
   private static List<Integer> freePorts(int count) throws IOException {
     List<ServerSocket> held = new ArrayList<>();
     try {

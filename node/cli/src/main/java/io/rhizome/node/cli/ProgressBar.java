@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import java.io.PrintWriter;
 
-/** One line on standard error that grows, where that is a terminal; else nothing. */
+/** A progress bar on standard error. Prints nothing unless that is a terminal. */
 final class ProgressBar {
   private static final int WIDTH = 40;
 
@@ -20,19 +20,22 @@ final class ProgressBar {
     return new ProgressBar(err, Boolean.getBoolean("rhizome.terminal"));
   }
 
-  /** A bar for work at one node; none if the prefix of printed lines tells several apart. */
+  /**
+   * Returns a bar that is disabled if there is a prefix, because several nodes then share the
+   * output.
+   */
   static ProgressBar on(PrintWriter err, String prefix) {
     return prefix.isEmpty() ? on(err) : new ProgressBar(err, false);
   }
 
-  /** Shows how many bytes are done, and a few words of at most the same length each time. */
-  void show(long done, long total, String words) {
-    draw(done, total, "%d of %d KiB%-16s".formatted(done >> 10, total >> 10, words));
+  /** Shows progress in bytes, followed by a short suffix. */
+  void show(long done, long total, String suffix) {
+    draw(done, total, "%d of %d KiB%-16s".formatted(done >> 10, total >> 10, suffix));
   }
 
-  /** The same for what is counted. */
-  void showCount(long done, long total, String words) {
-    draw(done, total, "%d of %d%-24s".formatted(done, total, words));
+  /** Shows progress in items, followed by a short suffix. */
+  void showCount(long done, long total, String suffix) {
+    draw(done, total, "%d of %d%-24s".formatted(done, total, suffix));
   }
 
   private void draw(long done, long total, String text) {

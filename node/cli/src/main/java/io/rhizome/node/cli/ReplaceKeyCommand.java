@@ -39,13 +39,12 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome replace-key}: a node's own key vouches for the one that replaces it. Each step can
- * be repeated, so the command can be run again after a lost answer or a crash, until it succeeds.
+ * {@code rhizome replace-key}: replaces a node's key with a proposal signed by the old key. Each
+ * step is idempotent, so the command can be rerun after a lost response or a crash.
  */
 @Command(
     name = "replace-key",
-    description =
-        "Replace the key of the node in a directory, which must not run: same name, same labels.")
+    description = "Replace the key of a stopped node. The node keeps its name and labels.")
 final class ReplaceKeyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -58,7 +57,7 @@ final class ReplaceKeyCommand implements Callable<Integer> {
     Path keyFile = dir.resolve("identity").resolve("node.key");
     Path nextFile = dir.resolve("identity").resolve("node.key.next");
     if (!Files.isDirectory(dir)) {
-      throw new ConfigException(dir + " is no node's directory");
+      throw new ConfigException(dir + " is not a node directory");
     }
     DirectoryLock lock = DirectoryLock.acquire(dir);
     try (NodeClient client = node.connect()) {
@@ -71,7 +70,7 @@ final class ReplaceKeyCommand implements Callable<Integer> {
       PolicyStatusResponse status =
           client.policy().policyStatus(PolicyStatusRequest.getDefaultInstance());
       List<NodeId> voters = otherVoters(status, old.nodeId());
-      // Kept from attempt to attempt: once the mesh has taken it there is no way back.
+      // Reused across attempts, because the mesh may already have committed this key.
       Identity next = Identity.loadOrCreate(nextFile);
       long version = status.getVersion();
       if (!known.isNode(next.nodeId())) {
@@ -86,7 +85,7 @@ final class ReplaceKeyCommand implements Callable<Integer> {
                 .getVersion();
         file.save(known.withSuccessor(old.nodeId(), next.publicKey()));
       }
-      follow(dir.resolve("policy"), voters);
+      resetToFollower(dir.resolve("policy"), voters);
       Files.move(nextFile, keyFile, StandardCopyOption.ATOMIC_MOVE);
       CommittedLine.print(
           AdmissionKind.NODE.key(next.nodeId()),
@@ -108,13 +107,13 @@ final class ReplaceKeyCommand implements Callable<Integer> {
             .toList();
     if (voters.isEmpty()) {
       throw new ConfigException(
-          "this node has the only vote on policy; let another node join and get a vote first");
+          "this node is the only voter; let another node join and become a voter first");
     }
     return voters;
   }
 
-  /** Its vote stays with the old key, and is taken away; the new one begins by following. */
-  private static void follow(Path policy, List<NodeId> voters) throws IOException {
+  /** Resets the node to a follower. Voter status belongs to the old key and is removed with it. */
+  private static void resetToFollower(Path policy, List<NodeId> voters) throws IOException {
     FollowerPolicyStore.keep(new PolicyCopyFile(policy.resolve("copy")), voters, PolicyImage.EMPTY);
     VoterDirectory votes = VoterDirectory.in(policy);
     if (votes.exists()) {
@@ -126,7 +125,8 @@ final class ReplaceKeyCommand implements Callable<Integer> {
     Resource resource = known.policy().resources().get(AdmissionKind.NODE.key(old.nodeId()));
     if (resource == null) {
       throw new ConfigException(
-          "node %s is not admitted, as far as is known here".formatted(old.nodeId().shortName()));
+          "node %s is not admitted according to its local copy of policy"
+              .formatted(old.nodeId().shortName()));
     }
     Roster.Entry entry = EntryBody.parse(resource.key(), resource.body());
     return Proposals.sign(
@@ -138,7 +138,9 @@ final class ReplaceKeyCommand implements Callable<Integer> {
         SuccessionRules.changes(entry, resource.version(), next.publicKey()));
   }
 
-  /** Made of the new key, which nobody else knows yet: the same however often it is proposed. */
+  /**
+   * Derives the proposal id from the new, still unpublished key, so that retries use the same id.
+   */
   private static ProposalId idOf(Identity next) {
     ByteBuffer key = ByteBuffer.wrap(next.nodeId().bytes());
     return new ProposalId(key.getLong(), key.getLong());

@@ -13,16 +13,14 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The task of a model, found in the files of its repository.
+ * A model's task, detected from the files of its repository.
  *
- * @param files those that nodes need for it, by their names in the manifest
+ * @param files the files that the task needs, by their names in the manifest
  */
 record RepositoryTask(TaskSpec spec, SortedMap<String, Path> files) {
   /**
-   * Finds the task; tells the user why a model of a repository has none.
-   *
-   * @param inputs the model's own
-   * @param outputs likewise
+   * Detects the task from the files and the model's tensors. Prints the task, or why it is
+   * unsupported.
    */
   static Optional<RepositoryTask> find(
       TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs, PrintWriter err)
@@ -36,7 +34,7 @@ record RepositoryTask(TaskSpec spec, SortedMap<String, Path> files) {
       err.println("task: %s of %s".formatted(spec.name(), spec.inputs()));
       return Optional.of(new RepositoryTask(spec, files.needed(type.get())));
     } catch (IllegalArgumentException e) {
-      err.println("task: none, requests bring tensors: " + e.getMessage());
+      err.println("task: none, requests must send tensors: " + e.getMessage());
       return Optional.empty();
     }
   }

@@ -28,7 +28,7 @@ final class ResourceFiles {
         String before = seen.put(document.key(), document.where());
         if (before != null) {
           throw new ConfigException(
-              document.where() + document.key() + " is declared before, at " + before.strip());
+              document.where() + document.key() + " is already declared at " + before.strip());
         }
         documents.add(document);
       }
@@ -48,7 +48,7 @@ final class ResourceFiles {
     }
   }
 
-  /** Hidden files are those of editors and of macOS, which keeps attributes in them. */
+  /** Excludes hidden files, which editors and macOS create. */
   private static boolean isYaml(Path file) {
     String name = String.valueOf(file.getFileName()).toLowerCase(Locale.ROOT);
     return Files.isRegularFile(file)

@@ -17,25 +17,25 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What makes policy what a backup says.
+ * The changes that restore policy from a backup.
  *
- * <p>What people declare becomes exactly what it was. What is the mesh's own (who belongs to it,
- * and such) is put back where it is missing and was not revoked since, and neither changed nor
- * deleted; of another mesh it is left out. The mesh key and the founding stay as they are.
+ * <p>User-declared resources are restored exactly. Internal resources, such as admissions, are
+ * never changed or deleted. They are recreated only if they are missing, were not revoked since,
+ * and come from the same mesh. The mesh key and the founding record are never restored.
  *
- * @param steps by resource: created, changed or deleted
- * @param same how many are as they were
+ * @param steps the change for each resource
+ * @param same the number of unchanged resources
  */
 record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
-  /** A proposal has room for this much beside its proof and its resources' names. */
+  /** The size budget for a proposal's changes, which leaves space for its proof. */
   private static final int COMMIT_BYTES = 44 << 10;
 
   private static final int NAME_BYTES = 200;
 
   /**
-   * What to do with one resource.
+   * The change to one resource.
    *
-   * @param effect for people
+   * @param effect "created", "changed" or "deleted"
    */
   record Step(String effect, Change change) {}
 
@@ -65,7 +65,7 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
     return new RestorePlan(steps, same);
   }
 
-  /** Whether policy as it is now does not let that back in. */
+  /** Returns whether the current policy forbids recreating the resource. */
   private static boolean barred(Resource old, PolicySnapshot now) {
     Optional<AdmissionKind> kind = AdmissionKind.of(old.key().kind());
     if (kind.isEmpty()) {
@@ -93,12 +93,14 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
     return Kind.of(key.kind()).isPresent();
   }
 
-  /** How many resources that are there now would be lost. */
+  /** Returns the number of existing resources that would be changed or deleted. */
   long replaced() {
     return steps.values().stream().filter(step -> !step.effect().equals("created")).count();
   }
 
-  /** In commits of allowed size; deletions first, so that there is room. */
+  /**
+   * Splits the changes into commits within the size limits. Deletions come first, to free capacity.
+   */
   List<List<Change>> commits() {
     List<Change> ordered = new ArrayList<>();
     steps.values().stream()
@@ -129,7 +131,7 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
     return commits;
   }
 
-  /** How large a commit is, about. */
+  /** Estimates the size of a commit. */
   static long bytes(List<Change> commit) {
     return commit.stream().mapToLong(RestorePlan::size).sum();
   }

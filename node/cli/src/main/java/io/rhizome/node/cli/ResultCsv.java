@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Results of a job as a table for spreadsheets: RFC 4180, one row an item. */
+/** Writes job results as CSV (RFC 4180), one row per item. */
 final class ResultCsv {
   private static final Pattern QUOTED = Pattern.compile("[\",]");
   private static final Pattern NUMBER = Pattern.compile("[+-]?[0-9.]+([eE][+-]?[0-9]+)?");
@@ -46,7 +46,9 @@ final class ResultCsv {
     out.println(List.of(cells).stream().map(ResultCsv::cell).collect(Collectors.joining(",")));
   }
 
-  /** Text that a spreadsheet would run as a formula begins with an apostrophe. */
+  /**
+   * Escapes a cell. Prefixes an apostrophe if a spreadsheet would evaluate the text as a formula.
+   */
   private static String cell(String text) {
     String shown = Printable.escape(text);
     if (FORMULA.matcher(shown).matches() && !NUMBER.matcher(shown).matches()) {

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A directory with a file for each item of a job; those that failed lie in one of their own. */
+/** Writes one file per job item. Failed items go to a subdirectory. */
 final class ResultFiles {
   private final Path good;
   private final Path failed;
   private int goodCount;
   private int failedCount;
 
-  /** Makes the directory where there is none. */
+  /** Creates the directory if necessary. */
   ResultFiles(Path directory) throws IOException {
     this.good = Files.createDirectories(directory);
     this.failed = directory.resolve("failed");
@@ -28,7 +28,7 @@ final class ResultFiles {
       failedCount++;
     } else {
       Files.write(good.resolve(name), line);
-      // It may have failed when results were last written.
+      // The item may have been written as failed before a retry.
       Files.deleteIfExists(failed.resolve(name));
       goodCount++;
     }

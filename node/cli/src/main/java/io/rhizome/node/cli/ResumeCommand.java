@@ -4,7 +4,7 @@ package io.rhizome.node.cli;
 import picocli.CommandLine.Command;
 
 /** {@code rhizome resume}: ends a pause. */
-@Command(name = "resume", description = "Let a paused node have requests again.")
+@Command(name = "resume", description = "Let a paused node run requests again.")
 final class ResumeCommand extends PauseCommand {
   @Override
   boolean paused() {

@@ -20,24 +20,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome revoke}: a key that belonged does not any more, and gossip gets a new key. */
+/** {@code rhizome revoke}: revokes a node's or operator's key and rotates the mesh key. */
 @Command(
     name = "revoke",
-    description = "Shut a node or an operator out for ever. The other nodes get a new mesh key.")
+    description = "Permanently revoke a node or an operator, and rotate the mesh key.")
 final class RevokeCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
   @Parameters(
       paramLabel = "NAME",
-      description =
-          "A node, or with --operator an operator: its name, its id or the start of its id.")
+      description = "The name, id or id prefix of the node or operator.")
   String name = "";
 
-  @Option(names = "--operator", description = "Shut out an operator, not a node.")
+  @Option(names = "--operator", description = "Revoke an operator instead of a node.")
   boolean operator;
 
-  @Option(names = "--reason", defaultValue = "", description = "Why, for: rhizome audit.")
+  @Option(
+      names = "--reason",
+      defaultValue = "",
+      description = "The reason, shown by rhizome audit.")
   String reason = "";
 
   @Override
@@ -60,7 +62,7 @@ final class RevokeCommand implements Callable<Integer> {
       view.find(new ResourceKey(NodeCertificate.KIND, entry.key().name()))
           .ifPresent(issued -> changes.add(Change.delete(issued.key(), issued.version())));
       view.propose(changes);
-      // Only now that it is shut out: else it would be told the new key too.
+      // Rotate after the revocation commits, or the revoked node would receive the new key.
       long version = RotateKeyCommand.rotate(view);
       CommittedLine.print(
           entry.key(),

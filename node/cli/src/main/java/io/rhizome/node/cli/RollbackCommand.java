@@ -14,20 +14,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome rollback}: writes anew what a resource was at an earlier version. */
-@Command(name = "rollback", description = "Make one resource again what it was at a version.")
+/** {@code rhizome rollback}: commits an earlier version of a resource as a new change. */
+@Command(name = "rollback", description = "Roll a resource back to an earlier version.")
 final class RollbackCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "KIND/NAME", description = "Which resource.")
+  @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
   String resource = "";
 
   @Option(
       names = "--to",
       required = true,
       paramLabel = "VERSION",
-      description = "One of its versions, see: rhizome history KIND/NAME.")
+      description = "The version to restore; see: rhizome history KIND/NAME.")
   long to;
 
   @Override
@@ -43,7 +43,7 @@ final class RollbackCommand implements Callable<Integer> {
               .orElseThrow(
                   () ->
                       new ConfigException(
-                          "%s has no version %d that is remembered; see: rhizome history %s"
+                          "%s has no version %d in the retained history; see: rhizome history %s"
                               .formatted(key, to, key)));
       String body = then.body();
       if (body == null) {

@@ -13,8 +13,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome rotate-key}: gossip gets a new key. */
-@Command(name = "rotate-key", description = "Seal gossip with a new mesh key from now on.")
+/** {@code rhizome rotate-key}: rotates the gossip key. */
+@Command(name = "rotate-key", description = "Rotate the mesh key, which encrypts gossip.")
 final class RotateKeyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -33,7 +33,7 @@ final class RotateKeyCommand implements Callable<Integer> {
     }
   }
 
-  /** Makes a new key, whichever was there. */
+  /** Commits a new random mesh key and returns the policy version. */
   static long rotate(PolicyView view) {
     ResourceKey key = AdmissionKind.MESH_KEY.only();
     return view.propose(List.of(Change.put(key, MeshKeyBody.random(), view.version(key))));

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome schema}: what a resource may look like. */
+/** {@code rhizome schema}: prints the JSON Schema of a resource kind. */
 @Command(name = "schema", description = "Print the JSON Schema of a kind of resource.")
 final class SchemaCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -9,10 +9,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome sim}: handed to the simulator, which is no part of a node. */
+/** {@code rhizome sim}: delegates to the simulator, which is looked up at run time. */
 @Command(
     name = SimCommand.NAME,
-    description = "Run a mesh under virtual time; see: rhizome sim run --help")
+    description = "Simulate a mesh in virtual time; see: rhizome sim run --help")
 final class SimCommand implements Callable<Integer> {
   static final String NAME = "sim";
 

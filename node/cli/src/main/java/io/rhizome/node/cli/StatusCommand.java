@@ -14,8 +14,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome status}: how one node is. */
-@Command(name = "status", description = "Show how a node is.")
+/** {@code rhizome status}: prints a node's status. */
+@Command(name = "status", description = "Show a node's load, request counts, memory and warnings.")
 final class StatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();

@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The steps that a node is to run before and after a model. */
+/** Options for a model's preprocessing and postprocessing steps. */
 final class StepOptions {
   @Option(
       names = "--preprocess",
       paramLabel = "STEPS",
       description = {
-        "What makes the input of a PNG or JPEG, as in \"decode(gray) resize(8,8) scale(1/240)\":",
+        "Steps from a PNG or JPEG to the input, as in \"decode(gray) resize(8,8) scale(1/240)\":",
         "decode(gray|rgb) resize(HEIGHT,WIDTH) scale(FACTOR) normalize(MEAN...,STD...)"
             + " layout(CHW|HWC)."
       })
@@ -26,20 +26,20 @@ final class StepOptions {
   @Option(
       names = "--postprocess",
       paramLabel = "STEPS",
-      description = "What makes classes of the first output, as in \"softmax topk(1)\".")
+      description = "Steps from the first output to classes, as in \"softmax topk(1)\".")
   String postprocess = "";
 
   @Option(
       names = "--labels",
       paramLabel = "FILE",
-      description = "The classes' names for topk, one a line, class 0 first.")
+      description = "Class names for topk, one per line, class 0 first.")
   @Nullable Path labels;
 
   List<ProcessingStep> before() {
     return parse("--preprocess", preprocess);
   }
 
-  /** With the labels as arguments of the last step. */
+  /** Returns the postprocessing steps, with the labels appended to the last step's arguments. */
   List<ProcessingStep> after() throws IOException {
     List<ProcessingStep> steps = parse("--postprocess", postprocess);
     if (labels == null) {
@@ -65,7 +65,7 @@ final class StepOptions {
   private static List<String> labels(Path file) throws IOException {
     List<String> names = TextFiles.read(file).stripTrailing().lines().map(String::strip).toList();
     if (names.isEmpty()) {
-      throw new ConfigException(file + ": has no labels; write one for each class, one a line");
+      throw new ConfigException(file + ": has no labels; write one for each class, one per line");
     }
     if (names.contains("")) {
       throw new ConfigException(

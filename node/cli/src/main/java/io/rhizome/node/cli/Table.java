@@ -33,15 +33,15 @@ final class Table {
     rows.forEach(row -> out.println(start(row) + last(row)));
   }
 
-  /** Prints lines of at most 120 characters: a longer last cell goes on below itself. */
+  /** Prints the table, wrapping the last column to fit 120 characters. */
   void printWrapped(PrintWriter out) {
     for (List<String> row : rows) {
       String start = start(row);
       String rest = last(row);
-      int room = Math.max(PAGE_WIDTH - start.length(), PAGE_WIDTH / 4);
-      while (rest.length() > room) {
-        int space = rest.lastIndexOf(' ', room);
-        int end = space <= 0 ? room : space;
+      int lastWidth = Math.max(PAGE_WIDTH - start.length(), PAGE_WIDTH / 4);
+      while (rest.length() > lastWidth) {
+        int space = rest.lastIndexOf(' ', lastWidth);
+        int end = space <= 0 ? lastWidth : space;
         out.println(start + rest.substring(0, end));
         rest = rest.substring(end).stripLeading();
         start = " ".repeat(start.length());

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Fetches the files that say what a model's task is, under their paths in the repository. Files
- * that a converted copy lacks come from the repository that it was made of.
+ * Downloads a model's task files, keeping their repository paths. Files missing from a converted
+ * model are taken from the original repository.
  */
 final class TaskFilesDownload {
   private final HubClient hub;

@@ -8,11 +8,10 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Standard output or standard error of a command. Text from users, other nodes and models stays
- * text: {@code println} prints one line, {@code printf} its arguments, with control characters
- * escaped.
+ * A command's standard output or error. Escapes control characters in {@code println} lines and
+ * {@code printf} arguments, because they may come from users, other nodes or models.
  *
- * <p>{@code print} writes prepared text as it is, such as help with its colours or a YAML document.
+ * <p>{@code print} does not escape. Use it for prepared text, such as coloured help or YAML.
  */
 final class TerminalWriter extends PrintWriter {
   TerminalWriter(Writer out) {

@@ -8,15 +8,18 @@ import io.rhizome.store.Datatype;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** Texts for a model whose task takes such; each option is the input of its name. */
+/** Options for text tasks. Each option fills the input of the same name. */
 final class TextOptions {
   @Option(names = "--text", paramLabel = "TEXT", description = "A text; repeatable.")
   List<String> texts = List.of();
 
-  @Option(names = "--question", paramLabel = "TEXT", description = "What the texts are to answer.")
+  @Option(
+      names = "--question",
+      paramLabel = "TEXT",
+      description = "The question to answer from the texts.")
   List<String> question = List.of();
 
-  @Option(names = "--query", paramLabel = "TEXT", description = "What the texts are ranked by.")
+  @Option(names = "--query", paramLabel = "TEXT", description = "The query to rank the texts by.")
   List<String> query = List.of();
 
   boolean areEmpty() {

@@ -6,6 +6,6 @@ import picocli.CommandLine.Command;
 /** {@code rhizome token ...}: tokens that let new nodes join. */
 @Command(
     name = "token",
-    description = "Make, list and delete tokens that let new nodes join.",
+    description = "Create, list and delete join tokens.",
     subcommands = {TokenCreateCommand.class, TokenListCommand.class, TokenDeleteCommand.class})
 final class TokenCommand extends CommandGroup {}

@@ -30,10 +30,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome token create}: prints what a new node joins with. */
+/** {@code rhizome token create}: creates and prints a join token. */
 @Command(
     name = "create",
-    description = "Make a token, and print it: whoever has it can let a node join.")
+    description = "Create and print a join token. Anyone who has it can add a node.")
 final class TokenCreateCommand implements Callable<Integer> {
   private static final int MAX_SEEDS = 5;
 
@@ -44,22 +44,22 @@ final class TokenCreateCommand implements Callable<Integer> {
       names = "--uses",
       defaultValue = "1",
       paramLabel = "N",
-      description = "How many nodes may join with it (${DEFAULT-VALUE}).")
+      description = "The number of nodes that may join (default: ${DEFAULT-VALUE}).")
   int uses;
 
   @Option(
       names = "--expires",
       defaultValue = "1h",
       paramLabel = "DURATION",
-      description = "How long it serves, such as 30m, 12h, 7d (${DEFAULT-VALUE}).")
+      description = "The token's lifetime, such as 30m, 12h, 7d (default: ${DEFAULT-VALUE}).")
   String expires = "1h";
 
   @Option(
       names = "--label",
       paramLabel = "NAME=VALUE[,VALUE]",
       description =
-          "A label that who joins with it gets: region, security, site or tier. With several values"
-              + " the joiner chooses.")
+          "A label for joining nodes: region, security, site or tier. If several values are "
+              + "given, the node chooses one.")
   Map<String, String> labels = new TreeMap<>();
 
   @Override
@@ -106,16 +106,16 @@ final class TokenCreateCommand implements Callable<Integer> {
                   .put("token", text)));
       return;
     }
-    // The token alone on standard output, so that it can be piped.
+    // Only the token goes to standard output, so that it can be piped.
     spec.commandLine()
         .getErr()
         .println(
-            "token %s lets %d join until %s; on the new machine: rhizome join TOKEN DIR"
+            "token %s admits %d node(s) until %s; on the new machine: rhizome join TOKEN DIR"
                 .formatted(id, uses, until));
     out.println(text);
   }
 
-  /** Nodes that are up, of different sites first. */
+  /** Picks seeds among the live nodes, preferring distinct sites. */
   private static List<JoinSeed> seeds(NodeClient client) {
     List<NodeInfo> usable =
         client.nodes().stream()

@@ -10,13 +10,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome token delete}: nobody joins with it any more. */
-@Command(name = "delete", description = "Delete a token: nobody joins with it any more.")
+/** {@code rhizome token delete}: deletes a join token. */
+@Command(name = "delete", description = "Delete a join token, so that it can no longer be used.")
 final class TokenDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "TOKEN", description = "Its id, see: rhizome token list.")
+  @Parameters(paramLabel = "TOKEN", description = "The token's id; see: rhizome token list.")
   String id = "";
 
   @Override

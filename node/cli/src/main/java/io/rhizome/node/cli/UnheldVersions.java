@@ -9,11 +9,11 @@ import io.rhizome.v1.NodeInfo;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the versions that a {@code Model} gives a name to and that no node has loaded. */
+/** Finds versions that a {@code Model} resource refers to but no node has loaded. */
 final class UnheldVersions {
   private UnheldVersions() {}
 
-  /** A sentence for each, with what to do; empty for documents of other kinds. */
+  /** Returns a warning with a remedy for each such version. Ignores other resource kinds. */
   static List<String> warnings(ResourceDocument document, List<NodeInfo> nodes) {
     List<String> warnings = new ArrayList<>();
     if (!document.key().kind().equals("Model")) {
@@ -44,7 +44,7 @@ final class UnheldVersions {
     try {
       return Json.MAPPER.readTree(document.body());
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("a document that was read has a JSON body", e);
+      throw new IllegalStateException("the body of a parsed document is not JSON", e);
     }
   }
 }

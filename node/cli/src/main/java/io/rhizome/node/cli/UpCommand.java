@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome up}: runs a node in this process until it is told to stop. */
+/** {@code rhizome up}: runs a node in this process until a signal stops it. */
 @Command(name = "up", description = "Run a node in the foreground until SIGTERM or Ctrl-C.")
 final class UpCommand implements Callable<Integer> {
   private static final Logger log = LoggerFactory.getLogger(UpCommand.class);
@@ -37,10 +37,13 @@ final class UpCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "DIR",
-      description = "A directory with rhizome.yaml in it (default: this one).")
+      description = "The directory of rhizome.yaml (default: the current directory).")
   @Nullable Path dir;
 
-  @Option(names = "--config", paramLabel = "FILE", description = "The YAML file itself.")
+  @Option(
+      names = "--config",
+      paramLabel = "FILE",
+      description = "The configuration file, instead of DIR.")
   @Nullable Path config;
 
   @Option(
@@ -78,7 +81,7 @@ final class UpCommand implements Callable<Integer> {
     Node node = Node.start(report.config());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "rhizome-stop"));
     out.println(readyLine(node));
-    // The node's own threads do the work; this one only keeps the process until a signal ends it.
+    // The node runs on its own threads. Block until a signal ends the process.
     new CountDownLatch(1).await();
     return 0;
   }
@@ -122,13 +125,13 @@ final class UpCommand implements Callable<Integer> {
         seconds);
   }
 
-  /** A model that never returns must not keep the process. */
+  /** Halts the process if shutdown hangs, for example in a model call that never returns. */
   private static void haltLater() {
     Thread watchdog =
         new Thread(
             () -> {
               LockSupport.parkNanos(DRAIN_LIMIT.plus(STOP_GRACE).toNanos());
-              log.error("something does not stop; ending the process without it");
+              log.error("shutdown timed out; halting the process");
               Runtime.getRuntime().halt(Main.FAILED);
             },
             "rhizome-watchdog");

@@ -5,11 +5,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /**
- * One command run in this process.
+ * The result of a command run in this process.
  *
- * @param status its exit status
- * @param out what it printed
- * @param err what it complained
+ * @param status the exit status
+ * @param out the standard output
+ * @param err the standard error
  */
 record CliRun(int status, String out, String err) {
   static CliRun of(String... args) {

@@ -26,7 +26,7 @@ class ClientCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
@@ -153,7 +153,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void loadShowsEachStepAsALineOfJsonWhereAsked() {
+  void loadShowsEachStepAsALineOfJsonIfAsked() {
     CliRun run = proven("model", "load", "digits", "--json");
 
     assertThat(run.out().lines())
@@ -164,7 +164,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void loadOfAnUnknownModelSaysWhatTheNodeSaid() {
+  void loadOfAnUnknownModelPrintsTheNodesError() {
     CliRun run = proven("model", "load", "cats");
 
     assertThat(run.status()).isEqualTo(1);
@@ -180,7 +180,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void aKeyThatIsNoOperatorsIsDenied() {
+  void deniesANonOperatorKey() {
     CliRun run =
         run("model", "unload", "digits", "--operator-key", dir.resolve("node.key").toString());
 
@@ -189,7 +189,7 @@ class ClientCommandsTest {
   }
 
   @Test
-  void inferShowsTheAnswerAndWhoGaveIt() throws Exception {
+  void inferShowsTheResponseAndTheServingNode() throws Exception {
     CliRun run = run("infer", "digits", "--input", request("[[0.5, 2.0, 1.0]]"));
 
     assertThat(run.err()).isEmpty();
@@ -243,7 +243,7 @@ class ClientCommandsTest {
         .toString();
   }
 
-  /** The least that passes for a TorchScript archive. */
+  /** Returns a minimal archive that is detected as TorchScript. */
   private static byte[] torchScript(int padding) throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (ZipOutputStream zip = new ZipOutputStream(bytes)) {

@@ -15,7 +15,7 @@ class ConfigCommandsTest {
   @TempDir Path dir;
 
   @Test
-  void checkSaysGoodOfAFileThatIs() throws Exception {
+  void checkAcceptsAValidFile() throws Exception {
     Path node = dir.resolve("mesh/node-1");
     assertThat(CliRun.of("init", "--nodes", "1", dir.resolve("mesh").toString()).status()).isZero();
 
@@ -56,7 +56,7 @@ class ConfigCommandsTest {
   }
 
   @Test
-  void checkOfWhatIsNoYamlNamesThePlace() throws Exception {
+  void checkLocatesAYamlSyntaxError() throws Exception {
     Path file = write("mesh: {port: 1\n");
 
     CliRun run = CliRun.of("config", "check", dir.toString());
@@ -66,7 +66,7 @@ class ConfigCommandsTest {
   }
 
   @Test
-  void withoutAFileTheCureIsSaid() {
+  void aMissingFileIsReportedWithARemedy() {
     assertThat(CliRun.of("config", "show", dir.toString()).err())
         .isEqualTo(
             "rhizome: "
@@ -97,7 +97,7 @@ class ConfigCommandsTest {
   }
 
   @Test
-  void showKeepsTheUserAndPasswordOfACollectorToItself() throws Exception {
+  void showRedactsCollectorCredentials() throws Exception {
     write("telemetry:\n  otlp: http://me:secret@collector:4318\n");
 
     for (String json : List.of("", "--json")) {
@@ -134,7 +134,7 @@ class ConfigCommandsTest {
   }
 
   @Test
-  void showRefusesWhatCannotRun() throws Exception {
+  void showRejectsAnInvalidConfiguration() throws Exception {
     write("mesh: {port: many}\n");
 
     CliRun run = CliRun.of("config", "show", dir.toString(), "--json");

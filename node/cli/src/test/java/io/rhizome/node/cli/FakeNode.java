@@ -88,7 +88,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A node's public port with canned answers behind the real guard. */
+/** A node's public port with canned responses and real authentication. */
 final class FakeNode {
   static final String MESH = "mesh-of-tests";
 
@@ -104,7 +104,6 @@ final class FakeNode {
   private final HealthStatusManager health = new HealthStatusManager();
   private final ShowModelResponse shown;
 
-  /** Jobs of its site. */
   final FakeJobs jobs = new FakeJobs();
 
   FakeNode(Path dir) throws IOException {
@@ -142,7 +141,7 @@ final class FakeNode {
     address = "127.0.0.1:" + server.getPort();
   }
 
-  /** What is due within a second is done at once, and what is due later never. */
+  /** Runs tasks due within a second immediately, and drops all others. */
   private static Cancellable soon(Runnable task, long delayNanos) {
     if (delayNanos <= TimeUnit.SECONDS.toNanos(1)) {
       task.run();
@@ -150,7 +149,7 @@ final class FakeNode {
     return () -> {};
   }
 
-  /** Believes what the operator signed. */
+  /** Accepts a recovery that the operator signed. */
   private CompletionStage<Long> recover(EpochStatement order) {
     if (!roster.verify(
         order.operator(), order.signedBytes().toArray(), order.signature().toArray())) {
@@ -205,7 +204,7 @@ final class FakeNode {
     return ManifestJson.parse(pushed);
   }
 
-  /** From here on it says that it does not serve. */
+  /** Makes health checks report NOT_SERVING. */
   void drain() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
@@ -439,7 +438,7 @@ final class FakeNode {
               .build());
     }
 
-    /** Two classes for each image; the labels tell its index and size. */
+    /** Returns two classes per image, labelled with its index and size. */
     private static ModelInferResponse classified(ModelInferRequest request) {
       var input = request.getInputs(0);
       var output =

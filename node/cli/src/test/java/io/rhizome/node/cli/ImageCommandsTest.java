@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Image models: how they are pushed, and how images are sent to them. */
+/** Tests pushing image models and sending images to them. */
 class ImageCommandsTest {
   private static final byte[] PNG = {(byte) 0x89, 'P', 'N', 'G', 1, 2, 3};
   private static final byte[] JPEG = {(byte) 0xff, (byte) 0xd8, (byte) 0xff, 1, 2};
@@ -28,7 +28,7 @@ class ImageCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
@@ -71,19 +71,19 @@ class ImageCommandsTest {
   void anImageForAModelOfTensorsSaysWhatToDo() throws Exception {
     assertThat(infer("digits", image("a.png", PNG)).err())
         .isEqualTo(
-            "rhizome: model 'digits' takes no files as they are: pass a request as FILE.json, or"
+            "rhizome: model 'digits' does not accept encoded files: pass a request as FILE.json, or"
                 + " push the model with --preprocess\n");
   }
 
   @Test
-  void whatIsNeitherImageNorRequestSaysSo() throws Exception {
+  void rejectsAFileThatIsNeitherImageNorRequest() throws Exception {
     String text = Files.writeString(dir.resolve("a.txt"), "seven").toString();
 
     assertThat(infer("photos", text).err())
         .startsWith("rhizome: " + text + ": ")
         .contains("neither a JSON object nor an image or recording");
     assertThat(infer("photos", text, text).err())
-        .contains("only images and recordings can be several");
+        .contains("can be repeated only for images and recordings");
     assertThat(infer("photos", "none.png").err()).isEqualTo("rhizome: none.png: no such file\n");
   }
 

@@ -77,7 +77,7 @@ class InitCommandTest {
   }
 
   @Test
-  void refusesHostsThatAreNone() {
+  void rejectsInvalidHosts() {
     String dir = parent.resolve("mesh").toString();
 
     assertThat(CliRun.of("init", "--hosts", "a b", dir).err()).contains("'a b'");
@@ -86,7 +86,7 @@ class InitCommandTest {
   }
 
   @Test
-  void givesSitesInTurnAndRegionsOfTheSameNameUnlessTold() throws Exception {
+  void assignsSitesRoundRobinAndDefaultsRegionsToTheSite() throws Exception {
     Path dir = parent.resolve("mesh");
     CliRun.of("init", "--nodes", "3", "--sites", "berlin,boston:us", dir.toString());
     Roster roster = Roster.load(dir.resolve("roster.yaml"));
@@ -108,11 +108,11 @@ class InitCommandTest {
   }
 
   @Test
-  void refusesPortsThatWouldMeetOrEnd() {
+  void rejectsCollidingOrOutOfRangePorts() {
     String dir = parent.resolve("mesh").toString();
 
     assertThat(CliRun.of("init", "--nodes", "3", "--api-port", "7710", dir).err())
-        .contains("would meet");
+        .contains("would collide");
     assertThat(CliRun.of("init", "--nodes", "9", "--api-port", "65500", dir).err())
         .contains("--api-port 65500");
     assertThat(CliRun.of("init", "--nodes", "0", dir).err()).contains("--nodes must be 1 to");

@@ -43,7 +43,7 @@ class JobCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
@@ -172,7 +172,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void submitMakesAnIdAndTellsIt() throws Exception {
+  void submitGeneratesAndPrintsAnId() throws Exception {
     CliRun run = job("submit", "digits", file(ITEM), "--json");
 
     String id = Json.MAPPER.readTree(run.out()).path("id").asText();
@@ -192,7 +192,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void submitGoesOnWhereTheConnectionBroke() throws Exception {
+  void submitResumesAfterABrokenConnection() throws Exception {
     node.jobs.breakAt(2);
 
     CliRun run = job("submit", "digits", file(ITEM.repeat(5)), "--id", "a");
@@ -225,7 +225,7 @@ class JobCommandsTest {
     assertThat(first.getInputs(0).getContents().getBytesContents(0).toByteArray())
         .containsExactly(1);
     assertThat(job("submit", "digits", images.toString()).err())
-        .contains("takes no files as they are");
+        .contains("does not accept encoded files");
     String empty = images.resolve("no-file").toString();
     assertThat(job("submit", "photos", empty).err()).contains(empty + ": has no files");
   }
@@ -252,7 +252,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void anInputShorterThanWhatArrivedIsNotTheSame() throws Exception {
+  void rejectsAnInputShorterThanThePartialUpload() throws Exception {
     String input = file(ITEM.repeat(3) + "{oops\n");
     assertThat(job("submit", "digits", input, "--id", "a").status()).isEqualTo(1);
     int arrived = node.jobs.arrived("a");
@@ -261,12 +261,12 @@ class JobCommandsTest {
 
     assertThat(arrived).isLessThanOrEqualTo(3);
     if (arrived > 1) {
-      assertThat(run.err()).contains("has 1 items, but " + arrived + " are at the node already");
+      assertThat(run.err()).contains("has 1 items, but " + arrived + " are already uploaded");
     }
   }
 
   @Test
-  void whatTheNodeRefusesIsSaidInOneLine() throws Exception {
+  void printsARejectionInOneLine() throws Exception {
     node.jobs.maxItems(1);
     assertThat(job("submit", "digits", file(ITEM + ITEM), "--id", "a"))
         .isEqualTo(new CliRun(1, "", "rhizome: a job has at most 1 items (RESOURCE_EXHAUSTED)\n"));
@@ -298,7 +298,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void watchWaitsForTheEndAndFailsWhereAnItemFailed() throws Exception {
+  void watchWaitsForTheEndAndFailsIfAnItemFailed() throws Exception {
     existing("a", 3);
     AtomicInteger looks = new AtomicInteger();
     node.jobs.onStatus(
@@ -408,7 +408,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void cancelAndRetryTellWhatTheJobIsThen() {
+  void cancelAndRetryPrintTheNewState() {
     existing("a", 2);
     node.jobs.failItem("a", 0, "too dark");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uploads that break. */
+/** Tests interrupted uploads. */
 class JobUploadTest {
   private static final String ITEM =
       "{\"inputs\":[{\"name\":\"x\",\"shape\":[1],\"datatype\":\"FP32\",\"data\":[1]}]}\n";
@@ -46,7 +46,7 @@ class JobUploadTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     client.close();
     node.stop();
   }
@@ -59,7 +59,7 @@ class JobUploadTest {
   }
 
   @Test
-  void itWaitsLongerEachTimeAndGivesUpWhereNothingArrives() throws Exception {
+  void backsOffAndGivesUpWithoutProgress() throws Exception {
     node.jobs.fail(JobException.Code.UNAVAILABLE);
 
     try (JobInput input = stdin(ITEM)) {
@@ -72,7 +72,7 @@ class JobUploadTest {
   }
 
   @Test
-  void itSaysThatTheJobStoreIsStartingAndWaitsForIt() throws Exception {
+  void reportsAndWaitsForAStartingJobStore() throws Exception {
     BackOff backOff = new BackOff(waits::add, new PrintWriter(err));
     Status starting = Status.UNAVAILABLE.withDescription(JobException.STARTING);
 
@@ -84,7 +84,7 @@ class JobUploadTest {
   }
 
   @Test
-  void standardInputGoesOnFromWhatArrived() throws Exception {
+  void resumesAnUploadFromStandardInput() throws Exception {
     node.jobs.breakAt(3);
 
     try (JobInput input = stdin(ITEM.repeat(6))) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** API keys, from their making to their end, against a node that asks for them. */
+/** Tests the life cycle of API keys against a node that requires them. */
 class KeyCommandsTest {
   private static final String KEYS_ONLY =
       "kind: Tenant\nname: acme\nspec: {}\n---\nkind: Mesh\nname: mesh\nspec: {clients: keys}\n";
@@ -29,12 +29,12 @@ class KeyCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
   @Test
-  void aViewersKeyShowsWhatNobodySeesWithoutOne() throws Exception {
+  void aViewerKeyGrantsReadAccess() throws Exception {
     assertThat(run("status").err()).contains("UNAUTHENTICATED").contains("needs an API key");
     assertThat(run("nodes").err()).contains("UNAUTHENTICATED");
     String viewer = create("--role", "viewer");
@@ -53,19 +53,19 @@ class KeyCommandsTest {
     CliRun made = proven("key", "create", "ci");
 
     assertThat(made.out()).startsWith("rzk1.");
-    assertThat(made.err()).contains("its holder types:").doesNotContain(made.out().strip());
+    assertThat(made.err()).contains("example use:").doesNotContain(made.out().strip());
     assertThat(proven("key", "create", "another").status()).isZero();
     assertThat(proven("get", "Tenant").out()).contains("default");
   }
 
   @Test
-  void anOperatorsKeyIsEnoughForLookingAround() {
+  void anOperatorKeyGrantsReadAccess() {
     assertThat(proven("nodes").status()).isZero();
     assertThat(proven("status").status()).isZero();
   }
 
   @Test
-  void aClientsKeyIsNotForLookingAround() {
+  void aClientKeyGrantsNoReadAccess() {
     assertThat(run("status", "--api-key", create()).err())
         .contains("PERMISSION_DENIED")
         .contains("role client is not for status");
@@ -116,7 +116,7 @@ class KeyCommandsTest {
   }
 
   @Test
-  void aDeletedKeyOpensNothing() {
+  void aDeletedKeyIsRejected() {
     String viewer = create("--role", "viewer");
     String id = viewer.substring(5, 21);
 
@@ -127,12 +127,12 @@ class KeyCommandsTest {
   }
 
   @Test
-  void whatDoesNotFitIsSaidWithItsCure() {
+  void reportsInvalidArgumentsWithARemedy() {
     assertThat(proven("key", "create", "x", "--tenant", "nobody").err())
         .contains("no tenant 'nobody' in policy")
         .contains("rhizome apply");
     assertThat(proven("key", "create", "x", "--tenant", "acme", "--expires", "soon").err())
-        .contains("--expires must be such as 12h or 30d");
+        .contains("--expires must be a duration such as 12h or 30d");
     assertThat(proven("key", "create", "not a name", "--tenant", "acme").err())
         .contains("INVALID_ARGUMENT")
         .contains("spec.name");

@@ -25,7 +25,7 @@ class LocalModelTest {
     exports("\"architectures\":[\"%s\"]".formatted(architecture), task);
   }
 
-  /** Optimum knows no rankings. */
+  /** Optimum has no ranking task. */
   @Test
   void exportsARankingAsAClassification() throws Exception {
     exports(

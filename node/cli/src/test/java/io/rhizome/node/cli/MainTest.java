@@ -59,7 +59,7 @@ class MainTest {
   }
 
   @Test
-  void whatFollowsSimIsTheSimulators() {
+  void passesArgumentsAfterSimToTheSimulator() {
     assertThat(CliRun.of("sim", "list").out()).contains("one-way-link");
     assertThat(CliRun.of("sim", "run", "--help").out()).contains("rhizome sim run", "--seeds");
     assertThat(CliRun.of("sim", "run", "nothing.yaml").err())
@@ -69,7 +69,7 @@ class MainTest {
   }
 
   @Test
-  void aNodeThatIsNotThereIsSaidInOneLine() throws Exception {
+  void reportsAnUnreachableNodeInOneLine() throws Exception {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
@@ -136,7 +136,7 @@ class MainTest {
   }
 
   @Test
-  void aPortInUseIsSaidWithTheCure() throws Exception {
+  void reportsAPortInUseWithARemedy() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       var second =
           NettyServerBuilder.forAddress(
@@ -147,7 +147,8 @@ class MainTest {
 
       assertThat(ErrorText.of(failure))
           .contains(":" + taken.getLocalPort())
-          .contains("a port is in use: stop what listens there, or choose others, as in --set");
+          .contains(
+              "a port is in use: stop the process that uses it, or choose other ports, as in --set");
     }
   }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands that look after stored models. */
+/** Tests the commands that manage stored models. */
 class ModelCommandsTest {
   @TempDir Path dir;
   private FakeNode node;
@@ -23,12 +23,12 @@ class ModelCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
   @Test
-  void whereListsTheHoldersAndFailsWhereThereIsNone() throws Exception {
+  void whereListsTheHoldersAndFailsIfThereIsNone() throws Exception {
     CliRun run = run("model", "where", "digits");
     assertThat(run.status()).isZero();
     assertThat(run.out().lines().toList().get(1).split(" +"))
@@ -41,11 +41,11 @@ class ModelCommandsTest {
                 .asText())
         .isEqualTo("node-1");
     assertThat(run("model", "where", "digits", "--version", "3"))
-        .isEqualTo(new CliRun(1, "no node that is known here holds digits\n", ""));
+        .isEqualTo(new CliRun(1, "no known node holds digits\n", ""));
   }
 
   @Test
-  void showTellsWhatAModelIsMadeOfAndWhoSignedIt() throws Exception {
+  void showPrintsManifestAndSigner() throws Exception {
     String signer = Identity.loadOrCreate(dir.resolve("operator.key")).nodeId().toString();
 
     assertThat(run("model", "show", "digits").out())
@@ -61,7 +61,7 @@ class ModelCommandsTest {
   }
 
   @Test
-  void verifyFailsWhereAFileIsStillDamagedAndSaysWhy() throws Exception {
+  void verifyFailsIfAFileIsStillDamagedAndSaysWhy() throws Exception {
     CliRun all = proven("model", "verify");
     assertThat(all.status()).isEqualTo(1);
     assertThat(all.out()).contains("damaged   nobody has it").contains("repaired");
@@ -78,7 +78,7 @@ class ModelCommandsTest {
   }
 
   @Test
-  void gcTellsWhatItDeletesOrWould() throws Exception {
+  void gcListsFilesWithAndWithoutDryRun() throws Exception {
     assertThat(proven("model", "gc", "--dry-run").out())
         .contains("incoming/ab  4096   unfinished")
         .contains("would delete 1 file(s), 4 KiB");

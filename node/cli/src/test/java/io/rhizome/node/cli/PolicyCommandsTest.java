@@ -39,7 +39,7 @@ class PolicyCommandsTest {
   }
 
   @AfterEach
-  void stopIt() throws Exception {
+  void stopTheNode() throws Exception {
     node.stop();
   }
 
@@ -93,12 +93,12 @@ class PolicyCommandsTest {
     CliRun twice = proven("apply", "-f", files.toString());
     assertThat(twice.status()).isEqualTo(1);
     assertThat(twice.err())
-        .contains("b.yml:2: Tenant/acme is declared before")
+        .contains("b.yml:2: Tenant/acme is already declared")
         .contains("a.yaml:1");
   }
 
   @Test
-  void allThatGetPrintsAsYamlIsTakenByApply() throws Exception {
+  void applyAcceptsTheYamlOutputOfGet() throws Exception {
     assertThat(proven("apply", "-f", write("t.yaml", TENANT).toString()).status()).isZero();
     Path all = write("all.yaml", proven("get", "-o", "yaml").out());
 
@@ -106,7 +106,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void whatWasWrittenUponAnotherVersionConflictsClearly() throws Exception {
+  void reportsAVersionConflict() throws Exception {
     Path file = write("t.yaml", TENANT);
     assertThat(proven("apply", "-f", file.toString()).status()).isZero();
     String printed = proven("get", "Tenant/acme", "-o", "yaml").out();
@@ -168,7 +168,7 @@ class PolicyCommandsTest {
     assertThat(proven("get", "Site").status()).isZero();
   }
 
-  /** Lets the key in that file of the test's directory belong to the mesh. */
+  /** Admits the key in the given file of the test directory. */
   private void admit(String name, String keyFile, AdmissionKind kind) throws IOException {
     Identity key = Identity.loadOrCreate(dir.resolve(keyFile));
     NodeOption asked = new NodeOption();
@@ -231,7 +231,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void aBackupPutsPolicyBackWhatItWas() throws Exception {
+  void restoresPolicyFromABackup() throws Exception {
     Path file = dir.resolve("policy.backup");
     Path tenants = write("tenants.yaml", TENANT + "---\n" + TENANT.replace("acme", "beta"));
     assertThat(proven("apply", "-f", tenants.toString()).status()).isZero();
@@ -267,7 +267,7 @@ class PolicyCommandsTest {
     PolicySnapshot tenant = tenantOnly();
     new PolicyBackup("another", new PolicyImage(tenant, List.of())).write(file);
     assertThat(proven("policy", "restore", file.toString()).err())
-        .contains("is of mesh another, and this is mesh " + FakeNode.MESH)
+        .contains("is from mesh another, but this is mesh " + FakeNode.MESH)
         .contains("--other-mesh");
     assertThat(proven("policy", "restore", "--other-mesh", file.toString()).out())
         .contains("Tenant/acme created");
@@ -275,9 +275,10 @@ class PolicyCommandsTest {
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     Files.write(file, bytes);
-    assertThat(proven("policy", "restore", file.toString()).err()).contains("damaged: its SHA-256");
+    assertThat(proven("policy", "restore", file.toString()).err())
+        .contains("damaged: SHA-256 mismatch");
     Files.writeString(file, "kind: Tenant");
-    assertThat(proven("policy", "restore", file.toString()).err()).contains("no backup of policy");
+    assertThat(proven("policy", "restore", file.toString()).err()).contains("not a policy backup");
   }
 
   private static PolicySnapshot tenantOnly() {
@@ -288,7 +289,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void aRestoreIsCommittedInPartsAndLeavesTheMeshsOwnAlone() {
+  void aRestoreIsCommittedInPartsAndKeepsInternalResources() {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
     for (int i = 0; i < 130; i++) {
       ResourceKey key = new ResourceKey("Tenant", "t" + i);
@@ -317,7 +318,7 @@ class PolicyCommandsTest {
         .contains("no node 'node-9' is known here");
 
     assertThat(proven("policy", "recover", "--from", "node-1").out())
-        .contains("node node-1 goes on alone in epoch 1")
+        .contains("node node-1 is the only voter in epoch 1")
         .contains("policy version 1000000");
     assertThat(run("policy", "status").out()).contains("epoch    1, begun by node-1 alone");
     assertThat(proven("policy", "recover", "--from", "node-1", "--json").out())

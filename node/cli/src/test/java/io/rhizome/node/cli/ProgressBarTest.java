@@ -23,7 +23,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void countsWhatHasNoBytes() {
+  void showsProgressInItems() {
     new ProgressBar(new PrintWriter(err), true).showCount(1, 4, ", 1 failed");
 
     assertThat(err.toString())
@@ -31,7 +31,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void showsNothingWhereNobodyLooksOrThereIsNothingToDo() {
+  void showsNothingWithoutATerminalOrWork() {
     new ProgressBar(new PrintWriter(err), false).show(1, 2, "");
     new ProgressBar(new PrintWriter(err), true).show(0, 0, "");
     assertThat(err.toString()).isEmpty();

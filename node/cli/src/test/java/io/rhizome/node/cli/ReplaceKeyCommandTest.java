@@ -34,7 +34,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Node 1 is stopped and gets a new key; node 2 has the vote and goes by the real rules. */
+/**
+ * Node 1 is stopped and gets a new key. Node 2 is the voter and applies the real admission rules.
+ */
 class ReplaceKeyCommandTest {
   @TempDir Path dir;
   private Path node;
@@ -120,7 +122,7 @@ class ReplaceKeyCommandTest {
   }
 
   @Test
-  void itCanBeRunAgainAfterALostAnswer() throws Exception {
+  void canBeRerunAfterALostResponse() throws Exception {
     losesTheAnswer = true;
     assertThat(replace().err()).contains("the answer is lost");
     assertThat(Identity.load(node.resolve("identity/node.key")).nodeId()).isEqualTo(old.nodeId());
@@ -134,7 +136,7 @@ class ReplaceKeyCommandTest {
   }
 
   @Test
-  void itCanBeRunAgainWhereItDiedBeforeTheNewKeyWasInPlace() throws Exception {
+  void canBeRerunAfterACrashBeforeInstallingTheKey() throws Exception {
     Path key = node.resolve("identity/node.key");
     Path copy = Files.copy(key, dir.resolve("old.key"), StandardCopyOption.COPY_ATTRIBUTES);
     assertThat(replace().status()).isZero();

@@ -45,19 +45,19 @@ final class RestorePlanTest {
   }
 
   @Test
-  void whoBelongedIsPutBackWhereItIsMissing() {
+  void restoresAMissingAdmission() {
     assertThat(plan(true).steps()).containsOnlyKeys(node);
     assertThat(plan(false).steps()).isEmpty();
   }
 
   @Test
-  void whoWasRevokedSinceStaysOut() {
+  void doesNotRestoreARevokedNode() {
     put(now, AdmissionKind.REVOKED.key(node.name()), new RevokedBody("node-4", "lost").text());
     assertThat(plan(true).steps()).isEmpty();
   }
 
   @Test
-  void aNameThatAnotherHasNowIsNotGivenTwice() throws Exception {
+  void doesNotRestoreANodeWhoseNameIsTaken() throws Exception {
     Identity other = Identity.loadOrCreate(dir.resolve("other.key"));
     put(
         now,
