@@ -11,7 +11,7 @@ import java.util.List;
 final class BatchRows {
   private BatchRows() {}
 
-  /** The requests' inputs, which have equal shapes but for the first dimension, as those of one. */
+  /** Concatenates the requests' inputs, whose shapes may differ only in the first dimension. */
   static List<Tensor> join(List<List<Tensor>> requests) {
     List<Tensor> joined = new ArrayList<>();
     for (int i = 0; i < requests.get(0).size(); i++) {
@@ -36,8 +36,8 @@ final class BatchRows {
   }
 
   /**
-   * The part of the outputs that belongs to each request; {@code MODEL_FAILED} if an output does
-   * not have a row for each row of the inputs.
+   * Splits the outputs by request. Fails with {@code MODEL_FAILED} unless each output has one row
+   * per input row.
    */
   static List<List<Tensor>> split(List<Tensor> outputs, List<List<Tensor>> requests)
       throws InferenceException {

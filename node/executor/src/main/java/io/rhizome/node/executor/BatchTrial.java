@@ -14,32 +14,32 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Measures the batch size at which a model takes about the least time for each row, with zeros of
- * typical sizes. On the CPU, which others use too, processor time counts: text models save a third
- * of it with 4 to 8 rows, and image models save nothing.
+ * Measures the batch size that roughly minimises a model's time per row, using zero tensors of
+ * typical sizes. On the CPU it measures thread CPU time, because other work shares the cores.
+ * There, text models save a third with 4 to 8 rows, and image models save nothing.
  */
 final class BatchTrial {
-  private static final int MOST_ROWS = 32;
+  private static final int MAX_ROWS = 32;
   private static final long BUDGET_NANOS = 2_000_000_000L;
 
-  /** The quickest of several calls counts: more of them if they are short. */
-  private static final int LEAST_RUNS = 3;
+  /** The fastest of several calls counts. Short calls are repeated more often. */
+  private static final int MIN_RUNS = 3;
 
-  private static final int MOST_RUNS = 20;
-  private static final long LEAST_NANOS = 30_000_000L;
+  private static final int MAX_RUNS = 20;
+  private static final long MIN_TOTAL_NANOS = 30_000_000L;
 
-  /** A larger batch has to save this part of the time; all together they have to save more. */
-  private static final double LEAST_STEP = 0.02;
+  /** The minimum relative saving of each doubling, and of the best size over a single row. */
+  private static final double MIN_STEP_GAIN = 0.02;
 
-  private static final double LEAST_GAIN = 0.1;
+  private static final double MIN_TOTAL_GAIN = 0.1;
 
   /**
-   * A batch may cost so much more than the best if it is smaller: large ones leave no requests that
-   * wait, so that the next one runs alone.
+   * The smallest batch within this factor of the best wins. A large batch empties the queue, so the
+   * next request would run alone.
    */
-  private static final double ENOUGH = 1.05;
+  private static final double TOLERANCE = 1.05;
 
-  /** Sizes for variable dimensions after the first: of images, and of all else, such as tokens. */
+  /** Sizes for variable dimensions after the first: one for images, one for sequences. */
   private static final long IMAGE_SIZE = 224;
 
   private static final int IMAGE_RANK = 4;
@@ -49,9 +49,9 @@ final class BatchTrial {
 
   private BatchTrial() {}
 
-  /** The largest first dimension that pays for calls of that model; 1 where none does. */
+  /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
   static int mostRows(ResidentModel resident) throws InferenceException {
-    if (resident.inline() || !mayShare(resident.manifest())) {
+    if (resident.inline() || !isBatchable(resident.manifest())) {
       return 1;
     }
     long giveUpNanos = System.nanoTime() + BUDGET_NANOS;
@@ -60,29 +60,29 @@ final class BatchTrial {
       double least = alone;
       SortedMap<Integer, Double> nanosByRows = new TreeMap<>();
       nanosByRows.put(1, alone);
-      for (int rows = 2; rows <= MOST_ROWS && System.nanoTime() - giveUpNanos < 0; rows *= 2) {
+      for (int rows = 2; rows <= MAX_ROWS && System.nanoTime() - giveUpNanos < 0; rows *= 2) {
         double nanos = nanosPerRow(resident, rows);
-        if (nanos > least * (1 - LEAST_STEP)) {
+        if (nanos > least * (1 - MIN_STEP_GAIN)) {
           break;
         }
         least = nanos;
         nanosByRows.put(rows, nanos);
       }
-      if (least > alone * (1 - LEAST_GAIN)) {
+      if (least > alone * (1 - MIN_TOTAL_GAIN)) {
         return 1;
       }
-      double enough = least * ENOUGH;
+      double enough = least * TOLERANCE;
       nanosByRows.values().removeIf(nanos -> nanos > enough);
       return nanosByRows.firstKey();
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;
       }
-      return 1; // The model takes no such sizes.
+      return 1; // The model rejects these sizes.
     }
   }
 
-  private static boolean mayShare(Manifest model) {
+  private static boolean isBatchable(Manifest model) {
     return Stream.of(model.inputs(), model.outputs())
             .flatMap(List::stream)
             .allMatch(TensorSpec::hasAnyBatch)
@@ -99,7 +99,7 @@ final class BatchTrial {
     resident.run(zeros, outputs);
     long least = Long.MAX_VALUE;
     long wholeNanos = 0;
-    for (int i = 0; i < LEAST_RUNS || (wholeNanos < LEAST_NANOS && i < MOST_RUNS); i++) {
+    for (int i = 0; i < MIN_RUNS || (wholeNanos < MIN_TOTAL_NANOS && i < MAX_RUNS); i++) {
       long start = nanos(resident);
       resident.run(zeros, outputs);
       long took = nanos(resident) - start;

@@ -35,7 +35,7 @@ public final class ByteStrings {
       } catch (CharacterCodingException e) {
         throw new InferenceException(
             Code.INVALID_ARGUMENT,
-            "input '%s': element %d is not a text in UTF-8".formatted(tensor.name(), texts.size()),
+            "input '%s': element %d is not valid UTF-8".formatted(tensor.name(), texts.size()),
             e);
       }
     }

@@ -22,17 +22,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps or the task that a manifest declares around its model, see {@link
- * Manifest#clientInputs} and {@link Manifest#clientOutputs}. Requests that bring the model's own
- * tensors skip the part before it. Any thread, until closed.
+ * The processing steps or task that a manifest declares; see {@link Manifest#clientInputs} and
+ * {@link Manifest#clientOutputs}. Requests with the model's raw tensors skip preprocessing.
+ * Thread-safe until closed.
  */
 final class DeclaredSteps implements AutoCloseable {
-  /** Texts, images or recordings of a request: each takes memory beside its bytes. */
+  /** The maximum number of texts, images or recordings per request. Each has a memory overhead. */
   private static final int MAX_ELEMENTS = 16_384;
 
   private final Manifest manifest;
   private final @Nullable ModelTask task;
-  private final @Nullable Classifier after;
+  private final @Nullable Classifier classifier;
 
   /** Runs a model on its own tensors. */
   @FunctionalInterface
@@ -40,27 +40,28 @@ final class DeclaredSteps implements AutoCloseable {
     List<Tensor> run(List<Tensor> inputs) throws InferenceException;
   }
 
-  private DeclaredSteps(Manifest manifest, @Nullable ModelTask task, @Nullable Classifier after) {
+  private DeclaredSteps(
+      Manifest manifest, @Nullable ModelTask task, @Nullable Classifier classifier) {
     this.manifest = manifest;
     this.task = task;
-    this.after = after;
+    this.classifier = classifier;
   }
 
   /**
-   * Reads them; blocks. {@code UNLOADABLE} names the step, field or file that is wrong.
+   * Loads the steps. Blocks. Fails with {@code UNLOADABLE}, naming the invalid step, field or file.
    *
-   * @param directory where the manifest's files lie
-   * @param memory what all models of this process decode images in
+   * @param directory the directory of the model's files
+   * @param memory the process-wide budget for decoding images
    */
   static DeclaredSteps of(Manifest manifest, Path directory, ImageMemory memory)
       throws InferenceException {
     try {
-      Classifier after =
+      Classifier classifier =
           manifest.postprocess().isEmpty()
               ? null
               : new Classifier(
                   Postprocess.compile(manifest.postprocess(), manifest.outputs().get(0)));
-      return new DeclaredSteps(manifest, task(manifest, directory, memory), after);
+      return new DeclaredSteps(manifest, task(manifest, directory, memory), classifier);
     } catch (IllegalArgumentException | IOException e) {
       throw new InferenceException(
           Code.UNLOADABLE, "model '" + manifest.name() + "': " + e.getMessage(), e);
@@ -77,10 +78,10 @@ final class DeclaredSteps implements AutoCloseable {
   }
 
   boolean isEmpty() {
-    return task == null && after == null;
+    return task == null && classifier == null;
   }
 
-  /** The inputs that a request must bring, encoded or not as those given. */
+  /** Returns the expected inputs: encoded or raw, depending on those given. */
   List<TensorSpec> inputs(List<Tensor> given) {
     return areEncoded(given) ? manifest.clientInputs() : manifest.inputs();
   }
@@ -92,7 +93,7 @@ final class DeclaredSteps implements AutoCloseable {
         : manifest.clientOutputs();
   }
 
-  /** True unless the request brings the model's own tensors. */
+  /** Returns true unless the request contains the model's raw tensors. */
   private boolean areEncoded(List<Tensor> given) {
     return task != null
         && given.stream()
@@ -104,8 +105,8 @@ final class DeclaredSteps implements AutoCloseable {
   }
 
   /**
-   * Tells which requests may share a call of the model: those of one class, if their shapes allow
-   * it. Empty if each runs alone. Does not check the request.
+   * Returns the request's cost class, or empty if it must run alone. Requests of one class may be
+   * batched if their shapes match. Does not validate the request.
    */
   OptionalLong costClass(List<Tensor> given) {
     if (task == null || !areEncoded(given)) {
@@ -122,15 +123,15 @@ final class DeclaredSteps implements AutoCloseable {
         : OptionalLong.empty();
   }
 
-  /** The smallest encoded inputs that a request may bring, for a trial; empty if none may. */
+  /** Returns minimal encoded inputs for the warm-up, or an empty list if the model accepts none. */
   List<Tensor> example() {
     return task == null ? List.of() : task.example();
   }
 
   /**
-   * Runs a checked request with all that belongs before and after it.
+   * Runs a validated request with preprocessing and postprocessing.
    *
-   * @param wanted names of the wanted outputs; empty for all
+   * @param wanted the names of the requested outputs; empty for all
    */
   List<Tensor> run(List<Tensor> inputs, List<String> wanted, Model model)
       throws InferenceException {
@@ -143,7 +144,7 @@ final class DeclaredSteps implements AutoCloseable {
       if ((elements < 1 && manifest.task() != null) || elements > MAX_ELEMENTS) {
         throw new InferenceException(
             Code.INVALID_ARGUMENT,
-            "input '%s' has %d elements, 1 to %d a request are taken"
+            "input '%s' has %d elements, 1 to %d per request are allowed"
                 .formatted(input.name(), elements, MAX_ELEMENTS));
       }
     }
@@ -155,11 +156,11 @@ final class DeclaredSteps implements AutoCloseable {
   /** Adds the classification to checked outputs, if it is wanted. */
   private List<Tensor> classify(List<Tensor> outputs, List<String> wanted)
       throws InferenceException {
-    if (after == null || !(wanted.isEmpty() || wanted.contains(Manifest.CLASSIFICATION))) {
+    if (classifier == null || !(wanted.isEmpty() || wanted.contains(Manifest.CLASSIFICATION))) {
       return outputs;
     }
     List<Tensor> all = new ArrayList<>(outputs);
-    all.add(after.classify(outputs.get(0)));
+    all.add(classifier.classify(outputs.get(0)));
     return all;
   }
 

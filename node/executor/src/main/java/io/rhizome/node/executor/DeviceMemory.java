@@ -9,14 +9,13 @@ import io.rhizome.store.Manifest;
 import java.util.List;
 
 /**
- * The memory that models take and may take: that of this machine for models on the CPU, else that
- * of their GPU. Any thread.
+ * Reports used and free memory per device: main memory for the CPU, or a GPU's memory. Thread-safe.
  */
 final class DeviceMemory {
-  /** Memory that is left to running requests. */
+  /** Memory reserved for running requests. */
   private static final long RESERVE_BYTES = 64 << 20;
 
-  /** GPU memory that is left to running requests and to CUDA's own code and state. */
+  /** GPU memory reserved for running requests and for CUDA's code and state. */
   static final long GPU_RESERVE_BYTES = 512 << 20;
 
   private final FreeMemory machine = new FreeMemory();
@@ -26,12 +25,12 @@ final class DeviceMemory {
     this.gpus = gpus;
   }
 
-  /** The memory in use, which grows by that of a model while it is loaded, in bytes. */
-  long taken(Device device) {
-    return device.isGpu() ? gpu(gpus.read(), device).usedBytes() : machine.taken();
+  /** Returns the bytes in use on the device. */
+  long usedBytes(Device device) {
+    return device.isGpu() ? gpu(gpus.read(), device).usedBytes() : machine.usedBytes();
   }
 
-  /** The memory that models may still take, in bytes. */
+  /** Returns the bytes available for more models. */
   long free(Device device) {
     if (device.isGpu()) {
       return gpu(gpus.read(), device).freeBytes() - GPU_RESERVE_BYTES;
@@ -41,7 +40,7 @@ final class DeviceMemory {
     return machine.bytes() - (java.maxMemory() - java.totalMemory()) - RESERVE_BYTES;
   }
 
-  /** Refuses a model for which there is no memory, as {@code OUT_OF_MEMORY}. */
+  /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
   void requireFor(Manifest model, Device device) throws InferenceException {
     if (!device.isGpu()) {
       machine.requireFor(model);
@@ -57,7 +56,7 @@ final class DeviceMemory {
     }
   }
 
-  /** A GPU that went away has no memory. */
+  /** Treats a GPU that has disappeared as having no memory. */
   private static Gpu gpu(List<Gpu> gpus, Device device) {
     return device.gpu() < gpus.size() ? gpus.get(device.gpu()) : new Gpu("", "", 0, 0, -1);
   }

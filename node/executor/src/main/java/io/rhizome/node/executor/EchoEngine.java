@@ -37,7 +37,7 @@ final class EchoEngine implements Engine {
       if (in.datatype() != out.datatype() || !in.shape().equals(out.shape())) {
         throw new InferenceException(
             Code.UNLOADABLE,
-            "an echo model's output must be declared as its input is: " + in + " against " + out);
+            "an echo model's output must match its input: " + in + " against " + out);
       }
     }
     return tensors -> echo(outputs, tensors);

@@ -6,42 +6,46 @@ import io.rhizome.store.Manifest;
 import java.nio.file.Path;
 
 /**
- * A way to run models inside this process, one blocking call per request. Engines that stream or
- * live elsewhere implement {@link Executor} themselves instead.
+ * Runs models in this process, with one blocking call per request. Streaming or external engines
+ * implement {@link Executor} instead.
  *
- * <p>Thread rule: {@link #close} is called once, the rest from one thread.
+ * <p>{@link #close} is called once. All other methods are called from a single thread.
  */
 interface Engine extends AutoCloseable {
-  /** The name by which a manifest asks for it. */
+  /** Returns the engine's name in manifests. */
   String name();
 
-  /** Does what is done once per machine, unless it was done; blocks. Fails as {@link #start}. */
+  /**
+   * Performs the one-time setup on this machine, if still needed. Blocks. Fails like {@link
+   * #start}.
+   */
   default void unpack() throws InferenceException {}
 
   /**
-   * Initialises, unless that was done; blocks. Called before each load. Fails with {@code
-   * UNLOADABLE} when the engine cannot run here.
+   * Initialises the engine. Idempotent and blocking; called before each load. Fails with {@code
+   * UNLOADABLE} if the engine cannot run on this machine.
    */
   default void start() throws InferenceException {}
 
   /**
-   * Reads a model; blocks. Fails with {@code UNLOADABLE} or {@code OUT_OF_MEMORY}.
+   * Loads a model. Blocks. Fails with {@code UNLOADABLE} or {@code OUT_OF_MEMORY}.
    *
-   * @param directory where the manifest's files lie, verified
-   * @param device the device that runs it; a GPU only if {@link #gpuObstacle} is empty
+   * @param directory the directory of the model's verified files
+   * @param device the target device; a GPU only if {@link #gpuObstacle} is empty
    */
   LoadedModel load(Manifest manifest, Path directory, Device device) throws InferenceException;
 
   /**
-   * Returns the reason why this engine cannot use GPUs, with the remedy; empty if it can. Reads no
-   * more than files.
+   * Returns the reason why this engine cannot use GPUs, with the remedy; empty if it can. Only
+   * inspects files.
    */
   default String gpuObstacle() {
     return "the engine '" + name() + "' runs on the CPU only";
   }
 
   /**
-   * Whether requests run on the thread that asks. Only for work that costs less than a hand-over.
+   * Returns whether requests run on the calling thread. Only for work cheaper than a thread
+   * handoff.
    */
   default boolean runsInline() {
     return false;

@@ -12,23 +12,23 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Runs models, whatever the engine: in this process, in a child, or in a server beside it.
+ * Runs models on any engine: in this process, a child process or a separate server.
  *
- * <p>Thread rule: every method may be called from any thread and only {@link #close} blocks.
- * Callbacks arrive one at a time per request, on the executor's own threads, or, where a request
- * ends at once (refused, cancelled while queued, too cheap for a hand-over), on the calling thread
- * before its call returns. They must not block. The caller has verified each file's digest and its
- * signer before {@link #load}.
+ * <p>Thread-safe. Only {@link #close} blocks for long. The callbacks of a request are serialized
+ * and must not block. They normally run on the executor's threads. If a request ends immediately
+ * (rejected, cancelled while queued, or run inline), they run on the calling thread before the call
+ * returns.
+ *
+ * <p>The caller must verify file digests and the signer before {@link #load}.
  */
 public interface Executor extends AutoCloseable {
   /**
-   * Loads and warms a model. Completes when requests would run at full speed; fails with {@link
-   * InferenceException} {@code UNLOADABLE}, {@code OUT_OF_MEMORY} or {@code CLOSED}. Loading what
-   * is loaded completes at once.
+   * Loads and warms up a model. Completes when requests would run at full speed, or immediately if
+   * the model is already loaded. Fails with {@link InferenceException} {@code UNLOADABLE}, {@code
+   * OUT_OF_MEMORY} or {@code CLOSED}.
    *
    * @param id the manifest's digest
-   * @param manifest what the model declares
-   * @param directory where its files lie, under the names in the manifest
+   * @param directory the directory of the model's files, named as in the manifest
    * @param device the device that {@link #place} chose
    */
   CompletionStage<Void> load(Digest id, Manifest manifest, Path directory, Device device);
@@ -42,7 +42,7 @@ public interface Executor extends AutoCloseable {
     return new DeviceChoice.Placement(Device.CPU, "");
   }
 
-  /** The GPUs of this machine, in the order of their numbers; some seconds old. */
+  /** Returns this machine's GPUs by index. The figures may be a few seconds old. */
   default List<Gpu> gpus() {
     return List.of();
   }
@@ -53,24 +53,21 @@ public interface Executor extends AutoCloseable {
   }
 
   /**
-   * The memory in bytes that a model needs on a device: as its last load showed, else an estimate.
-   * 0 where models take no memory of this machine.
+   * Returns the bytes that a model needs on a device, measured at its last load or else estimated.
+   * Returns 0 if models use no local memory.
    */
   default long neededMemory(Digest id, Manifest manifest, Device device) {
     return 0;
   }
 
-  /**
-   * The memory in bytes that models may still take on a device, without what running requests may
-   * need.
-   */
+  /** Returns the bytes available for more models, excluding the reserve for running requests. */
   default long freeMemory(Device device) {
     return Long.MAX_VALUE;
   }
 
   /**
-   * Stops accepting requests for a model, lets those that run finish, frees its memory. Unloading
-   * what is not loaded completes at once.
+   * Stops accepting requests for a model, waits for those in flight, and frees its memory.
+   * Completes immediately if the model is not loaded.
    */
   CompletionStage<Void> unload(Digest id);
 
@@ -78,14 +75,14 @@ public interface Executor extends AutoCloseable {
    * Runs one request: {@link Responses#onStarted} if it gets to run, zero or more {@link
    * Responses#onResponse} and then exactly one of {@code onCompleted} and {@code onFailed}.
    *
-   * @return a handle to give up with; queued work is dropped at once, running work when its native
+   * @return a cancellation handle; queued work is dropped at once, running work when its native
    *     call returns
    */
   Cancellable infer(Inference request, Responses responses);
 
   /**
-   * Tells which waiting requests may share a call of their model with this one; empty if it runs
-   * alone. Does not check the request.
+   * Returns the request's batching constraints, or empty if it must run alone. Does not validate
+   * the request.
    */
   default Optional<Batch> batch(Inference request) {
     return Optional.empty();
@@ -101,30 +98,33 @@ public interface Executor extends AutoCloseable {
     return calls.stream().map(call -> infer(call.request(), call.responses())).toList();
   }
 
-  /** A request, and who receives what it produces. */
+  /** A request and its response listener. */
   record Call(Inference request, Responses responses) {}
 
   /**
-   * Terms on which requests share a call.
+   * The constraints for batching a request with others.
    *
-   * @param kind equal for requests that may: of one model, for the same outputs, with equal shapes
-   *     but for the first dimension
+   * @param kind equal for compatible requests: same model, same outputs, and same shapes except for
+   *     the first dimension
    * @param rows the request's first dimension
-   * @param mostRows the largest first dimension that pays for the model on this machine
+   * @param mostRows the largest worthwhile batch size for the model on this machine
    */
   record Batch(Object kind, int rows, int mostRows) {}
 
-  /** Fails what is queued with {@code CLOSED}, lets what runs finish, frees everything. Blocks. */
+  /**
+   * Fails queued requests with {@code CLOSED}, waits for running ones, and frees all models.
+   * Blocks.
+   */
   @Override
   void close();
 
   /**
-   * One request.
+   * An inference request.
    *
    * @param model the manifest digest of a loaded model
-   * @param inputs in any order
-   * @param outputs names of the wanted outputs; empty for all
-   * @param deadlineNanos when to give up, on the {@link System#nanoTime()} scale
+   * @param inputs the input tensors, in any order
+   * @param outputs the names of the requested outputs; empty for all
+   * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
    */
   record Inference(Digest model, List<Tensor> inputs, List<String> outputs, long deadlineNanos) {
     public Inference {
@@ -133,25 +133,28 @@ public interface Executor extends AutoCloseable {
     }
   }
 
-  /** Receives what a request produces. */
+  /** Receives the responses and outcome of a request. */
   interface Responses {
-    /** The request waited long enough: a worker took it, and the model runs. */
+    /** Called when a worker starts the request. */
     default void onStarted() {}
 
-    /** One response: the outputs asked for, in the manifest's order. */
+    /** Delivers the requested outputs, in manifest order. */
     void onResponse(List<Tensor> outputs);
 
-    /** The end of a successful request. */
+    /** Called last if the request succeeded. */
     void onCompleted();
 
-    /** The end of a failed request. */
+    /** Called last if the request failed. */
     void onFailed(InferenceException failure);
   }
 
   /** A running or queued request. */
   @FunctionalInterface
   interface Cancellable {
-    /** Asks to stop; ends in {@code onFailed(CANCELLED)} unless it ended before. Idempotent. */
+    /**
+     * Cancels the request, which gets {@code onFailed(CANCELLED)} unless it already ended.
+     * Idempotent.
+     */
     void cancel();
   }
 }

@@ -33,13 +33,13 @@ public record ExecutorConfig(int workers, int queueCapacity, @Nullable Path onnx
     this(workers, queueCapacity, null);
   }
 
-  /** One worker per core, and 64 places in the queue for each. */
+  /** Returns one worker per core and 64 queue slots per worker. */
   public static ExecutorConfig defaults() {
     int workers = Runtime.getRuntime().availableProcessors();
     return new ExecutorConfig(workers, QUEUE_PER_WORKER * workers);
   }
 
-  /** How many requests are in flight at most. */
+  /** Returns the maximum number of requests in flight. */
   int limit() {
     return workers + queueCapacity;
   }

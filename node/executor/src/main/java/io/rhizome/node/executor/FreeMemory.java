@@ -13,14 +13,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The memory that this process may still take: what Linux has left, or less if a control group
- * limits it. A process that takes more is killed.
+ * Reports the memory available to this process: Linux's available memory, capped by cgroup limits.
+ * The kernel kills a process that exceeds it.
  */
 final class FreeMemory {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
-  /** Beside its files, a model takes a tenth of their size, and more if it is small. */
-  private static final long PART_BESIDE_FILES = 10;
+  /** A model needs an extra tenth of its file size, and relatively more if it is small. */
+  private static final long OVERHEAD_DIVISOR = 10;
 
   private static final long SMALL_MODEL_BYTES = 32 << 20;
 
@@ -37,7 +37,7 @@ final class FreeMemory {
     this.groups = groups;
   }
 
-  /** Refuses a model for which there is no memory, as {@code OUT_OF_MEMORY}. */
+  /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
   void requireFor(Manifest model) throws InferenceException {
     long needed = estimate(model);
     long left = bytes();
@@ -49,22 +49,22 @@ final class FreeMemory {
     }
   }
 
-  /** The memory that a model takes that was never loaded, by the size of its files. */
+  /** Estimates a model's memory from its file sizes. */
   static long estimate(Manifest model) {
     long files = fileBytes(model);
-    return files + Math.max(files / PART_BESIDE_FILES, Math.min(files, SMALL_MODEL_BYTES));
+    return files + Math.max(files / OVERHEAD_DIVISOR, Math.min(files, SMALL_MODEL_BYTES));
   }
 
   static long fileBytes(Manifest model) {
     return model.files().stream().mapToLong(Manifest.File::bytes).sum();
   }
 
-  /** The memory of this process that no file backs, in bytes; 0 if the system does not tell. */
-  long taken() {
+  /** Returns this process's anonymous resident memory in bytes, or 0 if unknown. */
+  long usedBytes() {
     return values(proc.resolve("self/status")).getOrDefault("RssAnon:", 0L) << 10;
   }
 
-  /** In bytes; {@link Long#MAX_VALUE} if the system does not tell. */
+  /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
   long bytes() {
     Long kib = values(proc.resolve("meminfo")).get("MemAvailable:");
     long least = kib == null ? UNLIMITED : kib << 10;
@@ -87,13 +87,11 @@ final class FreeMemory {
     return least;
   }
 
-  /**
-   * The least that the group and those around it leave. What files take is given back on demand.
-   */
+  /** Returns the smallest headroom of a cgroup and its ancestors. The page cache counts as free. */
   private static long left(Path root, String group, String limit, String usage, String files) {
     long least = UNLIMITED;
     Path end = root.resolve(group.substring(1)).normalize();
-    // Within a container, the path may be that of another view: then there is the root alone.
+    // In a container, the path may belong to another cgroup namespace. Use only the root then.
     for (Path at = Files.isDirectory(end) ? end : root;
         at != null && at.startsWith(root);
         at = at.getParent()) {
@@ -116,7 +114,7 @@ final class FreeMemory {
         .orElse(UNLIMITED);
   }
 
-  /** The first number in each line, by the word before it. */
+  /** Parses lines of the form {@code key number}. */
   private static SortedMap<String, Long> values(Path file) {
     SortedMap<String, Long> values = new TreeMap<>();
     for (String line : lines(file)) {

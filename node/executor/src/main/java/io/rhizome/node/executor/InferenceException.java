@@ -3,11 +3,11 @@ package io.rhizome.node.executor;
 
 import org.jspecify.annotations.Nullable;
 
-/** Why a load or an inference did not succeed; the message is meant for the client. */
+/** A failed load or inference. The message is meant for the client. */
 public final class InferenceException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** What kind of failure; the node maps each to one gRPC and one HTTP status. */
+  /** The kind of failure. The node maps each to a gRPC and an HTTP status. */
   public enum Code {
     /** The inputs do not match the manifest. Nothing ran. */
     INVALID_ARGUMENT,
@@ -31,19 +31,16 @@ public final class InferenceException extends Exception {
 
   private final Code code;
 
-  /** A failure of that kind. */
   public InferenceException(Code code, String message) {
     super(message);
     this.code = code;
   }
 
-  /** A failure of that kind with its cause. */
   public InferenceException(Code code, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.code = code;
   }
 
-  /** What kind of failure. */
   public Code code() {
     return code;
   }

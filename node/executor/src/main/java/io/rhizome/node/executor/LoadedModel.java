@@ -15,21 +15,21 @@ interface LoadedModel extends AutoCloseable {
   List<Tensor> run(List<Tensor> inputs) throws InferenceException;
 
   /**
-   * Returns a shape of an input that the model should take, for trials.
+   * Returns an input shape that the model should accept, for trial runs.
    *
-   * @param batch for a variable first dimension
-   * @param size for any other
+   * @param batch the size of a variable first dimension
+   * @param size the size of other variable dimensions
    */
   default List<Long> exampleShape(TensorSpec input, long batch, long size) {
     return Tensors.shape(input, batch, size);
   }
 
-  /** Whether the first calls of each batch size are slow, so that they should not be a client's. */
-  default boolean warms() {
+  /** Returns whether the first calls at each batch size are slow and need a warm-up. */
+  default boolean needsWarmUp() {
     return false;
   }
 
-  /** Frees it. Nothing runs then or later. */
+  /** Frees the model. No request may run during or after this call. */
   @Override
   default void close() {}
 }

@@ -32,21 +32,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs models inside this process: a bounded queue before a fixed set of worker threads, and one
- * thread that loads and unloads. Its engines are {@code pytorch}, {@code onnx}, {@code echo} and
- * {@code timer}.
+ * Runs models in this process, on a fixed pool of workers with a bounded queue. A separate thread
+ * loads and unloads models. The engines are {@code pytorch}, {@code onnx}, {@code echo} and {@code
+ * timer}.
  *
- * <p>At most {@code workers + queueCapacity} requests are in flight; one more fails with {@code
- * OVERLOADED} at once. A deadline is looked at when a worker takes the request and when the model
- * returns; a caller that must answer sooner cancels. {@code echo} runs on the calling thread,
- * unless its manifest declares steps: images are decoded by the workers.
+ * <p>At most {@code workers + queueCapacity} requests are in flight; further ones fail immediately
+ * with {@code OVERLOADED}. Deadlines are checked when a worker starts a request and when the model
+ * returns. A caller that must respond sooner cancels. {@code echo} runs on the calling thread
+ * unless its manifest declares steps, because only workers decode images.
  *
- * <p>Queued requests of a model that is unloaded still run. NaN is a value like any other.
+ * <p>Queued requests still run if their model is unloaded. NaN values are not rejected.
  */
 public final class LocalExecutor implements Executor {
   private static final Logger log = LoggerFactory.getLogger(LocalExecutor.class);
 
-  /** Images in work may take a quarter of the heap. */
+  /** Image decoding may use a quarter of the heap. */
   private static final int IMAGE_SHARE = 4;
 
   private static final Cancellable ENDED = () -> {};
@@ -56,7 +56,7 @@ public final class LocalExecutor implements Executor {
   private final ThreadPoolExecutor workers;
   private final ThreadPoolExecutor loader;
   private final Map<Digest, Slot> slots = new ConcurrentHashMap<>();
-  private final Places places = new Places();
+  private final TaskOwner taskOwner = new TaskOwner();
   private final ImageMemory imageMemory =
       new ImageMemory(Runtime.getRuntime().maxMemory() / IMAGE_SHARE);
   private final GpuMonitor gpus;
@@ -72,11 +72,11 @@ public final class LocalExecutor implements Executor {
   }
 
   /**
-   * Starts the threads. An engine starts when a model first needs it: PyTorch takes 0.6 s, in which
-   * no other thread can link a native method, and nodes that hold no model do without.
+   * Starts the threads. Engines start lazily, because PyTorch takes 0.6 s during which no other
+   * thread can link a native method.
    *
-   * <p>Where PyTorch's natives (432 MB) were never unpacked into DJL's cache directory, that begins
-   * at once, and loads wait for it; processes that start together take turns.
+   * <p>If PyTorch's native libraries (432 MB) are not yet in DJL's cache directory, unpacking
+   * starts immediately and loads wait for it. A file lock serializes concurrent processes.
    *
    * <p>The environment should set {@code OMP_WAIT_POLICY=PASSIVE}.
    */
@@ -92,10 +92,9 @@ public final class LocalExecutor implements Executor {
   }
 
   /**
-   * Starts the engines and the tokenizers in this process, and unpacks them where that was never
-   * done; blocks.
+   * Starts the engines and tokenizers, unpacking their libraries if necessary. Blocks.
    *
-   * @throws InferenceException {@code UNLOADABLE} when one cannot run on this machine
+   * @throws InferenceException {@code UNLOADABLE} if an engine cannot run on this machine
    */
   public static void prepare() throws InferenceException {
     if (TorchEngine.isInstalled()) {
@@ -140,7 +139,7 @@ public final class LocalExecutor implements Executor {
           thread.setDaemon(true);
           return thread;
         };
-    // The queue needs no bound of its own: inFlight bounds what is put into it.
+    // The queue is bounded by the limit on inFlight.
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             count, count, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
@@ -165,13 +164,14 @@ public final class LocalExecutor implements Executor {
     if (known != null) {
       return known.ready;
     }
-    loader.execute(() -> fill(fresh, id, manifest, directory, device));
+    loader.execute(() -> loadIntoSlot(fresh, id, manifest, directory, device));
     return fresh.ready;
   }
 
-  private void fill(Slot slot, Digest id, Manifest manifest, Path directory, Device device) {
+  private void loadIntoSlot(
+      Slot slot, Digest id, Manifest manifest, Path directory, Device device) {
     try {
-      ResidentModel resident = warmed(id, manifest, directory, device);
+      ResidentModel resident = loadAndWarmUp(id, manifest, directory, device);
       slot.resident = resident;
       slot.ready.complete(null);
     } catch (InferenceException e) {
@@ -179,13 +179,14 @@ public final class LocalExecutor implements Executor {
     } catch (OutOfMemoryError e) {
       discard(id, slot, outOfMemory(manifest, e));
     } catch (RuntimeException | Error e) {
-      log.error("engine '{}' broke on loading model '{}'", manifest.engine(), manifest.name(), e);
-      String message = "engine '" + manifest.engine() + "' broke on loading: " + e;
+      log.error(
+          "engine '{}' failed while loading model '{}'", manifest.engine(), manifest.name(), e);
+      String message = "engine '" + manifest.engine() + "' failed while loading: " + e;
       discard(id, slot, new InferenceException(Code.UNLOADABLE, message, e));
     }
   }
 
-  private ResidentModel warmed(Digest id, Manifest manifest, Path directory, Device device)
+  private ResidentModel loadAndWarmUp(Digest id, Manifest manifest, Path directory, Device device)
       throws InferenceException {
     if (closed) {
       throw closedFailure();
@@ -193,7 +194,7 @@ public final class LocalExecutor implements Executor {
     Engine engine = engine(manifest.engine());
     engine.start();
     memory.requireFor(manifest, device);
-    long before = memory.taken(device);
+    long before = memory.usedBytes(device);
     DeclaredSteps steps = DeclaredSteps.of(manifest, directory, imageMemory);
     LoadedModel model = null;
     boolean good = false;
@@ -202,10 +203,10 @@ public final class LocalExecutor implements Executor {
       boolean inline = engine.runsInline() && steps.isEmpty();
       ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device);
       WarmUp.run(resident);
-      long taken = memory.taken(device) - before;
+      long taken = memory.usedBytes(device) - before;
       OptionalInt known = trials.mostRows(id, device);
       int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident);
-      resident.shareUpTo(mostRows);
+      resident.setMaxBatchRows(mostRows);
       trials.add(id, manifest, device, taken, mostRows);
       good = true;
       return resident;
@@ -374,7 +375,7 @@ public final class LocalExecutor implements Executor {
       List<Tensor> inputs = Tensors.inputs(steps.inputs(request.inputs()), request.inputs());
       Tensors.requireOutputs(steps.outputs(request.inputs()), request.outputs());
       admitted = true;
-      return new Task(places, resident, request, inputs, responses);
+      return new Task(taskOwner, resident, request, inputs, responses);
     } finally {
       if (!admitted) {
         inFlight.decrementAndGet();
@@ -391,8 +392,8 @@ public final class LocalExecutor implements Executor {
   /**
    * {@inheritDoc}
    *
-   * <p>Not to be called from a callback. An interrupt ends the wait: the flag is set again, and
-   * what still runs keeps its memory until the process ends.
+   * <p>Must not be called from a callback. If interrupted, restores the interrupt flag and returns;
+   * running models then keep their memory until the process exits.
    */
   @Override
   public void close() {
@@ -421,8 +422,8 @@ public final class LocalExecutor implements Executor {
     }
   }
 
-  /** What tasks tell back. */
-  private final class Places implements Task.Owner {
+  /** Releases the queue slots and model references of tasks. */
+  private final class TaskOwner implements Task.Owner {
     @Override
     public void dequeue(Task task) {
       workers.remove(task);

@@ -17,7 +17,7 @@ final class ModelFiles {
         Path path = directory.toAbsolutePath().resolve(file.name());
         if (!Files.isRegularFile(path)) {
           throw new InferenceException(
-              Code.UNLOADABLE, "model file '" + file.name() + "' is not there");
+              Code.UNLOADABLE, "model file '" + file.name() + "' is missing");
         }
         return path;
       }

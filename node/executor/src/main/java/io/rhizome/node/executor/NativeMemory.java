@@ -6,15 +6,15 @@ import com.sun.jna.NativeLibrary;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives memory that native code freed back to the operating system. */
+/** Returns freed native memory to the operating system. */
 final class NativeMemory {
   private static final Logger log = LoggerFactory.getLogger(NativeMemory.class);
 
   private NativeMemory() {}
 
   /**
-   * Calls glibc's {@code malloc_trim(0)}; does nothing with another C library, nor where JNA cannot
-   * unpack its own, as in a temporary directory that is mounted {@code noexec}.
+   * Calls glibc's {@code malloc_trim(0)}. Does nothing with another C library, or if JNA cannot
+   * load, for example from a {@code noexec} temporary directory.
    */
   static void trim() {
     try {

@@ -21,12 +21,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * ONNX models by ONNX Runtime, through its own Java API: on the CPU, and on NVIDIA GPUs if the
- * runtime's libraries for CUDA are there.
+ * Runs ONNX models with ONNX Runtime's Java API, on the CPU or, given its CUDA libraries, on NVIDIA
+ * GPUs.
  *
- * <p>On the CPU each call computes on its caller's thread alone, as with the other engines. The
- * runtime starts with the first ONNX model, so that a node without one pays neither memory nor time
- * for it.
+ * <p>On the CPU, each call uses only the calling thread. The runtime starts with the first ONNX
+ * model, so it costs other nodes no memory or time.
  */
 final class OnnxEngine implements Engine {
   private static final String SUFFIX = ".onnx";
@@ -105,10 +104,10 @@ final class OnnxEngine implements Engine {
       throws OrtException, InferenceException {
     options.setIntraOpNumThreads(1);
     options.setInterOpNumThreads(1);
-    // The caller gets the message, too.
+    // Errors reach the caller as exceptions, so do not log them too.
     options.setSessionLogLevel(OrtLoggingLevel.ORT_LOGGING_LEVEL_FATAL);
     options.addConfigEntry("session.intra_op.allow_spinning", "0");
-    // The arena never gives back what one large request took.
+    // The arena would never release the memory of one large request.
     options.setCPUArenaAllocator(false);
     if (device.isGpu()) {
       addCuda(options, device);
@@ -117,7 +116,7 @@ final class OnnxEngine implements Engine {
 
   private static void addCuda(SessionOptions options, Device device) throws InferenceException {
     try (OrtCUDAProviderOptions cuda = new OrtCUDAProviderOptions(device.gpu())) {
-      // By default, memory is taken in doubling steps.
+      // By default, the arena grows by doubling.
       cuda.add("arena_extend_strategy", "kSameAsRequested");
       // By default, each new input shape tries all algorithms first.
       cuda.add("cudnn_conv_algo_search", "HEURISTIC");
@@ -144,7 +143,7 @@ final class OnnxEngine implements Engine {
       if (!(node.getInfo() instanceof TensorInfo tensor)) {
         throw new InferenceException(
             Code.UNLOADABLE,
-            "%s '%s' is no tensor but %s; export the model with tensors only (scikit-learn: zipmap=False)"
+            "%s '%s' is not a tensor but %s; export the model with tensors only (scikit-learn: zipmap=False)"
                 .formatted(what, spec.name(), node.getInfo()));
       }
       Datatype type = OnnxTensors.datatype(tensor.type);

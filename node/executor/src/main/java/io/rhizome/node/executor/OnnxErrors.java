@@ -4,7 +4,7 @@ package io.rhizome.node.executor;
 import ai.onnxruntime.OrtException;
 import io.rhizome.node.executor.InferenceException.Code;
 
-/** ONNX Runtime's exceptions, in one line that a client can be shown. */
+/** Converts ONNX Runtime exceptions to error codes and one-line messages for clients. */
 final class OnnxErrors {
   private static final int MAX_LENGTH = 300;
 

@@ -12,11 +12,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * ONNX Runtime's native libraries, unpacked once for each machine. Left to itself the runtime
- * unpacks them into a temporary directory at every start, where some hosts allow no code.
+ * Unpacks ONNX Runtime's native libraries once per machine. By default the runtime unpacks them at
+ * every start into a temporary directory, which some hosts mount {@code noexec}.
  */
 final class OnnxLibraries {
-  /** Tells the runtime in which directory its libraries are. */
+  /** The system property for the runtime's library directory. */
   private static final String PATH_PROPERTY = "onnxruntime.native.path";
 
   private static final String[] NAMES = {"onnxruntime", "onnxruntime4j_jni"};
@@ -34,14 +34,14 @@ final class OnnxLibraries {
     for (String name : NAMES) {
       Path file = directory.resolve(System.mapLibraryName(name));
       if (!Files.exists(file)) {
-        // The runtime would take its own in place of it.
+        // The runtime would silently fall back to its bundled library.
         throw new NoSuchFileException(file.toString());
       }
     }
     System.setProperty(PATH_PROPERTY, directory.toString());
   }
 
-  /** Unpacks what is not there yet and tells the runtime where it is. Blocks on disk. */
+  /** Unpacks missing libraries and points the runtime at them. Blocks on disk IO. */
   static void unpack() throws IOException {
     if (System.getProperty(PATH_PROPERTY) != null) {
       return;
@@ -51,7 +51,7 @@ final class OnnxLibraries {
       String file = System.mapLibraryName(name);
       URL resource = OrtEnvironment.class.getResource("native/" + platform() + "/" + file);
       if (resource == null) {
-        return; // The runtime says which platforms it knows.
+        return; // The runtime reports the unsupported platform.
       }
       copyOnce(resource, directory.resolve(file));
     }
@@ -62,13 +62,13 @@ final class OnnxLibraries {
     return System.getProperty("os.arch").equals("aarch64") ? "linux-aarch64" : "linux-x64";
   }
 
-  /** Tells releases apart: each has a directory of its own. */
+  /** Returns the runtime's version, which names its cache directory. */
   private static String version() {
     String version = OrtEnvironment.class.getPackage().getImplementationVersion();
     return version == null ? "unknown" : version;
   }
 
-  /** Copies a file whole or not at all; processes that start together do no harm. */
+  /** Copies a file atomically. Safe for concurrent processes. */
   private static void copyOnce(URL resource, Path target) throws IOException {
     if (Files.exists(target)) {
       return;

@@ -21,7 +21,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An ONNX graph in memory. Tensors are native memory: each is closed here, also after an error. */
+/** A loaded ONNX graph. Its tensors use native memory, so they are closed even after an error. */
 final class OnnxModel implements LoadedModel {
   private static final Logger log = LoggerFactory.getLogger(OnnxModel.class);
 
@@ -33,7 +33,7 @@ final class OnnxModel implements LoadedModel {
   private final Set<String> outputs = new LinkedHashSet<>();
 
   /**
-   * Takes the session over.
+   * Takes ownership of the session.
    *
    * @param inputs the inputs that the file declares, by their names
    */

@@ -49,9 +49,9 @@ final class OnnxTensors {
   }
 
   /**
-   * A value for one call; the caller closes it.
+   * Creates a value for one call. The caller closes it.
    *
-   * @param data the tensor's bytes in direct memory, which must stay as it is until then
+   * @param data the tensor's bytes in direct memory; must not change until the value is closed
    */
   static OnnxTensor create(OrtEnvironment environment, Tensor tensor, ByteBuffer data)
       throws OrtException, InferenceException {
@@ -91,11 +91,11 @@ final class OnnxTensors {
     return count;
   }
 
-  /** A copy of a result, under that name. */
+  /** Copies a result into a named tensor. */
   static Tensor read(String name, OnnxValue value) throws OrtException, InferenceException {
     if (!(value instanceof OnnxTensor tensor)) {
       throw new InferenceException(
-          Code.MODEL_FAILED, "output '" + name + "' is no tensor but " + value.getType());
+          Code.MODEL_FAILED, "output '" + name + "' is not a tensor but " + value.getType());
     }
     List<Long> shape = Arrays.stream(tensor.getInfo().getShape()).boxed().toList();
     Datatype datatype = datatype(tensor.getInfo().type);

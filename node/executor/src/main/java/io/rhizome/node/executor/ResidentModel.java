@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A loaded model with a count of its users: itself until retired, and each request in flight. It is
- * idle, for good, when the count is 0.
+ * A reference-counted loaded model. Holds one reference until retired, plus one per request in
+ * flight. A count of 0 is final.
  */
 final class ResidentModel {
   private final Manifest manifest;
@@ -19,7 +19,7 @@ final class ResidentModel {
   private final boolean inline;
   private final Device device;
   private volatile int mostRows = 1;
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final AtomicInteger references = new AtomicInteger(1);
   private final CompletableFuture<Void> idle = new CompletableFuture<>();
 
   ResidentModel(
@@ -51,44 +51,44 @@ final class ResidentModel {
     return device;
   }
 
-  /** The largest first dimension for which a call with several requests pays. */
+  /** Returns the largest worthwhile batch size. */
   int mostRows() {
     return mostRows;
   }
 
-  void shareUpTo(int rows) {
+  void setMaxBatchRows(int rows) {
     mostRows = rows;
   }
 
-  /** Takes a use of it, to be given back; false when it is retired and idle. */
+  /** Acquires a reference. Returns false if the model is retired and idle. */
   boolean acquire() {
-    int count = users.get();
+    int count = references.get();
     while (count > 0) {
-      if (users.compareAndSet(count, count + 1)) {
+      if (references.compareAndSet(count, count + 1)) {
         return true;
       }
-      count = users.get();
+      count = references.get();
     }
     return false;
   }
 
-  /** Gives a use back. */
+  /** Releases a reference. */
   void release() {
-    if (users.decrementAndGet() == 0) {
+    if (references.decrementAndGet() == 0) {
       idle.complete(null);
     }
   }
 
-  /** Ends its own use, once; completes when the requests in flight have ended too. */
+  /** Releases the initial reference; call only once. Completes when all requests have ended. */
   CompletableFuture<Void> retire() {
     release();
     return idle;
   }
 
   /**
-   * Runs one checked request with its declared steps and checks what the model gives.
+   * Runs a validated request with the declared steps, and validates the model's outputs.
    *
-   * @param wanted names of the wanted outputs; empty for all
+   * @param wanted the names of the requested outputs; empty for all
    */
   List<Tensor> run(List<Tensor> inputs, List<String> wanted) throws InferenceException {
     return steps.run(inputs, wanted, this::runModel);
@@ -98,12 +98,13 @@ final class ResidentModel {
     List<Tensor> outputs = model.run(inputs);
     String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
     if (mismatch != null) {
-      throw new InferenceException(Code.MODEL_FAILED, "the model breaks its manifest: " + mismatch);
+      throw new InferenceException(
+          Code.MODEL_FAILED, "the model does not match its manifest: " + mismatch);
     }
     return outputs;
   }
 
-  /** Frees it. Nothing runs then or later. */
+  /** Frees the model. No request may run during or after this call. */
   void close() {
     model.close();
     steps.close();

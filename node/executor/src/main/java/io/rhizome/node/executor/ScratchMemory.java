@@ -7,9 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Native memory of one thread for the inputs of one call. libtorch computes in place on what it is
- * given, and some models write to their inputs: so they get copies, aligned, never the caller's
- * bytes.
+ * Thread-local native memory for a call's inputs. libtorch uses input buffers in place and some
+ * models modify them, so models get aligned copies of the caller's bytes.
  */
 final class ScratchMemory {
   private static final int ALIGNMENT = 64;

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One admitted request.
+ * An admitted request.
  *
  * <pre>
  * QUEUED    -- a worker takes it ------------------> RUNNING
@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * ABANDONED -- the model returns ------------------> ENDED     CANCELLED
  * </pre>
  *
- * <p>Whoever makes the step to ENDED gives the place back and then makes the callbacks: so there is
- * exactly one end, and a callback sees a load without its own request.
+ * <p>The thread that moves the task to ENDED releases its slot and then invokes the callbacks. So
+ * there is exactly one terminal callback, and the load that it observes excludes its own request.
  */
 final class Task implements Runnable, Cancellable {
   private static final Logger log = LoggerFactory.getLogger(Task.class);
@@ -36,12 +36,12 @@ final class Task implements Runnable, Cancellable {
     ENDED
   }
 
-  /** What a task needs of its executor. */
+  /** The executor operations that a task uses. */
   interface Owner {
-    /** Takes it out of the queue, if it still waits there. */
+    /** Removes the task from the queue if it is still queued. */
     void dequeue(Task task);
 
-    /** The task ended: its place is free. */
+    /** Releases the slot of a task that has ended. */
     void ended(Task task);
   }
 
@@ -76,12 +76,12 @@ final class Task implements Runnable, Cancellable {
     }
   }
 
-  /** A worker takes it; false where it is over, or ends now because it is late. */
+  /** Moves the task to RUNNING. Returns false if it already ended or its deadline has passed. */
   boolean begin() {
     if (!state.compareAndSet(State.QUEUED, State.RUNNING)) {
       return false;
     }
-    if (late()) {
+    if (isExpired()) {
       end(null, deadlineExceeded("while the request waited"));
       return false;
     }
@@ -89,9 +89,9 @@ final class Task implements Runnable, Cancellable {
     return true;
   }
 
-  /** Runs the model for this request, which has begun; not if it was cancelled or is late since. */
+  /** Runs the started task without batching, unless it has since been cancelled or expired. */
   void runAlone() {
-    if (state.get() == State.ABANDONED || late()) {
+    if (state.get() == State.ABANDONED || isExpired()) {
       end(null, deadlineExceeded("while the request waited"));
       return;
     }
@@ -104,8 +104,8 @@ final class Task implements Runnable, Cancellable {
     } catch (OutOfMemoryError e) {
       failure = new InferenceException(Code.OUT_OF_MEMORY, "not enough memory to run", e);
     } catch (RuntimeException | Error e) {
-      log.error("engine of model {} broke", resident.manifest().name(), e);
-      failure = new InferenceException(Code.MODEL_FAILED, "the engine broke: " + e, e);
+      log.error("engine of model {} failed", resident.manifest().name(), e);
+      failure = new InferenceException(Code.MODEL_FAILED, "the engine failed: " + e, e);
     }
     if (outputs == null) {
       end(null, failure);
@@ -114,14 +114,14 @@ final class Task implements Runnable, Cancellable {
     }
   }
 
-  /** Runs the model for what this request wants. */
+  /** Runs the model on the given rows, with this request's output selection. */
   List<Tensor> runModel(List<Tensor> rows) throws InferenceException {
     return resident.run(rows, request.outputs());
   }
 
-  /** The model gave these outputs for this request, which has begun. */
+  /** Completes the started task with the model's outputs. */
   void finish(List<Tensor> outputs) {
-    end(outputs, late() ? deadlineExceeded("while the model ran") : null);
+    end(outputs, isExpired() ? deadlineExceeded("while the model ran") : null);
   }
 
   List<Tensor> inputs() {
@@ -135,7 +135,7 @@ final class Task implements Runnable, Cancellable {
     }
   }
 
-  /** Ends it with this failure if no worker has taken it; says whether. */
+  /** Fails the task if it is still queued. Returns whether it did. */
   boolean drop(Code code, String message) {
     if (!state.compareAndSet(State.QUEUED, State.ENDED)) {
       return false;
@@ -146,7 +146,7 @@ final class Task implements Runnable, Cancellable {
     return true;
   }
 
-  /** Makes the callback of a failure, whatever the callback does. */
+  /** Invokes the failure callback and logs anything that it throws. */
   static void fail(Responses responses, InferenceException failure) {
     call(() -> responses.onFailed(failure));
   }
@@ -165,7 +165,7 @@ final class Task implements Runnable, Cancellable {
     }
   }
 
-  private boolean late() {
+  private boolean isExpired() {
     return System.nanoTime() - request.deadlineNanos() >= 0;
   }
 

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that run in one call of their model. Each begins, is cancelled and ends on its own. If
- * the call fails, each runs alone, so that a request fails by its own fault only.
+ * Requests batched into one model call. Each starts, is cancelled and ends independently. If the
+ * call fails, each is rerun alone, so that one bad request does not fail the others.
  *
  * @param tasks requests for the same outputs of one model, with inputs that {@link BatchRows} can
  *     join
@@ -29,7 +29,7 @@ record TaskGroup(List<Task> tasks) implements Runnable {
       List<List<Tensor>> inputs = begun.stream().map(Task::inputs).toList();
       outputs = BatchRows.split(begun.get(0).runModel(BatchRows.join(inputs)), inputs);
     } catch (InferenceException | RuntimeException | Error e) {
-      log.debug("{} requests that shared a call run alone", begun.size(), e);
+      log.debug("a batch of {} requests failed; running each alone", begun.size(), e);
       return false;
     }
     for (int i = 0; i < begun.size(); i++) {

@@ -6,13 +6,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A named tensor in raw little-endian form, row-major.
+ * A named tensor in raw little-endian, row-major form.
  *
- * @param name as declared in the manifest
- * @param datatype element type
- * @param shape dimensions, each at least 1
- * @param data the bytes between position and limit; never written to, and not to be reused by its
- *     giver while a call runs
+ * @param name the name declared in the manifest
+ * @param datatype the element type
+ * @param shape the dimensions
+ * @param data the bytes between position and limit; never modified, and the caller must not reuse
+ *     them during a call
  */
 public record Tensor(String name, Datatype datatype, List<Long> shape, ByteBuffer data) {
   public Tensor {

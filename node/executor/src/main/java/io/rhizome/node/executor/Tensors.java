@@ -14,8 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks tensors against what a manifest declares, before native code sees them. Values are not
- * looked at: NaN and infinities pass.
+ * Validates tensors against a manifest before they reach native code. Values are not checked, so
+ * NaN and infinities pass.
  */
 final class Tensors {
   private static final int SHOWN = 64;
@@ -24,8 +24,8 @@ final class Tensors {
   private Tensors() {}
 
   /**
-   * The inputs in the order of {@code specs}, each as declared; {@code INVALID_ARGUMENT} names the
-   * one that is not.
+   * Validates the inputs and returns them in the order of {@code specs}. Fails with {@code
+   * INVALID_ARGUMENT}, naming the mismatched input.
    */
   static List<Tensor> inputs(List<TensorSpec> specs, List<Tensor> given) throws InferenceException {
     List<Tensor> ordered = order(specs, given);
@@ -97,14 +97,14 @@ final class Tensors {
     }
   }
 
-  /** The wanted ones of all outputs, in their order; all where none is named. */
+  /** Returns the requested outputs in their original order, or all if {@code wanted} is empty. */
   static List<Tensor> select(List<Tensor> outputs, List<String> wanted) {
     return wanted.isEmpty()
         ? outputs
         : outputs.stream().filter(t -> wanted.contains(t.name())).toList();
   }
 
-  /** Says how a model's outputs differ from what it declares; null where they agree. */
+  /** Describes how the outputs differ from their specs. Returns null if they match. */
   static @Nullable String outputMismatch(List<TensorSpec> specs, List<Tensor> outputs) {
     if (outputs.size() != specs.size()) {
       return "expected " + specs.size() + " outputs " + names(specs) + ", got " + outputs.size();
@@ -134,7 +134,7 @@ final class Tensors {
       return "shape " + tensor.shape() + " has more elements than fit in memory";
     }
     if (elements > Integer.MAX_VALUE || bytes > Integer.MAX_VALUE) {
-      return "shape " + tensor.shape() + " is too large, at most 2147483647 bytes are taken";
+      return "shape " + tensor.shape() + " is too large, at most 2147483647 bytes are allowed";
     }
     if (spec.datatype() == Datatype.BYTES) {
       return malformedStrings(tensor.data(), elements);
@@ -170,7 +170,7 @@ final class Tensors {
             + i
             + " claims "
             + Integer.toUnsignedString(length)
-            + " bytes where "
+            + " bytes but only "
             + rest.remaining()
             + " are left";
       }
@@ -182,14 +182,14 @@ final class Tensors {
   }
 
   /**
-   * A tensor of zeros (empty strings where {@code BYTES}) as declared, with {@code batch} for a
+   * A tensor of zeros (empty strings for {@code BYTES}) as declared, with {@code batch} for a
    * variable first dimension and {@code size} for any other.
    */
   static Tensor zeros(TensorSpec spec, long batch, long size) {
     return zeros(spec, shape(spec, batch, size));
   }
 
-  /** A tensor of zeros (empty strings where {@code BYTES}) of that shape. */
+  /** A tensor of zeros (empty strings for {@code BYTES}) of that shape. */
   static Tensor zeros(TensorSpec spec, List<Long> shape) {
     int unit = spec.datatype() == Datatype.BYTES ? LENGTH_PREFIX : spec.datatype().elementBytes();
     int bytes = Math.toIntExact(Math.multiplyExact(elements(shape), (long) unit));

@@ -14,12 +14,15 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Occupies a worker for a while and answers zeros: a model of known service time.
+ * Simulates a model with a known service time: occupies a worker, then returns zeros. Manifest
+ * parameters:
  *
- * <p>Manifest parameters: {@code service_millis}, 0 to 600,000, may have a fraction, required;
- * {@code jitter}, 0 to 1, by which share of it the time varies either way, default 0; {@code seed}
- * of that variation, a whole number, default 0; {@code scale_input}, the name of an FP32 input
- * whose first value the time is multiplied by, so that each request brings its own, default none.
+ * <ul>
+ *   <li>{@code service_millis}: 0 to 600,000, may be fractional; required.
+ *   <li>{@code jitter}: the relative variation in either direction, 0 to 1; default 0.
+ *   <li>{@code seed}: the integer seed of the jitter; default 0.
+ *   <li>{@code scale_input}: an FP32 input whose first value scales each request's time; optional.
+ * </ul>
  */
 final class TimerEngine implements Engine {
   private static final double MAX_MILLIS = 600_000;
@@ -41,7 +44,7 @@ final class TimerEngine implements Engine {
     return new Timer(manifest.outputs(), millis, jitter, seed(manifest), scaleInput(manifest));
   }
 
-  /** Where in the manifest's order the input stands that scales the time; -1 for none. */
+  /** Returns the index of the input that scales the time, or -1. */
   private static int scaleInput(Manifest manifest) throws InferenceException {
     String name = manifest.parameters().get("scale_input");
     if (name == null) {
@@ -65,7 +68,7 @@ final class TimerEngine implements Engine {
       value = Double.parseDouble(text);
     } catch (NumberFormatException e) {
       throw new InferenceException(
-          Code.UNLOADABLE, "parameter '" + key + "' is no number: '" + text + "'", e);
+          Code.UNLOADABLE, "parameter '" + key + "' is not a number: '" + text + "'", e);
     }
     if (!(value >= 0 && value <= max)) {
       throw new InferenceException(
@@ -80,7 +83,7 @@ final class TimerEngine implements Engine {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
       throw new InferenceException(
-          Code.UNLOADABLE, "parameter 'seed' is no whole number: '" + text + "'", e);
+          Code.UNLOADABLE, "parameter 'seed' is not an integer: '" + text + "'", e);
     }
   }
 

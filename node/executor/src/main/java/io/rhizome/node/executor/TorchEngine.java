@@ -25,12 +25,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TorchScript models by PyTorch, through DJL, without the network: the natives come from the class
- * path and are unpacked into DJL's cache directory ({@code DJL_CACHE_DIR}). They use the CPU. For
- * NVIDIA GPUs the user installs libtorch and names its directory in {@code PYTORCH_LIBRARY_PATH}.
+ * Runs TorchScript models with PyTorch through DJL, offline. The CPU libraries are unpacked from
+ * the class path into DJL's cache directory ({@code DJL_CACHE_DIR}). For NVIDIA GPUs, the user
+ * installs libtorch and sets {@code PYTORCH_LIBRARY_PATH}.
  *
- * <p>On the CPU each call computes on its caller's thread alone. System properties that are already
- * set win.
+ * <p>On the CPU, each call uses only the calling thread. Existing system properties are not
+ * overridden.
  */
 final class TorchEngine implements Engine {
   private static final String NAME = "PyTorch";
@@ -45,8 +45,8 @@ final class TorchEngine implements Engine {
   private static final Object INITIALISATION = new Object();
 
   /**
-   * What libtorch, DJL and the protocol all have. Any other type, INT16 and BF16 too, makes DJL
-   * 0.36's native code end the whole process when it is given as an input: never let one through.
+   * The types that libtorch, DJL and the protocol all support. An input of any other type,
+   * including INT16 and BF16, crashes the process in DJL 0.36's native code and must be rejected.
    */
   private static final Map<Datatype, DataType> TYPES = types();
 
@@ -68,7 +68,7 @@ final class TorchEngine implements Engine {
     return "pytorch";
   }
 
-  /** True if this installation has PyTorch's libraries: smaller ones do without. */
+  /** Returns whether this installation includes PyTorch's libraries. */
   static boolean isInstalled() {
     return TorchEngine.class.getResource("/native/lib/pytorch.properties") != null;
   }
@@ -100,7 +100,7 @@ final class TorchEngine implements Engine {
         if (unpacked()) {
           ai.djl.engine.Engine.getEngine(NAME);
         } else {
-          unpackInTurn();
+          unpackUnderFileLock();
         }
       } catch (IOException | EngineException | IllegalStateException e) {
         throw new InferenceException(
@@ -127,7 +127,7 @@ final class TorchEngine implements Engine {
     }
   }
 
-  /** Whether the last file that DJL unpacks, its JNI library, is there. */
+  /** Returns whether DJL's JNI library, the last file that it unpacks, exists. */
   private static boolean unpacked() {
     Platform platform = Platform.detectPlatform("pytorch");
     String directory =
@@ -136,7 +136,7 @@ final class TorchEngine implements Engine {
     return Files.exists(cacheDirectory().resolve(directory).resolve(library));
   }
 
-  private static void unpackInTurn() throws IOException {
+  private static void unpackUnderFileLock() throws IOException {
     Path cache = Files.createDirectories(cacheDirectory());
     try (FileChannel channel =
             FileChannel.open(
@@ -183,7 +183,7 @@ final class TorchEngine implements Engine {
     return device.isGpu() ? ai.djl.Device.gpu(device.gpu()) : ai.djl.Device.cpu();
   }
 
-  /** DJL's name of a datatype that {@link #load} let pass. */
+  /** Returns DJL's type for a datatype that {@link #load} accepted. */
   static DataType type(Datatype datatype) {
     DataType type = TYPES.get(datatype);
     if (type == null) {
@@ -192,7 +192,7 @@ final class TorchEngine implements Engine {
     return type;
   }
 
-  /** The protocol's name of what a model gave; null where it has none. */
+  /** Returns the protocol's datatype for a DJL type, or null if there is none. */
   static @Nullable Datatype datatype(DataType type) {
     for (Map.Entry<Datatype, DataType> entry : TYPES.entrySet()) {
       if (entry.getValue() == type) {

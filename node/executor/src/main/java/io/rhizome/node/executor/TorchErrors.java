@@ -3,14 +3,14 @@ package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
 
-/** What libtorch's exceptions say, in one line that a client can be shown. */
+/** Converts libtorch exceptions to error codes and one-line messages for clients. */
 final class TorchErrors {
   private static final int MAX_LENGTH = 300;
   private static final String TRACEBACK = "Traceback of TorchScript";
 
   private TorchErrors() {}
 
-  /** {@code OUT_OF_MEMORY} where libtorch's allocator refused, else {@code otherwise}. */
+  /** Returns {@code OUT_OF_MEMORY} if an allocation failed, else {@code otherwise}. */
   static Code code(Exception e, Code otherwise) {
     String message = String.valueOf(e.getMessage());
     boolean memory =
@@ -20,7 +20,7 @@ final class TorchErrors {
     return memory ? Code.OUT_OF_MEMORY : otherwise;
   }
 
-  /** As {@link #brief} of the cause behind all others. */
+  /** Returns {@link #brief} of the exception and of its root cause. */
   static String root(Throwable e) {
     Throwable root = e;
     while (root.getCause() != null) {
@@ -30,8 +30,8 @@ final class TorchErrors {
   }
 
   /**
-   * The telling line: the last of a TorchScript traceback, else the first, at most 300 characters;
-   * or the remedy, if the message is known and does not tell it.
+   * Returns the last line of a TorchScript traceback, or else the message's first line, cut to 300
+   * characters. Replaces known messages with a remedy.
    */
   static String brief(Throwable e) {
     String message = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
@@ -40,7 +40,7 @@ final class TorchErrors {
           + " model.cpu(), with example inputs on the CPU";
     }
     if (message.contains("Unsupported IValue type")) {
-      return "the model returns something that is no tensor, such as None: wrap it in a module that"
+      return "the model returns something that is not a tensor, such as None: wrap it in a module that"
           + " returns its tensors only, and export that";
     }
     String[] lines =

@@ -23,17 +23,16 @@ import java.util.List;
 
 /** A TorchScript module in memory. */
 final class TorchModel implements LoadedModel {
-  // The raw path of DJL: one block shared by all threads, and per call an NDManager that frees
-  // every
-  // array and IValues closed by hand. Block.forward of DJL leaks its inputs when the model throws.
-  //
-  // The Model is held, not only its block: BaseModel.finalize() closes the native module.
+  // Uses DJL's low-level API, because Block.forward leaks its inputs if the model throws. All
+  // threads share one block. Each call has an NDManager that frees its arrays, and closes its
+  // IValues explicitly. The Model must stay referenced: BaseModel.finalize() closes the native
+  // module.
 
   private final Model model;
   private final PtSymbolBlock block;
   private final List<TensorSpec> outputs;
 
-  /** Takes the model over. */
+  /** Takes ownership of the model. */
   TorchModel(Model model, Manifest manifest) {
     this.model = model;
     this.block = (PtSymbolBlock) model.getBlock();
@@ -42,14 +41,14 @@ final class TorchModel implements LoadedModel {
   }
 
   @Override
-  public boolean warms() {
+  public boolean needsWarmUp() {
     return true;
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
     IValue[] arguments = new IValue[inputs.size()];
-    // A property of the calling thread: without it a second call of each new shape recompiles.
+    // A thread-local setting. Without it, the second call with each new shape recompiles.
     JniUtils.setGraphExecutorOptimize(false);
     try (NDManager manager = model.getNDManager().newSubManager()) {
       List<ByteBuffer> copies = ScratchMemory.copies(inputs);
@@ -77,7 +76,7 @@ final class TorchModel implements LoadedModel {
     if (arrays.size() != outputs.size()) {
       throw new InferenceException(
           Code.MODEL_FAILED,
-          "the model breaks its manifest: expected "
+          "the model does not match its manifest: expected "
               + outputs.size()
               + " outputs "
               + outputs
@@ -92,7 +91,7 @@ final class TorchModel implements LoadedModel {
     return tensors;
   }
 
-  /** The i-th result; or, where the model returns a dictionary, whose order is lost, by its key. */
+  /** Finds a result by index, or by key if the model returns a dictionary, which is unordered. */
   private static NDArray find(NDList arrays, int index, String name) throws InferenceException {
     if (arrays.get(index).getName() == null) {
       return arrays.get(index);

@@ -10,19 +10,17 @@ import java.util.Map;
 import java.util.OptionalInt;
 
 /**
- * The memory that models need and the batch sizes that pay, as measured while each was loaded and
- * tried. Kept when a model is unloaded. Any thread.
+ * Caches each model's measured memory and batch size, also after it is unloaded. Thread-safe.
  *
- * <p>Other requests run meanwhile, so the growth of the memory in use counts within bounds only: a
- * model takes at least the size of its files, and at most {@value #MOST_PER_FILE} times as much and
- * a little more.
+ * <p>Concurrent requests distort the memory measurement. It is therefore clamped between the
+ * model's file size and {@value #MAX_FILE_MULTIPLE} times that size plus a constant.
  */
 final class TrialResults {
-  private static final int MOST_PER_FILE = 4;
-  private static final long MOST_BESIDE_FILES = 64 << 20;
+  private static final int MAX_FILE_MULTIPLE = 4;
+  private static final long MAX_OVERHEAD_BYTES = 64 << 20;
 
-  /** Reading a file takes a part of its size, which is free again once the model is loaded. */
-  private static final int PART_FOR_READING = 2;
+  /** Loading temporarily needs an extra half of the file size. */
+  private static final int LOAD_OVERHEAD_DIVISOR = 2;
 
   private static final int MAX_KEPT = 1_024;
 
@@ -42,26 +40,26 @@ final class TrialResults {
           });
 
   /**
-   * A model was loaded and tried.
+   * Records the measurements of a load.
    *
-   * @param grownBytes the growth of the device's memory in use meanwhile
-   * @param mostRows the largest first dimension that pays
+   * @param grownBytes the growth of the device's used memory during the load
+   * @param mostRows the largest worthwhile batch size
    */
   void add(Digest id, Manifest model, Device device, long grownBytes, int mostRows) {
     long files = FreeMemory.fileBytes(model);
-    long most = MOST_PER_FILE * files + MOST_BESIDE_FILES;
+    long most = MAX_FILE_MULTIPLE * files + MAX_OVERHEAD_BYTES;
     long bytes = Math.max(files, Math.min(most, grownBytes));
     results.put(new Key(id, device.isGpu()), new Result(bytes, mostRows));
   }
 
-  /** The memory that a model needs while it is loaded, in bytes. */
+  /** Returns the peak memory needed to load a model, in bytes. */
   long neededMemory(Digest id, Manifest model, Device device) {
     Result known = results.get(new Key(id, device.isGpu()));
     long kept = known == null ? FreeMemory.estimate(model) : known.bytes();
-    return device.isGpu() ? kept : kept + FreeMemory.fileBytes(model) / PART_FOR_READING;
+    return device.isGpu() ? kept : kept + FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR;
   }
 
-  /** The largest first dimension that pays for a model; empty where it was never tried. */
+  /** Returns the largest worthwhile batch size, or empty if it was never measured. */
   OptionalInt mostRows(Digest id, Device device) {
     Result known = results.get(new Key(id, device.isGpu()));
     return known == null ? OptionalInt.empty() : OptionalInt.of(known.mostRows());

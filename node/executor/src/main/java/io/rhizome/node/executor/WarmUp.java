@@ -8,11 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The trial of a fresh model: zeros of the declared inputs must give the declared outputs. Each
- * variable dimension is 1, or the least of some larger sizes if the model needs more, as audio and
- * image models do. A model that takes images or texts must answer a tiny one too, which pays for
- * the start of the decoder. If the engine compiles models while they run, the first calls of the
- * small batch sizes follow.
+ * Tests and warms up a newly loaded model. Zero-filled inputs must produce the declared outputs.
+ * Variable dimensions are 1, or the first larger size that the model accepts; audio and image
+ * models often need more. A model with encoded inputs also runs a tiny example, which initialises
+ * the decoder. If the engine compiles just in time, the small batch sizes are run as well.
  */
 final class WarmUp {
   /** Calls of a batch size until libtorch's profiling executor has specialised the graph. */
@@ -35,7 +34,7 @@ final class WarmUp {
     long start = System.nanoTime();
     List<Tensor> example = resident.steps().example();
     if (resident.manifest().task() != null) {
-      // Only the task knows sizes that the model takes.
+      // Only the task knows which sizes the model accepts.
       trial(resident, new Sizes(1, 1), example);
       return;
     }
@@ -43,7 +42,7 @@ final class WarmUp {
     if (!example.isEmpty()) {
       trial(resident, sizes, example);
     }
-    if (!resident.model().warms()) {
+    if (!resident.model().needsWarmUp()) {
       return;
     }
     repeat(resident, sizes);
@@ -61,7 +60,10 @@ final class WarmUp {
     }
   }
 
-  /** The first sizes that the model takes; fails as it does with the least if it takes none. */
+  /**
+   * Returns the first sizes that the model accepts. If there are none, throws the failure of size
+   * 1.
+   */
   private static Sizes fit(ResidentModel resident, long start) throws InferenceException {
     Sizes least = new Sizes(1, 1);
     try {
@@ -76,7 +78,7 @@ final class WarmUp {
             || System.nanoTime() - start > BUDGET_NANOS) {
           break;
         }
-        if (takes(resident, sizes)) {
+        if (accepts(resident, sizes)) {
           return sizes;
         }
       }
@@ -84,7 +86,7 @@ final class WarmUp {
     }
   }
 
-  private static boolean takes(ResidentModel resident, Sizes sizes) throws InferenceException {
+  private static boolean accepts(ResidentModel resident, Sizes sizes) throws InferenceException {
     try {
       trial(resident, sizes);
       return true;
@@ -108,13 +110,15 @@ final class WarmUp {
   }
 
   /**
-   * The sizes that stand for variable dimensions.
+   * Concrete sizes for variable dimensions.
    *
-   * @param batch for the first
-   * @param others for all others
+   * @param batch the size of the first dimension
+   * @param others the size of all other dimensions
    */
   private record Sizes(long batch, long others) {
-    /** Takes that size for all but the batch; or for the batch if only that is variable. */
+    /**
+     * Applies the size to all dimensions but the first, or to the first if only that is variable.
+     */
     Sizes larger(long size, List<TensorSpec> inputs) {
       if (inputs.stream().anyMatch(spec -> spec.shape().lastIndexOf(-1L) > 0)) {
         return new Sizes(1, size);
@@ -155,11 +159,11 @@ final class WarmUp {
 
   private static InferenceException unloadable(
       Manifest manifest, Sizes sizes, String why, Exception cause) {
-    String cure = "";
+    String remedy = "";
     if (sizes.batch() != 1) {
-      cure = "; declare a first dimension of 1 if it takes no batches";
+      remedy = "; declare a first dimension of 1 if it takes no batches";
     } else if (manifest.inputs().stream().anyMatch(spec -> spec.shape().contains(-1L))) {
-      cure = "; if it needs inputs of a certain size, declare that in place of -1 with --input";
+      remedy = "; if it needs inputs of a certain size, declare that in place of -1 with --input";
     }
     return new InferenceException(
         Code.UNLOADABLE,
@@ -171,7 +175,7 @@ final class WarmUp {
             + manifest.inputs()
             + "): "
             + why
-            + cure,
+            + remedy,
         cause);
   }
 }

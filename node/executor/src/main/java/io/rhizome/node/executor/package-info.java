@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Runs models. Start reading at {@link io.rhizome.node.executor.Executor}, the port; {@code
- * LocalExecutor} stands behind it with engines for PyTorch (DJL), echo and timer. Engines that run
- * beside the node will stand behind the same port. DJL appears in this module only.
+ * Runs models. Start reading at the port {@link io.rhizome.node.executor.Executor}. {@code
+ * LocalExecutor} implements it with the ONNX Runtime, PyTorch (DJL), echo and timer engines. Only
+ * this module uses DJL.
  */
 @NullMarked
 package io.rhizome.node.executor;

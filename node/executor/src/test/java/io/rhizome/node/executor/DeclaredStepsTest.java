@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Models that echo what they get, with steps before and after. */
+/** Tests preprocessing and postprocessing around echo models. */
 class DeclaredStepsTest {
   private static final String STEPS = "decode(gray) resize(4,4) scale(1/240)";
   private static final String IMAGE = "FP32[-1,1,4,4]";
@@ -66,7 +66,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void aTensorInPlaceOfImagesPassesBy() throws Exception {
+  void aRawTensorSkipsPreprocessing() throws Exception {
     load(IMAGE, STEPS, "");
     Tensor given = floats("x", List.of(1L, 1L, 4L, 4L), new float[16]);
 
@@ -90,7 +90,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void refusesWhatIsNoImageNamingTheInput() throws Exception {
+  void rejectsAnInvalidImageAndNamesTheInput() throws Exception {
     load(IMAGE, STEPS, "");
 
     refuses(images(png(0), new byte[9]), "input 'x': image 1: neither PNG nor JPEG");
@@ -106,7 +106,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void refusesSeveralImagesWhereTheModelTakesOne() throws Exception {
+  void refusesSeveralImagesIfTheModelTakesOne() throws Exception {
     load("FP32[1,1,4,4]", STEPS, "");
 
     refuses(images(png(0), png(0)), "input 'x': expected shape [1], got [2]");
@@ -175,7 +175,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void namesNoClassWhereAScoreIsNotANumber() throws Exception {
+  void namesNoClassIfAScoreIsNotANumber() throws Exception {
     for (String steps : List.of("topk(1)", "softmax topk(1)")) {
       load(SCORES, "", steps);
       Tensor scores = floats("x", List.of(2L, 3L), 1, 2, 3, 4, Float.NaN, 5);
@@ -214,7 +214,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void givesTheClassificationAloneWhereOnlyThatIsAskedFor() throws Exception {
+  void givesTheClassificationAloneIfOnlyThatIsAskedFor() throws Exception {
     load(SCORES, "", "topk(1)");
     List<Tensor> inputs = List.of(floats("x", List.of(1L, 3L), 1, 2, 3));
     var asked =
@@ -318,7 +318,7 @@ class DeclaredStepsTest {
     return strings;
   }
 
-  /** 4 by 4 and gray, 15 times (first + 0 to 15). */
+  /** Returns a gray 4x4 PNG whose pixel i has the value 15 * (first + i). */
   private static byte[] png(int first) throws IOException {
     BufferedImage image = new BufferedImage(4, 4, BufferedImage.TYPE_BYTE_GRAY);
     for (int i = 0; i < 16; i++) {

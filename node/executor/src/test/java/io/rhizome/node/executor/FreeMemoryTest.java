@@ -35,14 +35,14 @@ class FreeMemoryTest {
   }
 
   @Test
-  void isWhatTheMachineHasLeftWithoutAControlGroup() throws IOException {
+  void reportsAvailableMemoryWithoutACgroup() throws IOException {
     assertThat(memory.bytes()).isEqualTo(1024 * MIB);
     write("proc/self/cgroup", "0::/\n");
     assertThat(memory.bytes()).isEqualTo(1024 * MIB);
   }
 
   @Test
-  void isWhatTheTightestControlGroupLeavesWithFilesThatCanGo() throws IOException {
+  void usesTheTightestCgroupAndCountsPageCacheAsFree() throws IOException {
     write("proc/self/cgroup", "0::/outer/inner\n");
     write("cgroup/outer/memory.max", 800 * MIB + "\n");
     write("cgroup/outer/memory.current", 600 * MIB + "\n");

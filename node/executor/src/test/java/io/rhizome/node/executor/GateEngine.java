@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Models that start and return when the test says so. Its trial run passes by itself. */
+/** An engine whose calls block until the test releases them. The warm-up call does not block. */
 final class GateEngine implements Engine {
   static final Manifest MANIFEST = ModelFixtures.manifest("gate", "", "x:FP32[1]", "y:FP32[1]");
 
@@ -62,14 +62,14 @@ final class GateEngine implements Engine {
     }
   }
 
-  /** Waits until so many more requests run. */
+  /** Waits until {@code count} more requests are running. */
   void awaitRunning(int count) throws InterruptedException {
     if (!entered.tryAcquire(count, 20, TimeUnit.SECONDS)) {
       throw new AssertionError("no worker took the request");
     }
   }
 
-  /** Lets so many requests return. */
+  /** Lets {@code count} requests return. */
   void open(int count) {
     permits.release(count);
   }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Models on a GPU that a script named nvidia-smi makes up. */
+/** Tests placement on a GPU reported by a fake nvidia-smi script. */
 class GpuModelsTest {
   private static final Device GPU = new Device(0);
   private static final Digest MODEL = id("m");
@@ -72,7 +72,7 @@ class GpuModelsTest {
     executor.close();
   }
 
-  /** The GPU has 8 GiB, of which so much is in use. */
+  /** Sets the used memory of the 8 GiB GPU. */
   private void use(int mib) {
     try {
       Files.writeString(directory.resolve("gpus"), "GPU-1, 8192, " + mib + ", 7, NVIDIA L4\n");

@@ -90,7 +90,7 @@ class LocalExecutorTest {
   }
 
   @Test
-  void freesAPlaceBeforeItAnswers() throws Exception {
+  void releasesTheSlotBeforeResponding() throws Exception {
     CountDownLatch seen = new CountDownLatch(1);
     RecordingListener answer = new RecordingListener();
     executor.infer(
@@ -251,7 +251,7 @@ class LocalExecutorTest {
   }
 
   @Test
-  void loadsWhatIsLoadedAndUnloadsWhatIsNotAtOnce() {
+  void loadAndUnloadAreIdempotent() {
     assertThat(executor.load(ID, GateEngine.MANIFEST, NOWHERE, Device.CPU).toCompletableFuture())
         .isDone();
     assertThat(executor.unload(ModelFixtures.id("other")).toCompletableFuture()).isDone();

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What the tests of this module share: manifests, tensors, requests. */
+/** Manifests, tensors and requests shared by this module's tests. */
 final class ModelFixtures {
   static final Path DEPLOYED = Path.of("..", "..", "deploy", "models").toAbsolutePath().normalize();
   static final Path RESOURCES = Path.of("src", "test", "resources", "models").toAbsolutePath();
@@ -29,7 +29,7 @@ final class ModelFixtures {
     return manifest(engine, file, inputs, outputs, Map.of());
   }
 
-  /** Specs are separated by blanks; no file where {@code file} is empty. */
+  /** Builds a manifest from space-separated specs. An empty {@code file} means no file. */
   static Manifest manifest(
       String engine, String file, String inputs, String outputs, Map<String, String> parameters) {
     List<Manifest.File> files =
@@ -73,7 +73,7 @@ final class ModelFixtures {
     return answer;
   }
 
-  /** Waits for a load or unload; throws what it failed with. */
+  /** Waits for a load or unload and rethrows its failure. */
   static void await(CompletionStage<Void> stage)
       throws InferenceException, InterruptedException, TimeoutException {
     try {

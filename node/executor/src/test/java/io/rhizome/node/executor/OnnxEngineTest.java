@@ -140,7 +140,7 @@ class OnnxEngineTest {
     assertThat(tooShort.failure().code()).isEqualTo(Code.MODEL_FAILED);
   }
 
-  /** Optimum exports image models and text generators so. */
+  /** Optimum exports image models and text generators with named dimensions. */
   @Test
   void triesSizesThatFitTheNamesOfDimensions() throws Exception {
     load("photo", "pixels:FP32[-1,-1,-1,-1]", "mean:FP32[-1,1,1,1]");
@@ -192,7 +192,7 @@ class OnnxEngineTest {
   }
 
   @Test
-  void readsWeightsThatLieInAFileOfTheirOwn() throws Exception {
+  void readsExternalWeights() throws Exception {
     load("external", "x:FP32[-1,512]", "y:FP32[-1,512]");
     Tensor x = floats("x", List.of(1L, 512L), new float[512]);
     float[] y = floats(infer(executor, request(id("external"), x)).outputs().get(0));
@@ -245,19 +245,19 @@ class OnnxEngineTest {
     assertUnloadable(
         manifest("onnx", "sequence.onnx", "x:FP32[-1]", "list:FP32[-1]"),
         ModelFixtures.RESOURCES,
-        "output 'list' is no tensor");
+        "output 'list' is not a tensor");
   }
 
   @Test
   void refusesAFileThatIsNoModel() throws Exception {
     Manifest manifest = manifest("onnx", "model.onnx", "x:FP32[1]", "y:FP32[1]");
-    assertUnloadable(manifest, scratch, "model file 'model.onnx' is not there");
+    assertUnloadable(manifest, scratch, "model file 'model.onnx' is missing");
     Files.writeString(scratch.resolve("model.onnx"), "no model at all");
     assertUnloadable(manifest, scratch, "cannot load it");
   }
 
   @Test
-  void saysWhatTheRuntimeSaysOfAWrongSize() {
+  void reportsTheRuntimesErrorForAWrongSize() {
     assertUnloadable("x:FP32[-1,-1]", "y:FP32[-1,-1]", "index: 1 Got: 1 Expected: 512");
   }
 }

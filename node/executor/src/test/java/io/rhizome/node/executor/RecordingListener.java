@@ -35,7 +35,7 @@ final class RecordingListener implements Executor.Responses {
     ended.countDown();
   }
 
-  /** How many terminal callbacks came so far. */
+  /** Returns the number of terminal callbacks so far. */
   int ends() {
     return ends.get();
   }
@@ -44,7 +44,7 @@ final class RecordingListener implements Executor.Responses {
     return !failures.isEmpty();
   }
 
-  /** Waits for the end and gives the one response; throws the failure. */
+  /** Waits for completion. Returns the single response or throws the failure. */
   List<Tensor> outputs() throws InferenceException, InterruptedException {
     await();
     if (failed()) {
@@ -56,7 +56,7 @@ final class RecordingListener implements Executor.Responses {
     return responses.get(0);
   }
 
-  /** Waits for the end and gives the failure. */
+  /** Waits for completion and returns the failure. */
   InferenceException failure() throws InterruptedException {
     await();
     if (!failed()) {

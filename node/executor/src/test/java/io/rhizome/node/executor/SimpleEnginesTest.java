@@ -95,7 +95,7 @@ class SimpleEnginesTest {
   @ParameterizedTest
   @CsvSource({
     "none, 1, needs the parameter 'service_millis'",
-    "service_millis, soon, parameter 'service_millis' is no number: 'soon'",
+    "service_millis, soon, parameter 'service_millis' is not a number: 'soon'",
     "service_millis, -1, parameter 'service_millis' must be 0 to 600000.0: '-1'",
     "service_millis, NaN, parameter 'service_millis' must be 0 to 600000.0: 'NaN'",
   })
@@ -108,7 +108,7 @@ class SimpleEnginesTest {
   }
 
   @Test
-  void aTimersRequestBringsItsOwnTimeWhereTheManifestSaysSo() throws Exception {
+  void scaleInputScalesTheServiceTime() throws Exception {
     load(timerScaledBy("x"));
     long start = System.nanoTime();
     RecordingListener scaled = infer(executor, request(id("m"), floats("x", List.of(2L), 3, 9)));
@@ -122,7 +122,7 @@ class SimpleEnginesTest {
   }
 
   @Test
-  void refusesATimerScaledByWhatIsNoInputOfNumbers() {
+  void rejectsAnInvalidScaleInput() {
     assertThatThrownBy(() -> load(timerScaledBy("y")))
         .hasMessageContaining("parameter 'scale_input' names no FP32 input: 'y'");
   }

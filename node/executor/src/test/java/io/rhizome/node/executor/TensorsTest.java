@@ -32,7 +32,7 @@ class TensorsTest {
     return new Tensor(name, type, dimensions, ByteBuffer.allocate(bytes));
   }
 
-  /** Lengths and characters: a character is one byte, any other number a length. */
+  /** Builds a BYTES tensor. A character becomes one byte, and a number a length prefix. */
   private static Tensor strings(String name, List<Long> shape, Object... parts) {
     ByteBuffer data = ByteBuffer.allocate(64).order(ByteOrder.LITTLE_ENDIAN);
     for (Object part : parts) {
@@ -106,12 +106,12 @@ class TensorsTest {
             B,
             strings("s", List.of(2L), 1, 'x')),
         bad(
-            "input 's': byte string 1 claims 4294967295 bytes where 0 are left",
+            "input 's': byte string 1 claims 4294967295 bytes but only 0 are left",
             A,
             B,
             strings("s", List.of(2L), 0, -1)),
         bad(
-            "input 's': byte string 0 claims 9 bytes where 1 are left",
+            "input 's': byte string 0 claims 9 bytes but only 1 are left",
             A,
             B,
             strings("s", List.of(2L), 9, 'x')),

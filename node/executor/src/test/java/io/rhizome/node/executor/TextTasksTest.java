@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Texts to answers, by the tiny repositories in {@code resources/tasks}. */
+/** Tests text tasks with the tiny repositories in {@code resources/tasks}. */
 class TextTasksTest {
   private static final Path REPOSITORIES = Path.of("src", "test", "resources", "tasks");
   private static final List<TensorSpec> TOKENS =
@@ -122,7 +122,7 @@ class TextTasksTest {
     assertThat(floats(others.outputs().get(0))).containsExactly(1, 0, 0, 0, 0, 1, 0, 0);
   }
 
-  /** The repository says 6 tokens, the tokenizer's own file 5 and padding to 8. */
+  /** The repository's limit is 6 tokens. The tokenizer file sets 5, with padding to 8. */
   @Test
   void cutsTextsAtTheLengthThatTheRepositoryStates() throws Exception {
     load("embedding", TOKENS, HIDDEN);
@@ -161,7 +161,7 @@ class TextTasksTest {
   }
 
   @Test
-  void findsEntitiesAndWhereTheyStand() throws Exception {
+  void findsEntitiesAndTheirOffsets() throws Exception {
     load("entities", TOKENS, specs("logits:FP32[-1,-1,5]"));
 
     Tensor entities =
@@ -197,7 +197,7 @@ class TextTasksTest {
         infer(executor, request(id("answers"), texts("question", filler), texts("text", "the cat")))
             .failure();
     assertThat(failure)
-        .hasMessage("input 'question': 14 tokens with the marks around it, at most 10 are taken");
+        .hasMessage("input 'question': 14 tokens including special tokens, at most 10 are allowed");
   }
 
   private static Tensor answer(String model, Tensor... inputs) throws Exception {
@@ -234,10 +234,10 @@ class TextTasksTest {
     byte[] latin1 = {'M', (byte) 0xfc, 'n'};
     refuses(
         ByteStrings.tensor("text", List.of(2L), List.of(new byte[0], latin1)),
-        "input 'text': element 1 is not a text in UTF-8");
+        "input 'text': element 1 is not valid UTF-8");
     refuses(
         ByteStrings.ofTexts("text", List.of(0L), List.of()),
-        "input 'text' has 0 elements, 1 to 16384 a request are taken");
+        "input 'text' has 0 elements, 1 to 16384 per request are allowed");
   }
 
   private static void refuses(Tensor input, String message) throws InterruptedException {
@@ -253,7 +253,7 @@ class TextTasksTest {
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> type.describe(files, specs("pixels:FP32[-1,3,8,8]"), HIDDEN))
-        .withMessageContaining("pixels:FP32[-1,3,8,8] is not made of a text");
+        .withMessageContaining("pixels:FP32[-1,3,8,8] is not a token tensor");
     assertThatIllegalArgumentException()
         .isThrownBy(() -> type.describe(files, TOKENS, specs("pooled:FP32[-1,4]")))
         .withMessageContaining("no output has vectors of tokens");

@@ -164,7 +164,7 @@ class TorchEngineTest {
   }
 
   @Test
-  void saysWhatTheModelSaysOfABadInput() throws Exception {
+  void reportsTheModelsErrorForABadInput() throws Exception {
     Tensor b = floats("b", List.of(1L, 1L), 1);
     InferenceException raised =
         infer(executor, request(id("pair"), floats("a", List.of(1L, 1L), -1), b)).failure();
@@ -277,7 +277,7 @@ class TorchEngineTest {
   }
 
   @Test
-  void refusesAModelThatTakesNoBatchesWhereTheManifestDeclaresThem() throws Exception {
+  void refusesAModelThatTakesNoBatchesIfTheManifestDeclaresThem() throws Exception {
     assertUnloadable(
         manifest("pytorch", "one.pt", "x:FP32[-1,2]", "y:FP32[-1,2]"),
         ModelFixtures.RESOURCES,
@@ -309,7 +309,7 @@ class TorchEngineTest {
     Files.writeString(scratch.resolve("digits.pt"), "no model at all\n".repeat(100));
     assertUnloadable(DIGITS, scratch, "PyTorch cannot load 'digits.pt'");
     Files.delete(scratch.resolve("digits.pt"));
-    assertUnloadable(DIGITS, scratch, "model file 'digits.pt' is not there");
+    assertUnloadable(DIGITS, scratch, "model file 'digits.pt' is missing");
     assertUnloadable(
         manifest("pytorch", "weights.bin", "x:FP32[1]", "y:FP32[1]"), scratch, "has no .pt file");
   }

@@ -31,7 +31,7 @@ class TorchErrorsTest {
   }
 
   @Test
-  void tellsTheRemedyWhereLibtorchDoesNot() {
+  void tellsTheRemedyIfLibtorchDoesNot() {
     assertThat(
             TorchErrors.brief(
                 new IllegalStateException(

@@ -24,7 +24,8 @@ public record Device(int gpu) {
     if (text.equals("cpu")) {
       return CPU;
     }
-    throw new IllegalArgumentException("no device '" + text + "': it is auto, cpu or gpu:0");
+    throw new IllegalArgumentException(
+        "unknown device '" + text + "': expected auto, cpu or gpu:0");
   }
 
   public boolean isGpu() {

@@ -15,7 +15,7 @@ public record DeviceChoice(@Nullable Device device) {
   /** The GPU with the most free memory if the model fits there, else the CPU. */
   public static final DeviceChoice AUTO = new DeviceChoice(null);
 
-  /** Reads a choice; {@link IllegalArgumentException} names what there is. */
+  /** Parses a choice. Throws {@link IllegalArgumentException} with the valid forms. */
   public static DeviceChoice parse(String text) {
     return text.equals("auto") ? AUTO : new DeviceChoice(Device.parse(text));
   }
@@ -35,7 +35,7 @@ public record DeviceChoice(@Nullable Device device) {
    * @param gpus the GPUs of this machine, in CUDA's order
    * @param obstacle the reason why the model's engine cannot use them; empty if it can
    * @param neededBytes the memory that the model takes
-   * @throws IllegalArgumentException if the chosen GPU cannot run it; says why
+   * @throws IllegalArgumentException if the chosen GPU cannot run the model
    */
   public Placement place(List<Gpu> gpus, String obstacle, long neededBytes) {
     if (device == null) {

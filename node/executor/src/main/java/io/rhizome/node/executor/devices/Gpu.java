@@ -2,13 +2,13 @@
 package io.rhizome.node.executor.devices;
 
 /**
- * An NVIDIA GPU, with its state at one time.
+ * A snapshot of an NVIDIA GPU.
  *
- * @param uuid NVIDIA's id, which is the same after a restart
- * @param name the product
- * @param totalBytes the size of the memory
- * @param usedBytes the memory that all processes take
- * @param busyPercent the share of the last second in which it computed; -1 if it does not tell
+ * @param uuid NVIDIA's id, stable across restarts
+ * @param name the product name
+ * @param totalBytes the memory size
+ * @param usedBytes the memory used by all processes
+ * @param busyPercent the utilisation over the last second; -1 if unknown
  */
 public record Gpu(String uuid, String name, long totalBytes, long usedBytes, int busyPercent) {
   public long freeBytes() {

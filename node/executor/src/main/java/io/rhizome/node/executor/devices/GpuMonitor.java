@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The GPUs of this machine with their memory and load, read every few seconds by a thread of its
- * own. Where no NVIDIA driver is installed there is neither a thread nor a GPU. Any thread.
+ * Polls GPU memory and utilisation every few seconds on its own thread. Without an NVIDIA driver,
+ * starts no thread and reports no GPUs. Thread-safe.
  */
 public final class GpuMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GpuMonitor.class);
@@ -24,7 +24,7 @@ public final class GpuMonitor implements AutoCloseable {
   private volatile List<Gpu> latest = List.of();
   private boolean failed;
 
-  /** Begins to read; does not wait for the first figures. */
+  /** Starts polling without waiting for the first result. */
   public static GpuMonitor start(Map<String, String> environment) {
     return new GpuMonitor(NvidiaSmi.find(environment).orElse(null));
   }
@@ -45,12 +45,12 @@ public final class GpuMonitor implements AutoCloseable {
     var unused = timer.scheduleWithFixedDelay(this::read, 0, PERIOD_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** The figures of the last few seconds; does not block. */
+  /** Returns the last result without blocking. */
   public List<Gpu> latest() {
     return latest;
   }
 
-  /** The figures of now; blocks while the driver is asked. */
+  /** Queries the driver. Blocks. */
   public synchronized List<Gpu> read() {
     if (source != null) {
       try {

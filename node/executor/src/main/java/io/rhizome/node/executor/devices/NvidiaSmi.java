@@ -17,15 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads this machine's GPUs from {@code nvidia-smi}, which comes with NVIDIA's driver. Counts them
- * as CUDA does: in the order of the PCI bus, as the launcher asks of CUDA, and only those that
- * {@code CUDA_VISIBLE_DEVICES} lets this process use.
+ * Queries GPUs with the driver's {@code nvidia-smi}. Numbers them as CUDA does: in PCI bus order,
+ * which the launcher configures, and filtered by {@code CUDA_VISIBLE_DEVICES}.
  */
 final class NvidiaSmi {
   private static final String PROGRAM = "nvidia-smi";
   private static final long LIMIT_SECONDS = 20;
 
-  /** An id, two amounts in MiB, a percentage that not all GPUs tell, a name. */
+  /** Matches UUID, total MiB, used MiB, utilisation (not reported by all GPUs) and name. */
   private static final Pattern LINE =
       Pattern.compile("(GPU-[^, ]+), (\\d{1,9}), (\\d{1,9}), ([^,]*), (.*)");
 
@@ -37,7 +36,7 @@ final class NvidiaSmi {
     this.environment = environment;
   }
 
-  /** The program on the {@code PATH}; empty where no driver is installed. */
+  /** Finds the program on the {@code PATH}. Returns empty if no driver is installed. */
   static Optional<NvidiaSmi> find(Map<String, String> environment) {
     return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
         .filter(directory -> !directory.isEmpty())
@@ -47,7 +46,7 @@ final class NvidiaSmi {
         .findFirst();
   }
 
-  /** Asks for the GPUs; blocks, usually for some 50 ms. The exception says what the driver says. */
+  /** Queries the GPUs. Blocks for about 50 ms. An exception includes the driver's message. */
   List<Gpu> read() throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(
@@ -57,7 +56,7 @@ final class NvidiaSmi {
             .redirectErrorStream(true)
             .start();
     try {
-      // The few lines fit into the pipe, so that the program ends without a reader.
+      // The output fits in the pipe buffer, so the program can exit before it is read.
       if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
         throw new IOException(program + " did not answer within " + LIMIT_SECONDS + " s");
       }
@@ -71,7 +70,7 @@ final class NvidiaSmi {
     }
   }
 
-  /** The GPUs of an output, without those that do not tell their memory. */
+  /** Parses the output, skipping GPUs that do not report their memory. */
   static List<Gpu> parse(String output) {
     List<Gpu> gpus = new ArrayList<>();
     for (String line : output.lines().toList()) {
@@ -91,10 +90,10 @@ final class NvidiaSmi {
   }
 
   /**
-   * The GPUs that a process may use, in its own order.
+   * Returns the GPUs visible to this process, in CUDA's order.
    *
-   * @param devices numbers or beginnings of ids, separated by commas; CUDA ignores all after the
-   *     first that is wrong. Null for all GPUs.
+   * @param devices comma-separated indices or UUID prefixes, or null for all; CUDA stops at the
+   *     first invalid entry
    */
   static List<Gpu> visible(List<Gpu> gpus, @Nullable String devices) {
     if (devices == null) {

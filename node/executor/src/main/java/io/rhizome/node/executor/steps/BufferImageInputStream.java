@@ -4,7 +4,9 @@ package io.rhizome.node.executor.steps;
 import java.nio.ByteBuffer;
 import javax.imageio.stream.ImageInputStreamImpl;
 
-/** A buffer's bytes for ImageIO, whose own streams make a copy, or a file. */
+/**
+ * An ImageIO stream over a buffer. ImageIO's own streams would copy the bytes to memory or a file.
+ */
 final class BufferImageInputStream extends ImageInputStreamImpl {
   private final ByteBuffer bytes;
 

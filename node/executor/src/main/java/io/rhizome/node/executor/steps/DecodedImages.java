@@ -4,7 +4,7 @@ package io.rhizome.node.executor.steps;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Images as one tensor; to be closed when the model has run, which frees its memory for others. */
+/** Decoded images as one tensor. Close it after the model has run, to release its memory lease. */
 public final class DecodedImages implements AutoCloseable {
   private final List<Long> shape;
   private final List<ImageSize> sizes;
@@ -19,17 +19,17 @@ public final class DecodedImages implements AutoCloseable {
     this.lease = lease;
   }
 
-  /** Its dimensions. */
+  /** Returns the tensor's dimensions. */
   public List<Long> shape() {
     return shape;
   }
 
-  /** The sizes of the images as they came. */
+  /** Returns the original image sizes. */
   public List<ImageSize> sizes() {
     return sizes;
   }
 
-  /** Its elements, FP32, little-endian. */
+  /** Returns the elements as little-endian FP32. */
   public ByteBuffer elements() {
     return elements;
   }

@@ -5,23 +5,23 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An image that has not been decoded, and what its header says of it.
+ * An encoded image and its header fields.
  *
- * @param file all of it, PNG or JPEG
- * @param width in pixels as saved, 1 to 65,535
- * @param height in pixels as saved, 1 to 65,535
- * @param pixelBytes what a pixel takes when decoded
- * @param orientation how it is turned upright
+ * @param file the whole PNG or JPEG file
+ * @param width the stored width in pixels, 1 to 65,535
+ * @param height the stored height in pixels, 1 to 65,535
+ * @param pixelBytes the size of a decoded pixel
+ * @param orientation the transform that makes the image upright
  */
 record EncodedImage(
     ByteBuffer file, int width, int height, int pixelBytes, Orientation orientation) {
-  /** What one image may take when decoded: 13.9 million pixels of 8-bit RGB. */
+  /** The maximum size of a decoded image: 13.9 million pixels of 8-bit RGB. */
   static final long MAX_DECODED_BYTES = 40L << 20;
 
   /** JPEG's own limit, and ours for PNG. */
   private static final int MAX_SIDE = 65_535;
 
-  /** Reads the header and looks through the file to its end; decodes and copies nothing. */
+  /** Parses the header and validates the file's structure, without decoding or copying. */
   static EncodedImage parse(ByteBuffer file) throws ImageException {
     if (!PngFile.is(file) && !JpegFile.is(file)) {
       throw new ImageException(
@@ -33,11 +33,11 @@ record EncodedImage(
     return walk(file, null);
   }
 
-  private static EncodedImage walk(ByteBuffer file, @Nullable ByteBuffer essence)
+  private static EncodedImage walk(ByteBuffer file, @Nullable ByteBuffer stripped)
       throws ImageException {
     return PngFile.is(file)
-        ? new PngFile(file, essence).walk()
-        : new JpegFile(file, essence).walk();
+        ? new PngFile(file, stripped).walk()
+        : new JpegFile(file, stripped).walk();
   }
 
   /** ImageIO's name of the format, {@code PNG} or {@code JPEG}. */
@@ -45,40 +45,35 @@ record EncodedImage(
     return PngFile.is(file) ? "PNG" : "JPEG";
   }
 
-  /**
-   * Copies the parts of the file that say what its pixels are, as a file of its own: no decoder
-   * sees profiles, texts and thumbnails.
-   */
-  ByteBuffer essence() throws ImageException {
-    ByteBuffer essence = ByteBuffer.allocate(file.remaining());
-    walk(file, essence);
-    return essence.flip();
+  /** Copies the file without profiles, text and thumbnails, so that the decoder never sees them. */
+  ByteBuffer stripped() throws ImageException {
+    ByteBuffer stripped = ByteBuffer.allocate(file.remaining());
+    walk(file, stripped);
+    return stripped.flip();
   }
 
-  /** What it takes when decoded. */
   long decodedBytes() {
     return (long) width * height * pixelBytes;
   }
 
-  /** Refuses dimensions that would take too much, as soon as they are known. */
+  /** Rejects empty or oversized dimensions. */
   static void requireSize(long width, long height, int pixelBytes) throws ImageException {
     if (width < 1 || height < 1) {
       throw new ImageException("%d by %d pixels: it is empty".formatted(width, height));
     }
     if (width > MAX_SIDE || height > MAX_SIDE) {
       throw new ImageException(
-          "%d by %d pixels; at most %d a side are taken: send a smaller image"
+          "%d by %d pixels; at most %d per side are allowed: send a smaller image"
               .formatted(width, height, MAX_SIDE));
     }
     long decoded = width * height * pixelBytes;
     if (decoded > MAX_DECODED_BYTES) {
       throw new ImageException(
-          "%d by %d pixels take %d bytes decoded, at most %d are taken: send a smaller image"
+          "%d by %d pixels take %d bytes decoded, at most %d are allowed: send a smaller image"
               .formatted(width, height, decoded, MAX_DECODED_BYTES));
     }
   }
 
-  /** Whether a file begins so. */
   static boolean startsWith(ByteBuffer file, byte[] signature) {
     return file.remaining() >= signature.length
         && file.slice(file.position(), signature.length).equals(ByteBuffer.wrap(signature));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-/** Why bytes are not an image that is taken; the message is meant for the client. */
+/** An invalid or unsupported image. The message is meant for the client. */
 public final class ImageException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ public final class ImageException extends Exception {
     super(message, cause);
   }
 
-  /** The same, saying which of a request's images it is. */
+  /** Returns a copy whose message includes the image's index in the request. */
   ImageException ofImage(int index) {
     return new ImageException("image " + index + ": " + getMessage(), this);
   }

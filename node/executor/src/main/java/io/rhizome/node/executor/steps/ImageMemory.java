@@ -4,17 +4,17 @@ package io.rhizome.node.executor.steps;
 import java.util.concurrent.Semaphore;
 
 /**
- * How much of the heap all images together may take while they are decoded and run: a few large
- * ones at once must not end the process. Who needs more than is free waits. Any thread.
+ * Limits the heap used by all images being decoded or run, so that a few large ones cannot exhaust
+ * it. Callers block until enough is free. Thread-safe.
  */
 public final class ImageMemory {
-  /** Bytes to a permit, since permits are counted in an int. */
+  /** Bytes per permit, because a semaphore counts in an int. */
   private static final int UNIT = 1024;
 
   private final long bytes;
   private final Semaphore free;
 
-  /** So many bytes. */
+  /** Creates a budget of the given size. */
   public ImageMemory(long bytes) {
     this.bytes = bytes;
     this.free = new Semaphore(units(bytes), true);
@@ -24,8 +24,8 @@ public final class ImageMemory {
     return (int) Math.min(Integer.MAX_VALUE, (bytes + UNIT - 1) / UNIT);
   }
 
-  /** Takes so many bytes, waiting while others have them; refuses what never will be free. */
-  Lease take(long wanted) throws ImageException {
+  /** Reserves memory, blocking until it is free. Throws if the amount exceeds the whole budget. */
+  Lease reserve(long wanted) throws ImageException {
     if (units(wanted) > units(bytes)) {
       throw new ImageException(
           ("decoding takes %d bytes of memory at once, this node has %d for it: send fewer or"
@@ -36,7 +36,7 @@ public final class ImageMemory {
     return new Lease(free, units(wanted));
   }
 
-  /** Memory that is taken until it is closed. One thread. */
+  /** A reservation that lasts until it is closed. Not thread-safe. */
   static final class Lease implements AutoCloseable {
     private final Semaphore free;
     private int held;
@@ -46,7 +46,7 @@ public final class ImageMemory {
       this.held = held;
     }
 
-    /** Gives back all but so many bytes. */
+    /** Shrinks the reservation to {@code bytes}. */
     void keep(long bytes) {
       int kept = Math.min(held, units(bytes));
       free.release(held - kept);

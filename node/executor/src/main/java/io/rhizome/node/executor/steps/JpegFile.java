@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks a JPEG's markers (ITU-T T.81, annex B), takes Huffman-coded 8-bit gray and colour, baseline
- * and progressive, and keeps what decoding needs: of the application's segments only JFIF's and
- * Adobe's, which say how colours are coded. What follows its end, as in a multi-picture file, is
- * not looked at. For one walk.
+ * A single-use parser of JPEG markers (ITU-T T.81, annex B). Accepts Huffman-coded 8-bit gray and
+ * colour images, baseline or progressive. Keeps only the segments needed for decoding; among
+ * application segments, those are JFIF and Adobe, which define the colour encoding. Ignores data
+ * after the end marker, as in multi-picture files.
  */
 final class JpegFile {
   private static final byte[] EXIF = {'E', 'x', 'i', 'f', 0, 0};
@@ -38,18 +38,18 @@ final class JpegFile {
 
   private final ByteBuffer file;
   private final ByteBuffer bytes;
-  private final @Nullable ByteBuffer essence;
+  private final @Nullable ByteBuffer stripped;
   private int at = 2;
 
   /**
-   * A file that starts as a JPEG does.
+   * Wraps a file with a JPEG signature.
    *
-   * @param essence takes what is kept, or null
+   * @param stripped receives the kept segments; may be null
    */
-  JpegFile(ByteBuffer file, @Nullable ByteBuffer essence) {
+  JpegFile(ByteBuffer file, @Nullable ByteBuffer stripped) {
     this.file = file;
     this.bytes = file.slice();
-    this.essence = essence;
+    this.stripped = stripped;
   }
 
   static boolean is(ByteBuffer file) {
@@ -95,8 +95,8 @@ final class JpegFile {
   }
 
   private void keep(int from, int to) {
-    if (essence != null) {
-      essence.put(bytes.slice(from, to - from));
+    if (stripped != null) {
+      stripped.put(bytes.slice(from, to - from));
     }
   }
 
@@ -134,7 +134,7 @@ final class JpegFile {
     return frame;
   }
 
-  /** The next marker; the position is after it. */
+  /** Reads the next marker and advances past it. */
   private int marker() throws ImageException {
     if (unsigned(at, 1) != 0xff) {
       throw new ImageException("a damaged JPEG: no marker where one belongs");

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Formats of images and recordings, told by how a file begins. */
+/** Image and audio formats, detected by their magic bytes. */
 public enum MediaFormat {
   PNG("PNG", Kind.IMAGE, 0, "\u0089PNG"),
   JPEG("JPEG", Kind.IMAGE, 0, "\u00ff\u00d8\u00ff"),
@@ -33,7 +33,7 @@ public enum MediaFormat {
   private final int offset;
   private final String signature;
 
-  /** Tells what nodes decode from what they do not. */
+  /** Nodes decode IMAGE and RECORDING. The other kinds are only recognised. */
   private enum Kind {
     IMAGE,
     OTHER_IMAGE,

@@ -5,10 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The turn that makes an image upright, as cameras say in EXIF: they save the sensor's rows as they
- * come, and note how the camera was held.
+ * An EXIF orientation: the rotation or flip that makes the stored image upright.
  *
- * @param value of the EXIF tag Orientation, 1 to 8; 1 for an upright image
+ * @param value the value of the Orientation tag, 1 to 8; 1 means upright
  */
 record Orientation(int value) {
   static final Orientation UPRIGHT = new Orientation(1);
@@ -18,7 +17,7 @@ record Orientation(int value) {
   private static final int HEADER_BYTES = 8;
   private static final int ENTRY_BYTES = 12;
 
-  /** Finds it in EXIF data, which is a TIFF file; upright if that does not say, or is damaged. */
+  /** Reads the tag from EXIF data in TIFF format. Returns upright if it is absent or damaged. */
   static Orientation ofExif(ByteBuffer exif) {
     ByteBuffer tiff = exif.slice();
     if (tiff.remaining() < HEADER_BYTES) {
@@ -46,10 +45,10 @@ record Orientation(int value) {
   }
 
   /**
-   * The place among the saved pixels of one of the upright image, both counted row by row.
+   * Maps a row-major pixel index of the upright image to its index in the stored image.
    *
-   * @param height of the upright image
-   * @param width of the upright image
+   * @param height the upright image's height
+   * @param width the upright image's width
    */
   int savedPixel(int pixel, int height, int width) {
     int row = swapsSides() ? pixel % width : pixel / width;

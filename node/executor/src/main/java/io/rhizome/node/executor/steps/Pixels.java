@@ -12,8 +12,8 @@ import javax.imageio.ImageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A decoded image, read row by row as gray or RGB samples of 0 to 255, the file's own: gamma and
- * colour profiles are not applied, alpha is dropped, 16 bits lose the lower 8. One thread.
+ * A decoded image, read row by row as gray or RGB samples of 0 to 255. Gamma and colour profiles
+ * are ignored, alpha is dropped, and 16-bit samples are truncated to 8. Not thread-safe.
  */
 final class Pixels {
   private static final String HEADLESS = "java.awt.headless";
@@ -49,7 +49,7 @@ final class Pixels {
     try {
       decoded = read(image);
     } catch (IOException | RuntimeException e) {
-      // ImageIO meets malformed files with runtime exceptions of many kinds.
+      // ImageIO throws various runtime exceptions for malformed files.
       throw new ImageException("a damaged %s: %s".formatted(image.format(), e.getMessage()), e);
     }
     Raster raster = decoded.getRaster();
@@ -57,7 +57,7 @@ final class Pixels {
     if (raster.getWidth() != image.width()
         || raster.getHeight() != image.height()
         || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
-      throw new ImageException("a %s that is not what its header says".formatted(image.format()));
+      throw new ImageException("a %s that does not match its header".formatted(image.format()));
     }
     int[] palette =
         decoded.getColorModel() instanceof IndexColorModel colours ? colours(colours) : null;
@@ -71,12 +71,12 @@ final class Pixels {
     }
     ImageReader reader = readers.next();
     Warning warning = new Warning();
-    try (var in = new BufferImageInputStream(image.essence())) {
+    try (var in = new BufferImageInputStream(image.stripped())) {
       reader.addIIOReadWarningListener((source, text) -> warning.text = text);
       reader.setInput(in, true, true);
       BufferedImage decoded = reader.read(0);
       if (warning.text != null) {
-        // Such as a premature end, after which the reader makes pixels up.
+        // After a warning such as a premature end, the reader invents the missing pixels.
         throw new IOException(warning.text);
       }
       return decoded;

@@ -7,8 +7,8 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks a PNG's chunks (ISO/IEC 15948, section 5), checks each, and keeps the critical ones. Of an
- * animated PNG they make the default image. For one walk.
+ * A single-use parser of PNG chunks (ISO/IEC 15948, section 5). Validates all chunks and keeps the
+ * critical ones, which for an animated PNG form the default image.
  */
 final class PngFile {
   private static final byte[] SIGNATURE = {(byte) 0x89, 'P', 'N', 'G', '\r', '\n', 0x1a, '\n'};
@@ -26,18 +26,18 @@ final class PngFile {
 
   private final ByteBuffer file;
   private final ByteBuffer in;
-  private final @Nullable ByteBuffer essence;
+  private final @Nullable ByteBuffer stripped;
   private Orientation orientation = Orientation.UPRIGHT;
 
   /**
-   * A file that starts as a PNG does.
+   * Wraps a file with a PNG signature.
    *
-   * @param essence takes what is kept, or null
+   * @param stripped receives the kept chunks; may be null
    */
-  PngFile(ByteBuffer file, @Nullable ByteBuffer essence) {
+  PngFile(ByteBuffer file, @Nullable ByteBuffer stripped) {
     this.file = file;
     this.in = file.slice().position(SIGNATURE.length);
-    this.essence = essence;
+    this.stripped = stripped;
   }
 
   static boolean is(ByteBuffer file) {
@@ -45,8 +45,8 @@ final class PngFile {
   }
 
   EncodedImage walk() throws ImageException {
-    if (essence != null) {
-      essence.put(SIGNATURE);
+    if (stripped != null) {
+      stripped.put(SIGNATURE);
     }
     ByteBuffer first = next();
     if (!type(first).equals("IHDR") || first.limit() != CHUNK_OVERHEAD + IHDR_BYTES) {
@@ -66,8 +66,8 @@ final class PngFile {
   }
 
   private void keep(ByteBuffer chunk) {
-    if (essence != null) {
-      essence.put(chunk.duplicate());
+    if (stripped != null) {
+      stripped.put(chunk.duplicate());
     }
   }
 
@@ -112,7 +112,7 @@ final class PngFile {
       if (!isPalette && !isData && Character.isUpperCase(type.charAt(0))) {
         throw new ImageException("a damaged PNG: its chunk " + type + " is unknown here");
       }
-      // A palette beside true colours is only a hint for displays.
+      // In a true-colour image, the palette is only a display hint.
       if (isData || (isPalette && needsPalette)) {
         keep(chunk);
       }
@@ -124,7 +124,7 @@ final class PngFile {
     }
   }
 
-  /** The next chunk whole, its checksum compared. */
+  /** Reads the next chunk and verifies its checksum. */
   private ByteBuffer next() throws ImageException {
     int length = in.remaining() < CHUNK_OVERHEAD ? -1 : in.getInt(in.position());
     if (length < 0 || length > in.remaining() - CHUNK_OVERHEAD) {

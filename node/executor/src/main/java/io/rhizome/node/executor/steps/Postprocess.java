@@ -11,11 +11,11 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * From a model's first output, FP32 [batch, classes], to its likeliest classes. Pure; any thread.
+ * Converts a model's first output, FP32 [batch, classes], to its top classes. Immutable.
  *
  * <pre>
- * softmax, sigmoid    first, where scores are to be probabilities: of all classes together or of each
- * topk(K,LABEL...)    last, needed: the K highest, with labels for all classes or for none
+ * softmax, sigmoid    optional, first: converts scores to probabilities
+ * topk(K,LABEL...)    required, last: the K highest, with labels for all classes or none
  * </pre>
  */
 public final class Postprocess {
@@ -26,13 +26,13 @@ public final class Postprocess {
   private final int k;
   private final List<String> labels;
 
-  /** Makes probabilities of a model's scores. */
+  /** Converts scores to probabilities. */
   public enum Scale {
-    /** Leaves them as they are. */
+    /** Leaves scores unchanged. */
     NONE,
-    /** One class of all is right. */
+    /** Treats classes as mutually exclusive. */
     SOFTMAX,
-    /** Each class is right or wrong by itself. */
+    /** Treats classes as independent. */
     SIGMOID;
 
     /** The scaled scores of one row. */
@@ -47,9 +47,9 @@ public final class Postprocess {
   }
 
   /**
-   * The likeliest classes of a model.
+   * Creates a top-k postprocessor.
    *
-   * @param k how many are given for each row
+   * @param k the number of classes returned per row
    * @param labels names for all classes, or empty
    */
   public Postprocess(Scale scale, int k, List<String> labels) {
@@ -103,15 +103,15 @@ public final class Postprocess {
     return steps.stream().map(ProcessingStep::op).toList();
   }
 
-  /** How many classes are given for each row. */
+  /** Returns the number of classes returned per row. */
   public int k() {
     return k;
   }
 
   /**
-   * The {@link #k} highest scores of one row, the highest first and the lower index where two are
-   * equal, each as {@code score:index} or {@code score:index:label}: the form of Triton's
-   * classification extension. Empty if a score is NaN, for then none is the highest.
+   * Returns a row's {@link #k} highest scores in descending order, ties by lower index. Each has
+   * the form {@code score:index[:label]} of Triton's classification extension. Returns an empty
+   * list if any score is NaN.
    */
   public List<String> classify(float[] row) {
     double[] scores = scale.apply(row);
@@ -138,7 +138,7 @@ public final class Postprocess {
     double[] scores = new double[row.length];
     double sum = 0;
     for (int i = 0; i < row.length; i++) {
-      // An infinite score less itself would be NaN.
+      // Infinity minus infinity would be NaN.
       scores[i] = row[i] == Double.POSITIVE_INFINITY ? 1 : Math.exp(row[i] - highest);
       sum += scores[i];
     }

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From encoded images, PNG or JPEG, to the elements of one FP32 input of rank 4. Pure; any thread.
+ * Converts PNG or JPEG images to an FP32 input of rank 4. Thread-safe.
  *
  * <pre>
  * decode(gray|rgb)           first; samples are 0 to 255
@@ -23,24 +23,24 @@ import org.jspecify.annotations.Nullable;
  * crop(HEIGHT,WIDTH)         keeps the middle
  * scale(FACTOR)              multiplies, as in scale(1/255)
  * normalize(MEAN...,STD...)  subtracts, then divides; one of each for each channel
- * layout(CHW|HWC)            last; CHW where left out
+ * layout(CHW|HWC)            last; default CHW
  * </pre>
  *
- * <p>One resize or fit is needed. It is antialiased where the image shrinks, and bilinear, or
- * bicubic if that is its last argument. After fit, images of one request must have equal sizes.
+ * <p>One resize or fit is needed. It is antialiased if the image shrinks, and bilinear, or bicubic
+ * if that is its last argument. After fit, images of one request must have equal sizes.
  *
- * <p>Taken are PNG of every colour type and depth and JPEG of 8-bit gray or colour, baseline or
- * progressive. A photograph is turned upright as its EXIF orientation says. Samples are the file's
- * own, as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped,
- * not blended, and of 16 bits the upper 8 count.
+ * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray or colour, baseline or
+ * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
+ * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
+ * blended, and of 16 bits the upper 8 count.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
 
-  /** What one request's images may take as tensors. */
+  /** The maximum size of a request's images as tensors. */
   private static final long MAX_REQUEST_BYTES = 16L << 20;
 
-  /** What one request's images may take decoded, one after the other. */
+  /** The maximum total size of a request's decoded images, which are decoded one at a time. */
   private static final long MAX_DECODED_BYTES = 256L << 20;
 
   private static final int MAX_IMAGES = 256;
@@ -81,7 +81,7 @@ public final class Preprocess {
     List<Long> shape = compiled.shape(batch, scaling.most());
     if (compiled.elementBytes(scaling.most()) > MAX_REQUEST_BYTES) {
       throw new IllegalArgumentException(
-          "preprocess gives images of %d bytes, at most %d are taken"
+          "preprocess gives images of %d bytes, at most %d are allowed"
               .formatted(compiled.elementBytes(scaling.most()), MAX_REQUEST_BYTES));
     }
     if (input.datatype() != Datatype.FP32 || !input.accepts(shape)) {
@@ -95,12 +95,12 @@ public final class Preprocess {
     return compiled;
   }
 
-  /** True if the model sees the same size of all images. */
+  /** Returns whether all images are converted to the same size. */
   public boolean isSizeFixed() {
     return scaling.isFixed();
   }
 
-  /** The shape of so many images of that size as the input. */
+  /** Returns the input shape for a batch of images. */
   private List<Long> shape(long images, ImageSize size) {
     long channels = factors.length;
     long height = size.height();
@@ -110,27 +110,29 @@ public final class Preprocess {
         : List.of(images, height, width, channels);
   }
 
-  /** Bytes of an image of that size as the input. */
+  /** Returns the tensor size of one image. */
   private long elementBytes(ImageSize size) {
     return factors.length * size.pixels() * Float.BYTES;
   }
 
-  /** How many images one request may bring: 256 and 16 MiB of tensor at most, but at least one. */
+  /**
+   * Returns the image limit per request: at most 256 images and 16 MiB of tensor, but at least 1.
+   */
   private int maxImages() {
     return (int)
         Math.max(1, Math.min(MAX_IMAGES, MAX_REQUEST_BYTES / elementBytes(scaling.most())));
   }
 
   /**
-   * Decodes images into the input's elements. All of them are looked through before the first is
-   * decoded, and their memory is taken before; waits while others have it.
+   * Decodes images into an input tensor. First validates all images and reserves their memory,
+   * blocking until it is free.
    *
-   * @throws ImageException names the image that is not taken, counted from 0, and why
+   * @throws ImageException with the zero-based index of the rejected image and the reason
    */
   public DecodedImages decode(List<ByteBuffer> images, ImageMemory memory) throws ImageException {
     if (images.size() > maxImages()) {
       throw new ImageException(
-          "%d images; at most %d a request are taken".formatted(images.size(), maxImages()));
+          "%d images; at most %d per request are allowed".formatted(images.size(), maxImages()));
     }
     List<EncodedImage> parsed = new ArrayList<>(images.size());
     for (int i = 0; i < images.size(); i++) {
@@ -138,7 +140,7 @@ public final class Preprocess {
     }
     List<ImageSize> sizes = parsed.stream().map(ImageSize::of).toList();
     ImageSize seen = seen(sizes);
-    ImageMemory.Lease lease = memory.take(bytesAtOnce(parsed, seen));
+    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen));
     boolean good = false;
     try {
       ByteBuffer elements = ByteBuffer.allocate((int) (images.size() * elementBytes(seen)));
@@ -157,21 +159,21 @@ public final class Preprocess {
     }
   }
 
-  /** The size of the part that the model sees, which must be the same for all images. */
+  /** Returns the size after scaling and cropping, which must be equal for all images. */
   private ImageSize seen(List<ImageSize> images) throws ImageException {
     ImageSize first = scaling.most();
     for (int i = 0; i < images.size(); i++) {
       ImageSize scaled = scaling.scaled(images.get(i));
       if (elementBytes(scaled) > MAX_REQUEST_BYTES) {
         throw new ImageException(
-                images.get(i) + ", which is too long and narrow for this model: cut it")
+                images.get(i) + ", which is too long and narrow for this model: crop it")
             .ofImage(i);
       }
       ImageSize seen = scaling.seen(scaled);
       first = i == 0 ? seen : first;
       if (!seen.equals(first)) {
         throw new ImageException(
-                "%s, of another form than image 0: send them in requests of their own"
+                "%s, a different aspect ratio than image 0: send them in separate requests"
                     .formatted(images.get(i)))
             .ofImage(i);
       }
@@ -179,8 +181,8 @@ public final class Preprocess {
     return first;
   }
 
-  /** The elements, and what one image takes while it is decoded and scaled. */
-  private long bytesAtOnce(List<EncodedImage> images, ImageSize seen) throws ImageException {
+  /** Returns the peak memory: the tensor plus the working memory of the largest image. */
+  private long peakBytes(List<EncodedImage> images, ImageSize seen) throws ImageException {
     long all = 0;
     long most = 0;
     for (EncodedImage image : images) {
@@ -190,7 +192,7 @@ public final class Preprocess {
     }
     if (all > MAX_DECODED_BYTES) {
       throw new ImageException(
-          "the images take %d bytes decoded, at most %d a request are taken: send fewer"
+          "the images take %d bytes decoded, at most %d per request are allowed: send fewer"
               .formatted(all, MAX_DECODED_BYTES));
     }
     return images.size() * elementBytes(seen) + most;
@@ -204,7 +206,7 @@ public final class Preprocess {
     }
   }
 
-  /** The samples of the image as it was saved, scaled to that size when upright. */
+  /** Decodes and scales an image in its stored orientation. {@code size} is the upright size. */
   private float[][] scaled(int index, EncodedImage image, ImageSize size) throws ImageException {
     try {
       Pixels pixels = Pixels.decode(image, rgb);
@@ -235,7 +237,7 @@ public final class Preprocess {
     }
   }
 
-  /** Gathers what the steps say; scale and normalize become one factor and offset a channel. */
+  /** Accumulates the steps. Folds scale and normalize into one factor and offset per channel. */
   private static final class Compiler {
     private static final List<String> OPS =
         List.of("decode", "resize", "fit", "crop", "scale", "normalize", "layout");

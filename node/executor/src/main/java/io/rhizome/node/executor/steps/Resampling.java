@@ -4,9 +4,9 @@ package io.rhizome.node.executor.steps;
 import java.util.List;
 
 /**
- * Resizes an image by a filter that grows as the image shrinks, so that every pixel counts:
- * Pillow's {@code resize} and PyTorch's {@code interpolate(..., antialias=True)}, without their
- * rounding between the two passes. An image that has the size already is unchanged, to the bit.
+ * Resizes images with antialiasing: the filter widens as the image shrinks. Matches Pillow's {@code
+ * resize} and PyTorch's {@code interpolate(..., antialias=True)}, without their rounding between
+ * the two passes. An image of the target size stays bit-identical.
  */
 final class Resampling {
   private static final float BRIGHTEST = 255;
@@ -87,7 +87,7 @@ final class Resampling {
     }
   }
 
-  /** Which inputs make each output, from {@code begin} on, and with which share. */
+  /** For each output pixel, the first contributing input pixel and the weights from there on. */
   private static final class Weights {
     final int[] begin;
     final float[][] weights;
@@ -104,7 +104,8 @@ final class Resampling {
       int[] begin = new int[to];
       float[][] weights = new float[to][];
       for (int i = 0; i < to; i++) {
-        // Pixel centres lie at halves; the filter is centred on the output's place in the input.
+        // Pixel centres are at half-integers. Centre the filter on the output pixel's input
+        // position.
         double centre = (i + 0.5) * scale;
         begin[i] = Math.max(0, (int) (centre - radius + 0.5));
         int end = Math.min(from, (int) (centre + radius + 0.5));

@@ -5,13 +5,13 @@ import io.rhizome.node.executor.steps.Resampling.Filter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The size that images are scaled to, and the part of them that a model sees.
+ * The resize and crop settings of an image input.
  *
- * @param height the scaled image's height; 0 if the image decides
- * @param width the scaled image's width; 0 if the image decides
- * @param shortest the shortest side, where the image decides
- * @param longest the most that the longest side may have then; 0 for any length
- * @param crop the part in the middle that is kept; null for all
+ * @param height the scaled height; 0 to keep the aspect ratio
+ * @param width the scaled width; 0 to keep the aspect ratio
+ * @param shortest the length of the shorter side if the aspect ratio is kept
+ * @param longest the limit for the longer side in that case; 0 for none
+ * @param crop the size of the centre crop; null for none
  */
 record Scaling(
     int height, int width, int shortest, int longest, Filter filter, @Nullable ImageSize crop) {
@@ -63,7 +63,7 @@ record Scaling(
     return new Scaling(height, width, shortest, longest, filter, new ImageSize(rows, columns));
   }
 
-  /** True if all images have one size in the end. */
+  /** Returns whether all images end up with the same size. */
   boolean isFixed() {
     return height > 0 || crop != null;
   }
@@ -84,12 +84,12 @@ record Scaling(
     return image.height() < image.width() ? new ImageSize(side, other) : new ImageSize(other, side);
   }
 
-  /** The size of what a model sees of an image that was scaled to that. */
+  /** Returns the size of a scaled image after cropping. */
   ImageSize seen(ImageSize scaled) {
     return crop == null ? scaled : crop;
   }
 
-  /** The largest that a model may see. */
+  /** Returns the largest possible size after scaling and cropping. */
   ImageSize most() {
     if (crop != null) {
       return crop;

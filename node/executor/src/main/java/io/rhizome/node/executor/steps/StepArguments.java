@@ -4,18 +4,18 @@ package io.rhizome.node.executor.steps;
 import io.rhizome.store.ProcessingStep;
 import java.util.List;
 
-/** Reads one step's arguments; complaints are {@link IllegalArgumentException}, name the step. */
+/** Parses a step's arguments. Errors are {@link IllegalArgumentException}s that name the step. */
 final class StepArguments {
   private final String where;
   private final ProcessingStep step;
   private final String usage;
 
   /**
-   * The arguments of a step.
+   * Wraps a step.
    *
    * @param list {@code preprocess} or {@code postprocess}
-   * @param index its place there, from 0
-   * @param usage how it is written, as in {@code resize(HEIGHT,WIDTH)}
+   * @param index the step's zero-based index in that list
+   * @param usage the step's syntax, such as {@code resize(HEIGHT,WIDTH)}
    */
   StepArguments(String list, int index, ProcessingStep step, String usage) {
     this.where = list + "[" + index + "] " + step.op();
@@ -27,7 +27,7 @@ final class StepArguments {
     return step.arguments().size();
   }
 
-  /** True if that argument begins as numbers do. */
+  /** Returns whether the argument starts like a number. */
   boolean isNumber(int index) {
     return text(index, "argument").matches("[-+.0-9].*");
   }
@@ -82,12 +82,12 @@ final class StepArguments {
 
   private String text(int index, String field) {
     if (index >= step.arguments().size()) {
-      throw wrong(field, "to be there", "nothing");
+      throw wrong(field, "a value", "nothing");
     }
     return step.arguments().get(index);
   }
 
-  /** The complaint that a field is not what it must be. */
+  /** Returns the exception for an invalid field. */
   IllegalArgumentException wrong(String field, String expected, String got) {
     return new IllegalArgumentException(message(field, expected, got));
   }
@@ -98,7 +98,6 @@ final class StepArguments {
   }
 
   private String message(String field, String expected, String got) {
-    return "%s: %s: expected %s, got %s; it is written %s"
-        .formatted(where, field, expected, got, usage);
+    return "%s: %s: expected %s, got %s; usage: %s".formatted(where, field, expected, got, usage);
   }
 }

@@ -14,30 +14,32 @@ import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes a tensor of the likeliest classes of a tensor of scores. Pure; any thread. */
+/** Converts a tensor of scores to a tensor of top classes. Immutable. */
 public final class Classifier {
   private static final int MAX_CLASSES = 5;
 
   private final Postprocess steps;
 
-  /** One that names and orders classes by these steps. */
+  /** Creates a classifier with the given postprocessing. */
   public Classifier(Postprocess steps) {
     this.steps = steps;
   }
 
-  /** The likeliest five classes that a repository names. */
+  /** Creates a top-5 classifier with the repository's labels. */
   static Classifier load(ModelConfig config) {
     List<String> labels = config.labels();
-    boolean several =
+    boolean multiLabel =
         config.json().path("problem_type").asText().equals("multi_label_classification");
     return new Classifier(
         new Postprocess(
-            several ? Scale.SIGMOID : Scale.SOFTMAX, Math.min(MAX_CLASSES, labels.size()), labels));
+            multiLabel ? Scale.SIGMOID : Scale.SOFTMAX,
+            Math.min(MAX_CLASSES, labels.size()),
+            labels));
   }
 
   /**
-   * Describes the output of a classifier that {@link #load} makes; {@link IllegalArgumentException}
-   * if the repository names other classes than the model scores.
+   * Describes the output of the classifier from {@link #load}. Throws {@link
+   * IllegalArgumentException} if the number of labels does not match the model.
    */
   static TensorSpec describe(ModelConfig config, TensorSpec scores, long batch) {
     long classes = Math.min(MAX_CLASSES, config.labels(scores).size());

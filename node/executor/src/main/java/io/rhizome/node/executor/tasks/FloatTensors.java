@@ -18,7 +18,7 @@ final class FloatTensors {
     return tensor.data().slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
   }
 
-  /** Copies a row of so many elements. */
+  /** Copies one row of {@code length} elements. */
   static float[] row(FloatBuffer elements, int row, int length) {
     float[] values = new float[length];
     elements.get(row * length, values);

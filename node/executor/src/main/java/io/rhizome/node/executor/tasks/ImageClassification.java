@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Images to their likeliest classes, such as "goldfish". */
+/** Classifies images, with labels such as "goldfish". */
 final class ImageClassification implements ModelTask {
   private static final String LOGITS = "logits";
 

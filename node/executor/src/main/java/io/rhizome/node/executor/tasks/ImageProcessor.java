@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/** Reads how a repository prepares images, as steps that a manifest could declare. */
+/** Translates a repository's image processor configuration into preprocessing steps. */
 final class ImageProcessor {
   private static final String FILE = "preprocessor_config.json";
   static final List<String> FILES = List.of(TaskFiles.CONFIG, FILE);
 
-  /** Below this size ConvNeXt's kind of processor cuts off the margins. */
+  /** ConvNeXt processors crop the margins below this size. */
   private static final int SMALL = 384;
 
-  private static final double USUAL_CROP = 224 / 256.0;
+  private static final double DEFAULT_CROP = 224 / 256.0;
   private static final double BYTE = 1 / 255.0;
   private static final int BILINEAR = 2;
   private static final int BICUBIC = 3;
@@ -30,7 +30,7 @@ final class ImageProcessor {
         config.path("image_processor_type").asText(config.path("feature_extractor_type").asText());
   }
 
-  /** The steps; {@link IllegalArgumentException} names a field that is not known here. */
+  /** Returns the steps. Throws {@link IllegalArgumentException} for an unsupported field value. */
   static List<ProcessingStep> steps(TaskFiles files) throws IOException {
     if (!files.has(FILE)) {
       throw new IllegalArgumentException("the file '" + FILE + "' is missing");
@@ -39,7 +39,7 @@ final class ImageProcessor {
     return ProcessingStep.parseAll("decode(rgb) " + processor.sizes() + processor.colours());
   }
 
-  /** A square of which the margins were cut off. */
+  /** Returns the steps for a resize followed by a square centre crop. */
   private static String cropped(int side, double share, String filter) {
     return "resize(%d,%s) crop(%d,%d)".formatted((int) (side / share), filter, side, side);
   }
@@ -70,7 +70,7 @@ final class ImageProcessor {
       return "resize(%d,%s) %s".formatted(shortest, filter, crop(crop));
     }
     return kind.startsWith("ConvNext") && shortest < SMALL
-        ? cropped(shortest, config.path("crop_pct").asDouble(USUAL_CROP), filter)
+        ? cropped(shortest, config.path("crop_pct").asDouble(DEFAULT_CROP), filter)
         : "resize(%d,%d,%s)".formatted(shortest, shortest, filter);
   }
 

@@ -20,7 +20,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Images to a model's only input, by declared steps. */
+/** Converts images to a model's only input with the declared steps. */
 public final class ImageSteps implements ModelTask {
   /** A PNG of one gray pixel. */
   private static final byte[] PIXEL =
@@ -46,13 +46,13 @@ public final class ImageSteps implements ModelTask {
   /**
    * Reads the steps of a manifest; {@link IllegalArgumentException} names the one that is wrong.
    *
-   * @param memory what all models of this process decode in
+   * @param memory the process-wide budget for decoding images
    */
   public static ImageSteps of(Manifest manifest, ImageMemory memory) {
     return of(manifest, manifest.preprocess(), memory);
   }
 
-  /** The steps of a repository whose task is described so. */
+  /** Loads the steps from a repository's image processor configuration. */
   static ImageSteps load(TaskFiles files, Manifest manifest, ImageMemory memory)
       throws IOException {
     return of(manifest, ImageProcessor.steps(files), memory);
@@ -84,7 +84,7 @@ public final class ImageSteps implements ModelTask {
     }
   }
 
-  /** Decoded images, and what is made of the model's outputs. */
+  /** Decoded images, and the function that converts the model's outputs. */
   static final class Request implements PreparedRequest {
     private final String input;
     private final DecodedImages images;
@@ -96,12 +96,12 @@ public final class ImageSteps implements ModelTask {
       this.answer = answer;
     }
 
-    /** Returns a request for these images with another answer. */
+    /** Returns a request with the same images and another output conversion. */
     Request answering(Answer other) {
       return new Request(input, images, other);
     }
 
-    /** The size of each image as it came. */
+    /** Returns the original image sizes. */
     List<ImageSize> sizes() {
       return images.sizes();
     }

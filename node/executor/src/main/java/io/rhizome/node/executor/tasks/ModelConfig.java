@@ -8,14 +8,14 @@ import java.util.List;
 
 /** A repository's {@code config.json}, which describes its model; empty if there is none. */
 record ModelConfig(JsonNode json) {
-  private static final List<String> USUAL_LABELS = List.of("LABEL_0", "LABEL_1");
+  private static final List<String> DEFAULT_LABELS = List.of("LABEL_0", "LABEL_1");
 
-  /** The class that the model is in the library transformers, such as {@code BertModel}. */
+  /** Returns the model's class name in transformers, such as {@code BertModel}. */
   String architecture() {
     return json.path("architectures").path(0).asText();
   }
 
-  /** True for a model that was trained for this, such as {@code TokenClassification}. */
+  /** Returns whether the architecture has the given head, such as {@code TokenClassification}. */
   boolean isFor(String purpose) {
     return architecture().endsWith("For" + purpose);
   }
@@ -26,7 +26,7 @@ record ModelConfig(JsonNode json) {
   List<String> labels() {
     JsonNode named = json.path("id2label");
     if (named.isMissingNode()) {
-      return USUAL_LABELS;
+      return DEFAULT_LABELS;
     }
     List<String> labels = new ArrayList<>();
     for (int i = 0; i < named.size(); i++) {
@@ -40,7 +40,10 @@ record ModelConfig(JsonNode json) {
     return labels;
   }
 
-  /** The {@link #labels()} of that output; {@link IllegalArgumentException} if it has others. */
+  /**
+   * Returns {@link #labels()}. Throws {@link IllegalArgumentException} if the output's size
+   * differs.
+   */
   List<String> labels(TensorSpec scores) {
     List<String> labels = labels();
     long classes = scores.shape().get(scores.shape().size() - 1);

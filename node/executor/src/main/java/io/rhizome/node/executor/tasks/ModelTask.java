@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Makes a model's tensors of encoded inputs, and an answer of its outputs. Keeps no state between
- * requests. Any thread, until closed.
+ * Converts encoded inputs to a model's tensors, and its outputs to a response. Keeps no state
+ * between requests. Thread-safe until closed.
  */
 public interface ModelTask extends AutoCloseable {
   /**
@@ -19,12 +19,12 @@ public interface ModelTask extends AutoCloseable {
    */
   PreparedRequest prepare(List<Tensor> inputs) throws InferenceException;
 
-  /** The smallest inputs that the task takes, for the trial of a model. */
+  /** Returns minimal valid inputs for the warm-up. */
   List<Tensor> example();
 
   /**
-   * Tells which requests may share a call of the model: those of one class, as they cost it no more
-   * together than apart. Empty if each runs alone.
+   * Returns a request's cost class, or empty if it must run alone. Requests of one class cost no
+   * more batched than separately.
    *
    * @param rowBytes the mean size of a row of the encoded inputs
    */
@@ -32,7 +32,7 @@ public interface ModelTask extends AutoCloseable {
     return OptionalLong.empty();
   }
 
-  /** Frees native memory. No request is in flight then or later. */
+  /** Frees native memory. No request may run during or after this call. */
   @Override
   default void close() {}
 }

@@ -21,16 +21,16 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Images to the things in them, by a model that proposes a box and scores for each thing, such as
- * DETR and YOLOS. The answer for an image is a JSON list, the surest first, such as {@code
- * [{"label":"cat","score":0.98,"box":{"xmin":13,"ymin":52,"xmax":314,"ymax":470}}]}; boxes are in
- * pixels of the image as it was sent, upright.
+ * Detects objects with a model that proposes scored boxes, such as DETR or YOLOS. The result for an
+ * image is a JSON list in descending score order, such as {@code
+ * [{"label":"cat","score":0.98,"box":{"xmin":13,"ymin":52,"xmax":314,"ymax":470}}]}. Boxes are in
+ * pixels of the original, upright image.
  */
 final class ObjectDetection implements ModelTask {
   private static final String LOGITS = "logits";
   private static final String BOXES = "pred_boxes";
 
-  /** Less sure proposals are mostly wrong. */
+  /** Proposals below this score are mostly wrong. */
   private static final double MIN_SCORE = 0.3;
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -40,9 +40,9 @@ final class ObjectDetection implements ModelTask {
   private final int scores;
   private final int boxes;
 
-  /** A thing in an image; the box is its centre, width and height as shares of the image. */
+  /** A detected object. The box is its centre, width and height as fractions of the image. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  private record Thing(String label, double score, float[] box) {}
+  private record Detection(String label, double score, float[] box) {}
 
   private ObjectDetection(ImageSteps images, List<String> labels, int scores, int boxes) {
     this.images = images;
@@ -83,39 +83,39 @@ final class ObjectDetection implements ModelTask {
     int proposals = Math.toIntExact(scores.shape().get(1));
     int classes = Math.toIntExact(scores.shape().get(2));
     FloatBuffer rows = FloatTensors.elements(scores);
-    FloatBuffer places = FloatTensors.elements(boxes);
+    FloatBuffer coordinates = FloatTensors.elements(boxes);
     List<String> answers = new ArrayList<>();
     for (int image = 0; image < sizes.size(); image++) {
-      List<Thing> things = new ArrayList<>();
+      List<Detection> detections = new ArrayList<>();
       for (int i = 0; i < proposals; i++) {
         int row = image * proposals + i;
-        Thing thing =
-            likeliest(FloatTensors.row(rows, row, classes), FloatTensors.row(places, row, 4));
-        if (thing.score >= MIN_SCORE) {
-          things.add(thing);
+        Detection detection =
+            likeliest(FloatTensors.row(rows, row, classes), FloatTensors.row(coordinates, row, 4));
+        if (detection.score >= MIN_SCORE) {
+          detections.add(detection);
         }
       }
-      things.sort(Comparator.comparingDouble((Thing thing) -> -thing.score));
-      answers.add(json(things, sizes.get(image)));
+      detections.sort(Comparator.comparingDouble((Detection detection) -> -detection.score));
+      answers.add(json(detections, sizes.get(image)));
     }
     return ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) sizes.size()), answers);
   }
 
-  /** Models that score a class more than they name score that nothing is there, in the last. */
-  private Thing likeliest(float[] row, float[] box) {
-    boolean scoresNothing = row.length > labels.size();
-    double[] shares = (scoresNothing ? Scale.SOFTMAX : Scale.SIGMOID).apply(row);
+  /** Picks the best label. If there are more scores than labels, the last means "no object". */
+  private Detection likeliest(float[] row, float[] box) {
+    boolean hasNoObjectClass = row.length > labels.size();
+    double[] probabilities = (hasNoObjectClass ? Scale.SOFTMAX : Scale.SIGMOID).apply(row);
     int best = FloatTensors.highest(row, Math.min(labels.size(), row.length));
-    return new Thing(labels.get(best), shares[best], box);
+    return new Detection(labels.get(best), probabilities[best], box);
   }
 
-  private static String json(List<Thing> things, ImageSize size) {
+  private static String json(List<Detection> detections, ImageSize size) {
     ArrayNode list = JSON.createArrayNode();
-    for (Thing thing : things) {
-      float[] box = thing.box;
+    for (Detection detection : detections) {
+      float[] box = detection.box;
       list.addObject()
-          .put("label", thing.label)
-          .put("score", Math.round(1e6 * thing.score) / 1e6)
+          .put("label", detection.label)
+          .put("score", Math.round(1e6 * detection.score) / 1e6)
           .putObject("box")
           .put("xmin", pixel(box[0] - box[2] / 2, size.width()))
           .put("ymin", pixel(box[1] - box[3] / 2, size.height()))

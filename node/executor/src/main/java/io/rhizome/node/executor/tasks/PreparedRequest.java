@@ -5,14 +5,14 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import java.util.List;
 
-/** A request between its preparation and its answer; closed after the model ran. One thread. */
+/** A preprocessed request. Close it after the model has run. Not thread-safe. */
 public interface PreparedRequest extends AutoCloseable {
-  /** Makes a task's outputs of a model's. */
+  /** Converts the model's outputs to the task's outputs. */
   interface Answer {
     List<Tensor> of(List<Tensor> outputs) throws InferenceException;
   }
 
-  /** A request whose tensors need not be given back. */
+  /** Returns a request that holds no resources. */
   static PreparedRequest of(List<Tensor> tensors, Answer answer) {
     return new PreparedRequest() {
       @Override
@@ -31,13 +31,13 @@ public interface PreparedRequest extends AutoCloseable {
   List<Tensor> tensors();
 
   /**
-   * Makes the task's outputs of the model's.
+   * Converts the model's outputs to the task's outputs.
    *
    * @param outputs the model's outputs, checked against the manifest and in its order
    */
   List<Tensor> answer(List<Tensor> outputs) throws InferenceException;
 
-  /** Gives back memory that the tensors lie in. */
+  /** Releases the tensors' memory. */
   @Override
   default void close() {}
 }

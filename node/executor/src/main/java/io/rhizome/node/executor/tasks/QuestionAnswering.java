@@ -17,8 +17,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * A question and texts to the passage of each text that answers it best. Long texts are read in
- * windows that overlap, as the library transformers does it.
+ * Extracts from each text the passage that best answers a question. Long texts are split into
+ * overlapping windows, as in transformers.
  */
 final class QuestionAnswering implements ModelTask {
   private static final String QUESTION = "question";
@@ -27,14 +27,14 @@ final class QuestionAnswering implements ModelTask {
   private static final int WINDOW_TOKENS = 384;
   private static final int MAX_ANSWER_TOKENS = 15;
 
-  /** Windows that a request may have beyond one for each text: all of them are one batch. */
+  /** The limit on windows per request beyond one per text. All windows run as one batch. */
   private static final int MAX_MORE_WINDOWS = 32;
 
   private final TextTokenizer tokenizer;
   private final int starts;
   private final int ends;
 
-  /** A part of the text of that number. */
+  /** A window of the text with the given index. */
   private record Window(int text, Tokens tokens) {}
 
   /** A passage of a text, between two of its tokens; the score is a probability. */
@@ -66,7 +66,7 @@ final class QuestionAnswering implements ModelTask {
 
   static QuestionAnswering load(TaskFiles files, Manifest manifest) throws IOException {
     return new QuestionAnswering(
-        TextTokenizer.loadUncut(files, manifest.inputs()),
+        TextTokenizer.loadUntruncated(files, manifest.inputs()),
         FloatTensors.find(manifest.outputs(), STARTS, 2),
         FloatTensors.find(manifest.outputs(), ENDS, 2));
   }
@@ -84,10 +84,10 @@ final class QuestionAnswering implements ModelTask {
       if (around + overlap >= length) {
         throw new InferenceException(
             Code.INVALID_ARGUMENT,
-            "input 'question': %d tokens with the marks around it, at most %d are taken"
+            "input 'question': %d tokens including special tokens, at most %d are allowed"
                 .formatted(around, length - overlap - 1));
       }
-      tokenizer.requireRoom(texts.size(), Math.min(length, whole.count()));
+      tokenizer.requireBatchFits(texts.size(), Math.min(length, whole.count()));
       for (Tokens part : whole.windows(1, length, overlap)) {
         windows.add(new Window(i, part));
       }

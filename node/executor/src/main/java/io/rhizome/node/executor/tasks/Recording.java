@@ -12,7 +12,7 @@ import javax.sound.sampled.AudioSystem;
 import javax.sound.sampled.UnsupportedAudioFileException;
 import org.jspecify.annotations.Nullable;
 
-/** Sound as one channel of samples from -1 to 1. */
+/** Decodes audio to mono samples from -1 to 1. */
 final class Recording {
   private static final int MAX_RATE = 192_000;
   private static final int MAX_CHANNELS = 32;
@@ -21,14 +21,14 @@ final class Recording {
   private Recording() {}
 
   /**
-   * Reads a WAV, AIFF or AU file; several channels become their mean.
+   * Reads a WAV, AIFF or AU file and averages its channels.
    *
-   * @param rate samples a second of the result
-   * @param maxSeconds longer recordings are refused
-   * @throws IllegalArgumentException says why the file is not taken
+   * @param rate the result's sample rate in Hz
+   * @param maxSeconds the maximum duration
+   * @throws IllegalArgumentException if the file is invalid, unsupported or too long
    */
   static float[] read(ByteBuffer file, int rate, int maxSeconds) {
-    // Java's readers would also play MIDI notes, for hours.
+    // Java's readers would also accept MIDI and could synthesize hours of audio.
     if (MediaFormat.of(file).filter(MediaFormat::isDecodedRecording).isEmpty()) {
       throw unknown(null);
     }
@@ -46,7 +46,7 @@ final class Recording {
       }
       if (length > (long) maxSeconds * from) {
         throw new IllegalArgumentException(
-            "a recording of %.0f s, at most %d are taken: send it in parts"
+            "a recording of %.0f s, at most %d are allowed: send it in parts"
                 .formatted(length / (double) from, maxSeconds));
       }
       return Resampler.resample(mono(data, length, format), from, rate);
@@ -63,8 +63,8 @@ final class Recording {
   }
 
   /**
-   * Refuses other encodings, and numbers that only a damaged header has: with frames larger than
-   * its buffer, {@link AudioInputStream#readAllBytes} never returns.
+   * Rejects unsupported encodings and implausible header values. {@link
+   * AudioInputStream#readAllBytes} never returns if a frame is larger than its buffer.
    */
   private static void requireReadable(AudioFormat format) {
     int bits = format.getSampleSizeInBits();
@@ -104,7 +104,7 @@ final class Recording {
         if (isFloat(format)) {
           sum += data.getFloat();
         } else if (isSigned(format)) {
-          sum += whole(data, bits / 8) / (double) (1L << (bits - 1));
+          sum += readSigned(data, bits / 8) / (double) (1L << (bits - 1));
         } else {
           sum += (data.get() & 0xff) / UNSIGNED_MIDDLE - 1;
         }
@@ -115,7 +115,7 @@ final class Recording {
   }
 
   /** A signed number of 1 to 4 bytes in the buffer's order. */
-  private static int whole(ByteBuffer data, int bytes) {
+  private static int readSigned(ByteBuffer data, int bytes) {
     int value = 0;
     for (int i = 0; i < bytes; i++) {
       int shift = data.order() == ByteOrder.BIG_ENDIAN ? bytes - 1 - i : i;

@@ -3,10 +3,7 @@ package io.rhizome.node.executor.tasks;
 
 import java.math.BigInteger;
 
-/**
- * Changes the rate of a recording by a sinc filter under a Hann window, which removes what the new
- * rate cannot carry. Pure.
- */
+/** Converts sample rates with a Hann-windowed sinc filter, which prevents aliasing. Stateless. */
 final class Resampler {
   /** Zero crossings of the filter to each side. */
   private static final int CROSSINGS = 16;
@@ -40,10 +37,10 @@ final class Resampler {
   }
 
   /**
-   * The weights of the samples around a place.
+   * Returns the filter taps for one phase.
    *
-   * @param offset the distance of the place behind the middle sample, below 1
-   * @param cutoff the share of the frequencies that is kept; 1 for all that the samples carry
+   * @param offset the fractional position after the centre sample, below 1
+   * @param cutoff the cutoff as a fraction of the input's Nyquist frequency
    */
   private static float[] filter(double offset, double cutoff) {
     int reach = (int) Math.ceil(CROSSINGS / cutoff);

@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Texts to vectors, as sentence-transformers makes them: the model's vectors of all tokens are
- * pooled into one, which is then normalised if the repository says so.
+ * Embeds texts as sentence-transformers does: pools the token vectors, then normalises the result
+ * if the repository configures it.
  */
 final class SentenceEmbedding implements ModelTask {
   private static final String MODULES = "modules.json";
@@ -28,16 +28,16 @@ final class SentenceEmbedding implements ModelTask {
   static final List<String> FILES =
       Stream.concat(TextTokenizer.FILES.stream(), Stream.of(MODULES, POOLING)).toList();
 
-  /** An output that some exporters add: the finished vector. */
-  private static final String FINISHED = "sentence_embedding";
+  /** An output that some exporters add: the pooled vector. */
+  private static final String POOLED_OUTPUT = "sentence_embedding";
 
-  /** Ways to make one vector of those of a text's tokens. */
+  /** The ways to pool token vectors. */
   private enum Pooling {
     MEAN,
     MAX,
     FIRST,
     LAST,
-    /** The model's output is the finished vector. */
+    /** The model's output is already pooled. */
     NONE
   }
 
@@ -58,7 +58,7 @@ final class SentenceEmbedding implements ModelTask {
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
     TensorSpec vectors = outputs.get(output(outputs));
-    if (!vectors.name().equals(FINISHED)) {
+    if (!vectors.name().equals(POOLED_OUTPUT)) {
       pooling(files);
     }
     long batch = text.shape().get(0);
@@ -71,7 +71,7 @@ final class SentenceEmbedding implements ModelTask {
 
   static SentenceEmbedding load(TaskFiles files, Manifest manifest) throws IOException {
     int output = output(manifest.outputs());
-    boolean finished = manifest.outputs().get(output).name().equals(FINISHED);
+    boolean finished = manifest.outputs().get(output).name().equals(POOLED_OUTPUT);
     return new SentenceEmbedding(
         TextTokenizer.load(files, manifest.inputs()),
         finished ? Pooling.NONE : pooling(files),
@@ -79,13 +79,13 @@ final class SentenceEmbedding implements ModelTask {
         output);
   }
 
-  /** Finds the output with finished vectors, else the first with one for each token. */
+  /** Finds the pooled output, or else the first output with a vector per token. */
   private static int output(List<TensorSpec> outputs) {
     int found = -1;
     for (int i = outputs.size() - 1; i >= 0; i--) {
       TensorSpec output = outputs.get(i);
       if (output.datatype() == Datatype.FP32) {
-        if (output.name().equals(FINISHED) && output.shape().size() == 2) {
+        if (output.name().equals(POOLED_OUTPUT) && output.shape().size() == 2) {
           return i;
         }
         found = output.shape().size() == 3 ? i : found;
@@ -100,13 +100,14 @@ final class SentenceEmbedding implements ModelTask {
   private static Pooling pooling(TaskFiles files) throws IOException {
     if (!files.has(MODULES) || !files.has(POOLING)) {
       throw new IllegalArgumentException(
-          "no %s and %s say how vectors of tokens become one of a text: put those of the original beside it, or export it with sentence-transformers installed"
+          ("pooling needs %s and %s: copy them from the original model, or export it with "
+                  + "sentence-transformers installed")
               .formatted(MODULES, POOLING));
     }
     for (JsonNode module : files.json(MODULES)) {
       String type = module.path("type").asText();
       if (!type.matches(".*\\.(Transformer|Pooling|Normalize)")) {
-        throw new IllegalArgumentException("a module of type '" + type + "' is not known here");
+        throw new IllegalArgumentException("a module of type '" + type + "' is not supported");
       }
     }
     List<Pooling> chosen = new ArrayList<>();
@@ -120,7 +121,7 @@ final class SentenceEmbedding implements ModelTask {
               case "pooling_mode_lasttoken" -> Pooling.LAST;
               default ->
                   throw new IllegalArgumentException(
-                      "the pooling '" + mode.getKey() + "' is not known here");
+                      "the pooling '" + mode.getKey() + "' is not supported");
             });
       }
     }
@@ -156,7 +157,7 @@ final class SentenceEmbedding implements ModelTask {
     return FloatTensors.ofRows(TaskOutputs.EMBEDDING, embeddings);
   }
 
-  /** One vector of the first {@code count}; those after them pad the batch. */
+  /** Pools the first {@code count} vectors. The rest are padding. */
   private static double[] pool(Pooling pooling, FloatBuffer vectors, int count, int size) {
     int first = pooling == Pooling.LAST ? count - 1 : 0;
     int last = pooling == Pooling.MEAN || pooling == Pooling.MAX ? count - 1 : first;
@@ -176,7 +177,7 @@ final class SentenceEmbedding implements ModelTask {
     return pooled;
   }
 
-  /** At least 10^-12, as PyTorch has it, so that a vector of zeros stays one. */
+  /** Returns the L2 norm, at least 10^-12 as in PyTorch, so that a zero vector stays zero. */
   private static double length(double[] vector) {
     double squares = 0;
     for (double element : vector) {

@@ -27,8 +27,8 @@ import javax.sound.sampled.AudioInputStream;
 import javax.sound.sampled.AudioSystem;
 
 /**
- * Recordings to their words, by a model that scores a letter for each moment (CTC), such as
- * wav2vec2. The likeliest letter of each moment counts; repetitions and pauses are dropped.
+ * Transcribes audio with a CTC model such as wav2vec2. Decoding is greedy: it takes the best letter
+ * of each frame and drops repeats and blanks.
  */
 final class SpeechRecognition implements ModelTask {
   private static final String PREPROCESSOR = "preprocessor_config.json";
@@ -42,26 +42,26 @@ final class SpeechRecognition implements ModelTask {
   /** The memory that such models take grows with the square of the length. */
   private static final int MAX_SECONDS = 60;
 
-  /** Length of a request's recordings together, each counted as the longest. */
+  /** The limit on a request's total audio, with each recording padded to the longest. */
   private static final int MAX_REQUEST_SECONDS = 240;
 
-  private static final int USUAL_RATE = 16_000;
+  private static final int DEFAULT_RATE = 16_000;
 
   private final TensorSpec input;
   private final int output;
   private final int rate;
   private final boolean normalised;
   private final List<String> letters;
-  private final int pause;
+  private final int blank;
 
   SpeechRecognition(TaskFiles files, Manifest manifest) throws IOException {
     JsonNode preprocessor = files.json(PREPROCESSOR);
     this.input = manifest.inputs().get(0);
     this.output = FloatTensors.find(manifest.outputs(), LOGITS, 3);
-    this.rate = preprocessor.path("sampling_rate").asInt(USUAL_RATE);
+    this.rate = preprocessor.path("sampling_rate").asInt(DEFAULT_RATE);
     this.normalised = preprocessor.path("do_normalize").asBoolean(true);
     this.letters = letters(files);
-    this.pause = files.json(TaskFiles.CONFIG).path("pad_token_id").asInt(0);
+    this.blank = files.json(TaskFiles.CONFIG).path("pad_token_id").asInt(0);
   }
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
@@ -81,7 +81,10 @@ final class SpeechRecognition implements ModelTask {
         List.of(new TensorSpec(TaskOutputs.TEXT, Datatype.BYTES, batch)));
   }
 
-  /** Texts of the classes; empty for marks such as {@code <s>}, a space between words. */
+  /**
+   * Returns each class's text: empty for special tokens such as {@code <s>}, a space for the word
+   * delimiter.
+   */
   private static List<String> letters(TaskFiles files) throws IOException {
     JsonNode vocabulary = files.json(VOCABULARY);
     String space = files.json(TaskFiles.TOKENIZER_CONFIG).path("word_delimiter_token").asText("|");
@@ -94,8 +97,8 @@ final class SpeechRecognition implements ModelTask {
             "%s: '%s' is %s, not a number below %d"
                 .formatted(VOCABULARY, entry.getKey(), entry.getValue(), letters.length));
       }
-      boolean mark = entry.getKey().matches("<.+>|\\[.+]");
-      letters[index] = mark ? "" : entry.getKey().equals(space) ? " " : entry.getKey();
+      boolean special = entry.getKey().matches("<.+>|\\[.+]");
+      letters[index] = special ? "" : entry.getKey().equals(space) ? " " : entry.getKey();
     }
     return List.of(letters);
   }
@@ -109,7 +112,7 @@ final class SpeechRecognition implements ModelTask {
         float[] samples = Recording.read(files.get(i), rate, MAX_SECONDS);
         if ((long) samples.length * files.size() > (long) MAX_REQUEST_SECONDS * rate) {
           throw new IllegalArgumentException(
-              "%d recordings of up to %.0f s, at most %d s a request are taken: send fewer"
+              "%d recordings of up to %.0f s, at most %d s per request are allowed: send fewer"
                   .formatted(files.size(), samples.length / (double) rate, MAX_REQUEST_SECONDS));
         }
         recordings.add(normalise(samples));
@@ -121,7 +124,7 @@ final class SpeechRecognition implements ModelTask {
       }
     }
     return PreparedRequest.of(
-        List.of(padded(recordings)), outputs -> List.of(words(outputs.get(output))));
+        List.of(padded(recordings)), outputs -> List.of(transcribe(outputs.get(output))));
   }
 
   /** Scales samples to a mean of 0 and a deviation of 1; silence stays silence. */
@@ -144,7 +147,7 @@ final class SpeechRecognition implements ModelTask {
     return changed;
   }
 
-  /** Makes one tensor of all recordings; zeros follow the shorter ones. */
+  /** Stacks the recordings into one tensor, padded with zeros. */
   private Tensor padded(List<float[]> recordings) {
     int longest = recordings.stream().mapToInt(samples -> samples.length).max().orElse(0);
     ByteBuffer data =
@@ -160,19 +163,19 @@ final class SpeechRecognition implements ModelTask {
     return new Tensor(input.name(), Datatype.FP32, shape, data.clear());
   }
 
-  private Tensor words(Tensor logits) {
-    int moments = Math.toIntExact(logits.shape().get(1));
+  private Tensor transcribe(Tensor logits) {
+    int frames = Math.toIntExact(logits.shape().get(1));
     int classes = Math.toIntExact(logits.shape().get(2));
     int recordings = Math.toIntExact(logits.shape().get(0));
     FloatBuffer scores = FloatTensors.elements(logits);
     List<String> texts = new ArrayList<>();
     for (int recording = 0; recording < recordings; recording++) {
       StringBuilder text = new StringBuilder();
-      int last = pause;
-      for (int moment = 0; moment < moments; moment++) {
-        float[] row = FloatTensors.row(scores, recording * moments + moment, classes);
+      int last = blank;
+      for (int frame = 0; frame < frames; frame++) {
+        float[] row = FloatTensors.row(scores, recording * frames + frame, classes);
         int letter = FloatTensors.highest(row, classes);
-        if (letter != last && letter != pause && letter < letters.size()) {
+        if (letter != last && letter != blank && letter < letters.size()) {
           text.append(letters.get(letter));
         }
         last = letter;
@@ -185,12 +188,12 @@ final class SpeechRecognition implements ModelTask {
   /** A second of silence: speech models take no shorter recordings. */
   @Override
   public List<Tensor> example() {
-    return List.of(ByteStrings.tensor(AUDIO, List.of(1L), List.of(silence(USUAL_RATE))));
+    return List.of(ByteStrings.tensor(AUDIO, List.of(1L), List.of(silence(DEFAULT_RATE))));
   }
 
-  /** A WAV file of so many zeros. */
+  /** Returns a silent WAV file. */
   private static byte[] silence(int samples) {
-    AudioFormat format = new AudioFormat(USUAL_RATE, Short.SIZE, 1, true, false);
+    AudioFormat format = new AudioFormat(DEFAULT_RATE, Short.SIZE, 1, true, false);
     InputStream zeros = new ByteArrayInputStream(new byte[samples * Short.BYTES]);
     ByteArrayOutputStream wav = new ByteArrayOutputStream();
     try {

@@ -14,12 +14,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The files of a model's repository that say what its task is and how inputs are prepared, by their
- * paths there, such as {@code 1_Pooling/config.json}. Files of a manifest have no folders: there a
- * dash stands for the slash.
+ * The repository files that define a model's task and preprocessing, keyed by path, such as {@code
+ * 1_Pooling/config.json}. Manifests have no folders, so their file names replace the slash with a
+ * dash.
  */
 public final class TaskFiles {
-  /** Says which architecture a model has. */
+  /** The file that names the model's architecture. */
   public static final String CONFIG = "config.json";
 
   static final String TOKENIZER = "tokenizer.json";
@@ -39,7 +39,7 @@ public final class TaskFiles {
     this.files = Collections.unmodifiableSortedMap(files);
   }
 
-  /** No files, as a model has that stands alone. */
+  /** Returns an empty set, for a model without a repository. */
   public static TaskFiles none() {
     return new TaskFiles(new TreeMap<>());
   }
@@ -102,14 +102,14 @@ public final class TaskFiles {
     int limit = path.equals(TOKENIZER) ? MAX_TOKENIZER_BYTES : MAX_CONFIG_BYTES;
     if (bytes > limit) {
       throw new IllegalArgumentException(
-          "the file '%s' has %d bytes, at most %d are taken".formatted(path, bytes, limit));
+          "the file '%s' has %d bytes, at most %d are allowed".formatted(path, bytes, limit));
     }
     return file;
   }
 
   /**
-   * The content of a JSON file; a {@link MissingNode} if there is none. {@link
-   * IllegalArgumentException} if it is no JSON.
+   * Parses a JSON file, or returns a {@link MissingNode} if it is absent. Throws {@link
+   * IllegalArgumentException} if it is malformed.
    */
   JsonNode json(String path) throws IOException {
     if (!has(path)) {
@@ -119,7 +119,7 @@ public final class TaskFiles {
       return JSON.readTree(file(path).toFile());
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(
-          "the file '" + path + "' is no JSON: " + e.getOriginalMessage(), e);
+          "the file '" + path + "' is not valid JSON: " + e.getOriginalMessage(), e);
     }
   }
 }

@@ -2,13 +2,14 @@
 package io.rhizome.node.executor.tasks;
 
 /**
- * Names of what tasks answer with, beside {@code classification}; by them clients know the form.
+ * The names of task outputs other than {@code classification}. A name determines the output's
+ * format.
  */
 public final class TaskOutputs {
   /** FP32 [batch, size]: the vector of each text. */
   public static final String EMBEDDING = "embedding";
 
-  /** FP32 [batch]: how well each text answers a query, or how sure its answer is. */
+  /** FP32 [batch]: each text's relevance to a query, or the confidence of its answer. */
   public static final String SCORE = "score";
 
   /** BYTES [batch]: the passage of each text that answers a question; empty if there is none. */
@@ -20,7 +21,7 @@ public final class TaskOutputs {
   /** BYTES [batch]: a JSON list for each image, its members with label, score and box. */
   public static final String DETECTIONS = "detections";
 
-  /** BYTES [batch]: what is said in each recording. */
+  /** BYTES [batch]: the transcript of each recording. */
   public static final String TEXT = "text";
 
   private TaskOutputs() {}

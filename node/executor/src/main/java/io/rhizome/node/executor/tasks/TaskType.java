@@ -16,12 +16,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The tasks, in the order in which a repository is compared with them. Each has the name that the
- * Hugging Face hub gives it.
+ * The supported tasks, named as on the Hugging Face hub. A repository is matched against them in
+ * declaration order.
  */
 @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable lists, and functions without state.
 public enum TaskType {
-  /** A query and texts to a score for each text. */
+  /** Scores each text's relevance to a query. */
   TEXT_RANKING(
       "text-ranking",
       config -> config.isFor("SequenceClassification") && config.labels().size() == 1,
@@ -29,7 +29,7 @@ public enum TaskType {
       TextRanking::describe,
       (files, manifest, memory) -> TextRanking.load(files, manifest)),
 
-  /** A text to its likeliest classes. */
+  /** Classifies a text. */
   TEXT_CLASSIFICATION(
       "text-classification",
       config -> config.isFor("SequenceClassification"),
@@ -37,7 +37,7 @@ public enum TaskType {
       TextClassification::describe,
       (files, manifest, memory) -> TextClassification.load(files, manifest)),
 
-  /** A text to the names and other entities in it. */
+  /** Finds named entities in a text. */
   TOKEN_CLASSIFICATION(
       "token-classification",
       config -> config.isFor("TokenClassification"),
@@ -45,7 +45,7 @@ public enum TaskType {
       TokenClassification::describe,
       (files, manifest, memory) -> TokenClassification.load(files, manifest)),
 
-  /** An image to its likeliest classes. */
+  /** Classifies an image. */
   IMAGE_CLASSIFICATION(
       "image-classification",
       config -> config.isFor("ImageClassification"),
@@ -53,7 +53,7 @@ public enum TaskType {
       ImageClassification::describe,
       ImageClassification::load),
 
-  /** An image to the things in it and their places. */
+  /** Finds objects and their bounding boxes in an image. */
   OBJECT_DETECTION(
       "object-detection",
       config -> config.isFor("ObjectDetection"),
@@ -61,7 +61,7 @@ public enum TaskType {
       ObjectDetection::describe,
       ObjectDetection::load),
 
-  /** A recording to its words. */
+  /** Transcribes a recording. */
   SPEECH_RECOGNITION(
       "automatic-speech-recognition",
       config -> config.isFor("CTC"),
@@ -69,7 +69,7 @@ public enum TaskType {
       SpeechRecognition::describe,
       (files, manifest, memory) -> new SpeechRecognition(files, manifest)),
 
-  /** A question and texts to the passage of each text that answers it. */
+  /** Extracts the answer to a question from each text. */
   QUESTION_ANSWERING(
       "question-answering",
       config -> config.isFor("QuestionAnswering"),
@@ -78,8 +78,8 @@ public enum TaskType {
       (files, manifest, memory) -> QuestionAnswering.load(files, manifest)),
 
   /**
-   * A text to a vector; texts of like meaning have vectors of a high cosine. Such repositories name
-   * architectures of many kinds, so this one is the last.
+   * Embeds a text as a vector, for comparison by cosine similarity. Matches any architecture, so it
+   * must be last.
    */
   FEATURE_EXTRACTION(
       "feature-extraction",
@@ -91,19 +91,19 @@ public enum TaskType {
   private final String id;
   private final Predicate<ModelConfig> fits;
   private final List<String> files;
-  private final Description description;
-  private final Loading loading;
+  private final Describer describer;
+  private final Loader loader;
 
-  /** Says how clients see a model; {@link IllegalArgumentException} if it cannot do the task. */
+  /** Implements {@link TaskType#describe} for one task. */
   @FunctionalInterface
-  private interface Description {
+  private interface Describer {
     TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
         throws IOException;
   }
 
-  /** Reads the files of a model that was described. */
+  /** Loads a task from a model's files. */
   @FunctionalInterface
-  private interface Loading {
+  private interface Loader {
     ModelTask load(TaskFiles files, Manifest manifest, ImageMemory memory) throws IOException;
   }
 
@@ -111,16 +111,16 @@ public enum TaskType {
       String id,
       Predicate<ModelConfig> fits,
       List<String> files,
-      Description description,
-      Loading loading) {
+      Describer describer,
+      Loader loader) {
     this.id = id;
     this.fits = fits;
     this.files = files;
-    this.description = description;
-    this.loading = loading;
+    this.describer = describer;
+    this.loader = loader;
   }
 
-  /** Unpacks the native libraries of tasks where that was never done; blocks. */
+  /** Unpacks the tasks' native libraries if necessary. Blocks. */
   public static void prepare() {
     LibUtils.checkStatus();
   }
@@ -130,7 +130,7 @@ public enum TaskType {
     return id;
   }
 
-  /** Paths of the files that it reads, where a repository has them. */
+  /** Returns the paths of the files that the task reads if they exist. */
   public List<String> files() {
     return files;
   }
@@ -163,28 +163,26 @@ public enum TaskType {
   }
 
   /**
-   * Says how clients see a model; {@link IllegalArgumentException} says why it cannot do the task.
-   *
-   * @param inputs the model's own
-   * @param outputs likewise
+   * Returns the inputs and outputs that clients see, given the model's raw ones. Throws {@link
+   * IllegalArgumentException} if the model does not fit the task.
    */
   public TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
-    return description.describe(files, inputs, outputs);
+    return describer.describe(files, inputs, outputs);
   }
 
   /**
-   * Reads the task of a manifest that has one; blocks. {@link IllegalArgumentException} says what
-   * is wrong with it or with a file.
+   * Loads a manifest's task. Blocks. Throws {@link IllegalArgumentException} if the task or a file
+   * is invalid.
    *
-   * @param directory where the manifest's files lie
-   * @param memory the memory in which all models of this process decode images
+   * @param directory the directory of the model's files
+   * @param memory the process-wide budget for decoding images
    */
   public static ModelTask load(TaskSpec task, Manifest manifest, Path directory, ImageMemory memory)
       throws IOException {
     for (TaskType type : values()) {
       if (type.id.equals(task.name())) {
-        return type.loading.load(TaskFiles.of(manifest, directory), manifest, memory);
+        return type.loader.load(TaskFiles.of(manifest, directory), manifest, memory);
       }
     }
     throw new IllegalArgumentException(

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Texts to their likeliest classes, such as "positive". */
+/** Classifies texts, with labels such as "positive". */
 final class TextClassification implements ModelTask {
   private static final String LOGITS = "logits";
 

@@ -13,18 +13,18 @@ import java.io.IOException;
 import java.nio.FloatBuffer;
 import java.util.List;
 
-/** A query and texts to a score for each text: the higher, the better it answers the query. */
+/** Scores texts against a query. A higher score means more relevant. */
 final class TextRanking implements ModelTask {
   private static final String LOGITS = "logits";
   private static final String QUERY = "query";
 
   private final TextTokenizer tokenizer;
-  private final boolean plain;
+  private final boolean rawLogits;
   private final int output;
 
-  private TextRanking(TextTokenizer tokenizer, boolean plain, int output) {
+  private TextRanking(TextTokenizer tokenizer, boolean rawLogits, int output) {
     this.tokenizer = tokenizer;
-    this.plain = plain;
+    this.rawLogits = rawLogits;
     this.output = output;
   }
 
@@ -58,12 +58,12 @@ final class TextRanking implements ModelTask {
         outputs -> List.of(scores(FloatTensors.elements(outputs.get(output)))));
   }
 
-  /** Between 0 and 1, unless the repository wants the model's own numbers. */
+  /** Applies a sigmoid, unless the repository asks for raw logits. */
   private Tensor scores(FloatBuffer logits) {
     float[] scores = new float[logits.remaining()];
     for (int i = 0; i < scores.length; i++) {
       float logit = logits.get(i);
-      scores[i] = plain ? logit : (float) (1 / (1 + Math.exp(-logit)));
+      scores[i] = rawLogits ? logit : (float) (1 / (1 + Math.exp(-logit)));
     }
     return FloatTensors.ofScores(TaskOutputs.SCORE, scores);
   }

@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * A model's tokenizer, by Hugging Face's own library in native code. The first one in a process
- * loads that library. Any thread, until closed.
+ * A model's tokenizer, backed by Hugging Face's native library, which the first instance loads.
+ * Thread-safe until closed.
  */
 final class TextTokenizer implements AutoCloseable {
   /** Paths of the files that tokenizers are read from. */
@@ -30,25 +30,27 @@ final class TextTokenizer implements AutoCloseable {
           TaskFiles.TOKENIZER_CONFIG,
           "sentence_bert_config.json");
 
-  /** The input that texts come in. */
+  /** The name of the text input. */
   static final String TEXT = "text";
 
-  private static final int USUAL_LIMIT = 512;
+  private static final int DEFAULT_LIMIT = 512;
 
-  /** Text beyond so many characters for each token is not read: it would be cut off anyway. */
+  /**
+   * Text beyond this many characters per allowed token is skipped: it would be truncated anyway.
+   */
   private static final int CHARS_PER_TOKEN = 128;
 
   /**
-   * The difference in length up to which texts may share a call. The call pads all to the longest,
-   * and saves about as much time for each text as so many bytes, some 8 tokens, cost.
+   * The width of a length bucket for batching. A batch is padded to its longest text, and saves
+   * about the cost of this many bytes (8 tokens) per text.
    */
-  private static final int SHARED_BYTES = 32;
+  private static final int BUCKET_BYTES = 32;
 
   /** The most bytes that a request's padded tokens may take as the model's inputs. */
   private static final long MAX_REQUEST_BYTES = 16L << 20;
 
-  /** The place of a mark. */
-  private static final CharSpan NOWHERE = new CharSpan(0, 0);
+  /** The span of a special token. */
+  private static final CharSpan EMPTY_SPAN = new CharSpan(0, 0);
 
   private final HuggingFaceTokenizer tokenizer;
   private final List<TensorSpec> inputs;
@@ -79,34 +81,34 @@ final class TextTokenizer implements AutoCloseable {
   }
 
   /**
-   * Reads a model's tokenizer; blocks. What its file says of length and padding does not count.
-   *
-   * @param inputs the model's
+   * Loads a tokenizer for the model's inputs. Blocks. Ignores the length and padding settings in
+   * the tokenizer file.
    */
   static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs) throws IOException {
     return load(files, inputs, true);
   }
 
-  /** Reads a model's tokenizer, which leaves it to the caller to cut texts at the limit. */
-  static TextTokenizer loadUncut(TaskFiles files, List<TensorSpec> inputs) throws IOException {
+  /** Loads a tokenizer that leaves truncation to the caller. */
+  static TextTokenizer loadUntruncated(TaskFiles files, List<TensorSpec> inputs)
+      throws IOException {
     return load(files, inputs, false);
   }
 
-  private static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs, boolean cuts)
+  private static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs, boolean truncate)
       throws IOException {
     int limit = limit(files, inputs);
     HuggingFaceTokenizer tokenizer =
         HuggingFaceTokenizer.builder()
             .optTokenizerPath(files.file(TaskFiles.TOKENIZER))
             .optMaxLength(limit)
-            .optTruncation(cuts)
+            .optTruncation(truncate)
             .optPadding(false)
             .build();
     long padding = files.config().json().path("pad_token_id").asLong(0);
     return new TextTokenizer(tokenizer, inputs, padding, limit);
   }
 
-  /** The most tokens that a text may have, as sentence-transformers and transformers find it. */
+  /** Determines the token limit as sentence-transformers and transformers do. */
   private static int limit(TaskFiles files, List<TensorSpec> inputs) throws IOException {
     JsonNode own = files.json("sentence_bert_config.json").path("max_seq_length");
     int limit = own.asInt(0);
@@ -117,13 +119,13 @@ final class TextTokenizer implements AutoCloseable {
               positive(files.config().json().path("max_position_embeddings")));
     }
     if (limit == Integer.MAX_VALUE) {
-      limit = USUAL_LIMIT;
+      limit = DEFAULT_LIMIT;
     }
     long declared = inputs.get(0).shape().get(1);
     return declared == -1 ? limit : Math.toIntExact(Math.min(limit, declared));
   }
 
-  /** Tokenizers without a limit say 10^30. */
+  /** Reads a limit. Tokenizers without one declare 10^30. */
   private static int positive(JsonNode number) {
     return number.canConvertToInt() && number.asInt() > 0 ? number.asInt() : Integer.MAX_VALUE;
   }
@@ -133,12 +135,18 @@ final class TextTokenizer implements AutoCloseable {
     return limit;
   }
 
-  /** The tokens of each text, cut off at the model's limit; {@code INVALID_ARGUMENT}. */
+  /**
+   * Tokenizes and truncates each text. Fails with {@code INVALID_ARGUMENT} if the batch is too
+   * large.
+   */
   List<Tokens> encodeAll(List<String> texts) throws InferenceException {
     return encodeAll(texts, text -> tokens(tokenizer.encode(beginning(text))));
   }
 
-  /** The tokens of each text after those of another; {@code INVALID_ARGUMENT}. */
+  /**
+   * Tokenizes each text paired with {@code first}. Fails with {@code INVALID_ARGUMENT} if the batch
+   * is too large.
+   */
   List<Tokens> encodeAll(String first, List<String> texts) throws InferenceException {
     return encodeAll(texts, text -> encode(first, text));
   }
@@ -148,31 +156,31 @@ final class TextTokenizer implements AutoCloseable {
     List<Tokens> batch = new ArrayList<>();
     for (String text : texts) {
       Tokens tokens = encoding.apply(text);
-      requireRoom(texts.size(), tokens.count());
+      requireBatchFits(texts.size(), tokens.count());
       batch.add(tokens);
     }
     return batch;
   }
 
   /** Refuses a batch that would take too much memory, given the length of one of its texts. */
-  void requireRoom(int texts, int tokens) throws InferenceException {
+  void requireBatchFits(int texts, int tokens) throws InferenceException {
     long bytes = (long) texts * tokens * inputs.size() * Long.BYTES;
     if (bytes > MAX_REQUEST_BYTES) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
-          "input '%s': %d texts of up to %d tokens take %d bytes, at most %d a request are taken: send fewer"
+          "input '%s': %d texts of up to %d tokens take %d bytes, at most %d per request are allowed: send fewer"
               .formatted(TEXT, texts, tokens, bytes, MAX_REQUEST_BYTES));
     }
   }
 
-  /** The tokens of two texts; the longer one is cut off first. */
+  /** Tokenizes a pair, truncating the longer text first. */
   Tokens encode(String first, String second) {
     return tokens(tokenizer.encode(beginning(first), beginning(second)));
   }
 
-  /** Sorts texts by their length, for {@link ModelTask#costClass}. */
+  /** Buckets texts by length, for {@link ModelTask#costClass}. */
   static OptionalLong costClass(long textBytes) {
-    return OptionalLong.of(textBytes / SHARED_BYTES);
+    return OptionalLong.of(textBytes / BUCKET_BYTES);
   }
 
   /** The model's inputs for a batch. */
@@ -188,7 +196,7 @@ final class TextTokenizer implements AutoCloseable {
     CharSpan[] spans = encoding.getCharTokenSpans();
     List<Token> tokens = new ArrayList<>();
     for (int i = 0; i < spans.length; i++) {
-      CharSpan span = spans[i] == null ? NOWHERE : spans[i];
+      CharSpan span = spans[i] == null ? EMPTY_SPAN : spans[i];
       tokens.add(
           new Token(
               encoding.getIds()[i],

@@ -2,14 +2,14 @@
 package io.rhizome.node.executor.tasks;
 
 /**
- * A piece of a text, or a mark around texts.
+ * A token of a text, or a special token.
  *
- * @param id the number in the vocabulary
- * @param type the model's mark for the text that the token belongs to
- * @param text 0 for the first text, 1 for the second, -1 for marks
- * @param word the number of the word that the token is a piece of
- * @param start the code point of the text at which the token begins
- * @param end the code point before which the token ends
+ * @param id the vocabulary index
+ * @param type the token type id
+ * @param text 0 for the first text, 1 for the second, -1 for special tokens
+ * @param word the index of the token's word
+ * @param start the start offset in code points
+ * @param end the end offset in code points, exclusive
  */
 record Token(long id, long type, long text, long word, int start, int end) {
   /** True if both are pieces of one word. */

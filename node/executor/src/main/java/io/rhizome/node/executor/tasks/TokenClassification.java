@@ -18,10 +18,10 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Texts to the names and other entities in them. The answer for a text is a JSON list, such as
- * {@code [{"label":"PER","score":0.99,"text":"Ada Lovelace","start":0,"end":12}]}; start and end
- * count characters. A word has the class of its first token, and neighbours of one class are one
- * entity, unless a label with {@code B-} begins another.
+ * Finds named entities in texts. The answer for a text is a JSON list, such as {@code
+ * [{"label":"PER","score":0.99,"text":"Ada Lovelace","start":0,"end":12}]}; start and end count
+ * characters. A word has the class of its first token, and neighbours of one class are one entity,
+ * unless a label with {@code B-} begins another.
  */
 final class TokenClassification implements ModelTask {
   private static final String LOGITS = "logits";
@@ -32,7 +32,7 @@ final class TokenClassification implements ModelTask {
   private final List<String> labels;
   private final int output;
 
-  /** Some words of a text; the score is the sum of theirs. */
+  /** Consecutive words with one label. The score is the sum of their scores. */
   private static final class Entity {
     final String label;
     final int start;

@@ -33,10 +33,10 @@ record Tokens(List<Token> all) {
   }
 
   /**
-   * Cuts one of the texts, which must be the last, into windows; all else is in each of them.
+   * Splits the last text into windows. Each window also contains all other tokens.
    *
-   * @param length the most tokens of a window, more than there are around the text
-   * @param overlap the number of the text's tokens that two neighbours share
+   * @param length the maximum tokens per window; must exceed the number of other tokens
+   * @param overlap the number of tokens that consecutive windows share
    */
   List<Tokens> windows(int text, int length, int overlap) {
     int first = 0;
@@ -44,20 +44,18 @@ record Tokens(List<Token> all) {
       first++;
     }
     int end = first + count() - countAround(text);
-    int room = length - countAround(text);
+    int capacity = length - countAround(text);
     List<Tokens> windows = new ArrayList<>();
     int from = first;
-    while (from + room < end) {
-      windows.add(window(first, from, from + room, end));
-      from += room - overlap;
+    while (from + capacity < end) {
+      windows.add(window(first, from, from + capacity, end));
+      from += capacity - overlap;
     }
     windows.add(window(first, from, end, end));
     return windows;
   }
 
-  /**
-   * Keeps what is before {@code first}, between {@code from} and {@code to}, and after {@code end}.
-   */
+  /** Keeps the tokens before {@code first}, in {@code [from, to)}, and from {@code end} on. */
   private Tokens window(int first, int from, int to, int end) {
     List<Token> kept = new ArrayList<>(all.subList(0, first));
     kept.addAll(all.subList(from, to));
@@ -71,14 +69,14 @@ record Tokens(List<Token> all) {
     return text.substring(from, text.offsetByCodePoints(from, end - start));
   }
 
-  /** {@link IllegalArgumentException} for a model that takes anything but tokens. */
+  /** Throws {@link IllegalArgumentException} unless all inputs are token tensors. */
   static void requireInputs(List<TensorSpec> inputs) {
     for (TensorSpec input : inputs) {
       boolean whole = input.datatype() == Datatype.INT64 || input.datatype() == Datatype.INT32;
       if (!List.of(IDS, TYPES, MASK).contains(input.name())
           || !whole
           || input.shape().size() != 2) {
-        throw new IllegalArgumentException("its input " + input + " is not made of a text");
+        throw new IllegalArgumentException("its input " + input + " is not a token tensor");
       }
     }
   }

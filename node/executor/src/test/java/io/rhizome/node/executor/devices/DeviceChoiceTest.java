@@ -69,8 +69,8 @@ class DeviceChoiceTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "gpu", "gpu:", "gpu:-1", "gpu:1234", "CPU", "cuda:0"})
-  void refusesOtherWords(String text) {
+  void rejectsUnknownDevices(String text) {
     assertThatThrownBy(() -> DeviceChoice.parse(text))
-        .hasMessage("no device '" + text + "': it is auto, cpu or gpu:0");
+        .hasMessage("unknown device '" + text + "': expected auto, cpu or gpu:0");
   }
 }

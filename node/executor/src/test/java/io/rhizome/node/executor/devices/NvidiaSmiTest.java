@@ -64,7 +64,7 @@ class NvidiaSmiTest {
   }
 
   @Test
-  void tellsWhatTheDriverComplainsOf() throws Exception {
+  void reportsTheDriversError() throws Exception {
     write("echo 'Failed to initialize NVML: Driver/library version mismatch'; exit 18");
 
     assertThatThrownBy(() -> find().read())

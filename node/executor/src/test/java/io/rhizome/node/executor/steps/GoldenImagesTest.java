@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every kind of image against Pillow's reading of it, see {@code make_images.py}. */
+/** Compares decoding of every image type with Pillow's; see {@code make_images.py}. */
 class GoldenImagesTest {
   /**
-   * Samples of a PNG are the file's: equal. Decoders of JPEG may round differently, by a level in a
-   * coefficient, which chroma spreads. Pillow rounds to whole levels in each pass of resizing.
+   * PNG samples must be exact. JPEG decoders may round a coefficient differently by one level,
+   * which chroma conversion amplifies. Pillow rounds to whole levels in each resize pass.
    */
   private static double tolerance(Golden golden, boolean resized) {
     if (golden.file.endsWith(".jpg")) {

@@ -21,14 +21,14 @@ class ImageMemoryTest {
   private final ImageMemory memory = new ImageMemory(4 * MIB);
 
   @Test
-  void whoNeedsMoreThanIsFreeWaitsUntilOthersGiveBack() throws Exception {
-    ImageMemory.Lease first = memory.take(3 * MIB);
+  void blocksUntilEnoughMemoryIsReleased() throws Exception {
+    ImageMemory.Lease first = memory.reserve(3 * MIB);
     CompletableFuture<ImageMemory.Lease> second = new CompletableFuture<>();
     Thread waiting =
         new Thread(
             () -> {
               try {
-                second.complete(memory.take(2 * MIB));
+                second.complete(memory.reserve(2 * MIB));
               } catch (ImageException e) {
                 second.completeExceptionally(e);
               }
@@ -41,21 +41,21 @@ class ImageMemoryTest {
 
     second.get(10, TimeUnit.SECONDS).close();
     first.close();
-    memory.take(4 * MIB).close();
+    memory.reserve(4 * MIB).close();
   }
 
   @Test
-  void refusesWhatWillNeverBeFree() throws Exception {
-    assertThatThrownBy(() -> memory.take(4 * MIB + 1))
+  void rejectsMoreThanTheWholeBudget() throws Exception {
+    assertThatThrownBy(() -> memory.reserve(4 * MIB + 1))
         .isInstanceOf(ImageException.class)
         .hasMessageContaining("4194305 bytes")
         .hasMessageContaining("4194304")
         .hasMessageContaining("smaller images");
-    memory.take(4 * MIB).close();
+    memory.reserve(4 * MIB).close();
   }
 
   @Test
-  void imagesTakeItWhileTheyAreDecodedAndTheirTensorUntilItIsClosed() throws Exception {
+  void reservesMemoryForDecodingAndForTheTensorUntilClosed() throws Exception {
     Preprocess steps =
         Preprocess.compile(
             ProcessingStep.parseAll("decode(gray) resize(256,256)"),
@@ -65,13 +65,13 @@ class ImageMemoryTest {
 
     assertThatThrownBy(() -> steps.decode(List.of(good, damaged), memory))
         .hasMessageContaining("image 1: a damaged PNG");
-    memory.take(4 * MIB).close();
+    memory.reserve(4 * MIB).close();
 
     try (DecodedImages decoded = steps.decode(List.of(good), memory)) {
       assertThat(decoded.elements().remaining()).isEqualTo(256 << 10);
-      memory.take(4 * MIB - (256 << 10)).close();
+      memory.reserve(4 * MIB - (256 << 10)).close();
     }
-    memory.take(4 * MIB).close();
+    memory.reserve(4 * MIB).close();
   }
 
   private static byte[] image(int dataBytes) {

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.Deflater;
 
-/** What the tests of this package share: images from files and from parts, and their decoding. */
+/** Loads, builds and decodes images for this package's tests. */
 final class Images {
   static final Path RESOURCES = Path.of("src", "test", "resources", "images").toAbsolutePath();
 
@@ -63,7 +63,7 @@ final class Images {
     return chunk("IHDR", data.put((byte) depth).put((byte) colour).array());
   }
 
-  /** Image data: so many zeros, compressed. */
+  /** Returns an IDAT chunk of compressed zeros. */
   static byte[] idat(int zeros) {
     Deflater deflater = new Deflater();
     deflater.setInput(new byte[zeros]);

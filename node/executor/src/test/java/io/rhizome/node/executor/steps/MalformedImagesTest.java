@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nothing that only claims to be an image gets further than an {@link ImageException}. */
+/** Checks that malformed images cause only {@link ImageException}. */
 class MalformedImagesTest {
   private static final int SIDE = 50_000;
 
@@ -26,7 +26,7 @@ class MalformedImagesTest {
     refuses(
         Images.png(Images.ihdr(-1, -1, 16, 6), Images.idat(1), Images.iend()),
         "4294967295 by 4294967295 pixels",
-        "65535 a side");
+        "65535 per side");
     refuses(Images.png(Images.ihdr(0, 5, 8, 0), Images.idat(1), Images.iend()), "0 by 5", "empty");
   }
 
@@ -128,12 +128,12 @@ class MalformedImagesTest {
     png.writeBytes(
         Images.png(Images.ihdr(8, 8, 8, 0), text, alpha, Images.idat(72), text, Images.iend()));
     png.writeBytes(new byte[] {1, 2, 3});
-    ByteBuffer essence = EncodedImage.parse(ByteBuffer.wrap(png.toByteArray())).essence();
+    ByteBuffer essence = EncodedImage.parse(ByteBuffer.wrap(png.toByteArray())).stripped();
     assertThat(Images.chunks(essence)).containsExactly("IHDR", "IDAT", "IEND");
 
     byte[] jpeg = Images.file("turned.jpg");
     assertThat(indexOf(jpeg, 0xff, 0xe1)).isPositive();
-    ByteBuffer kept = EncodedImage.parse(ByteBuffer.wrap(jpeg)).essence();
+    ByteBuffer kept = EncodedImage.parse(ByteBuffer.wrap(jpeg)).stripped();
     byte[] bytes = Arrays.copyOf(kept.array(), kept.limit());
     for (int left : new int[] {0xe1, 0xe2, 0xfe}) {
       assertThat(indexOf(bytes, 0xff, left)).isEqualTo(-1);
@@ -152,7 +152,7 @@ class MalformedImagesTest {
   @Test
   void boundsWhatTheImagesOfARequestTakeTogether() {
     assertThatThrownBy(() -> Images.decode(Collections.nCopies(257, new byte[0]), "gray", 8, 8))
-        .hasMessage("257 images; at most 256 a request are taken");
+        .hasMessage("257 images; at most 256 per request are allowed");
     byte[] large = Images.png(Images.ihdr(6_000, 6_000, 8, 0), Images.idat(1), Images.iend());
     assertThatThrownBy(() -> Images.decode(Collections.nCopies(8, large), "gray", 8, 8))
         .hasMessageContaining("288000000 bytes decoded, at most 268435456");

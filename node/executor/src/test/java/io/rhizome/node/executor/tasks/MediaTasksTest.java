@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tasks on images and recordings, with a model's outputs made up. */
+/** Tests image and audio tasks with fake model outputs. */
 class MediaTasksTest {
   private static final Path PHOTO = Path.of("src", "test", "resources", "images", "large.png");
   private static final List<TensorSpec> IMAGES =
@@ -59,9 +59,9 @@ class MediaTasksTest {
         .hasMessageContaining("config.json names 2 classes");
   }
 
-  /** The photograph has 36 rows of 48 pixels. The last score of each row is for nothing. */
+  /** The image has 36 rows of 48 pixels. The last score of each row means "no object". */
   @Test
-  void findsThingsAndTheirPlacesInPixelsOfTheImageAsSent() throws Exception {
+  void detectsObjectsWithBoxesInOriginalPixels() throws Exception {
     write("config.json", config("DetrForObjectDetection"));
     write(
         "preprocessor_config.json",
@@ -112,13 +112,13 @@ class MediaTasksTest {
     assertThatThrownBy(() -> task.prepare(List.of(element("audio", wav(1_000, 61_000)))))
         .isInstanceOf(InferenceException.class)
         .hasMessage(
-            "input 'audio': element 0: a recording of 61 s, at most 60 are taken: send it in"
+            "input 'audio': element 0: a recording of 61 s, at most 60 are allowed: send it in"
                 + " parts");
     byte[] minute = wav(100, 6_000);
     Tensor five = ByteStrings.tensor("audio", List.of(5L), Collections.nCopies(5, minute));
     assertThatThrownBy(() -> task.prepare(List.of(five)))
         .isInstanceOf(InferenceException.class)
-        .hasMessageContaining("5 recordings of up to 60 s, at most 240 s a request are taken");
+        .hasMessageContaining("5 recordings of up to 60 s, at most 240 s per request are allowed");
     assertThatThrownBy(() -> task.prepare(List.of(element("audio", photo()))))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("neither WAV, AIFF nor AU");
@@ -149,7 +149,7 @@ class MediaTasksTest {
     Files.writeString(repository.resolve(name), content);
   }
 
-  /** The task that the files say, for a model with these inputs and outputs. */
+  /** Loads the task that the files define, for a model with these inputs and outputs. */
   private ModelTask load(List<TensorSpec> inputs, String outputs) throws IOException {
     List<TensorSpec> out = List.of(outputs.split(" ")).stream().map(TensorSpec::parse).toList();
     TaskFiles files = TaskFiles.in(repository);
@@ -180,7 +180,7 @@ class MediaTasksTest {
     return new Tensor(name, Datatype.FP32, shape, data);
   }
 
-  /** Silence of 16 bits. */
+  /** Returns a silent 16-bit WAV file. */
   private static byte[] wav(int rate, int samples) {
     return RecordingTest.wav(RecordingTest.PCM, 1, rate, 16, 2 * samples).array();
   }

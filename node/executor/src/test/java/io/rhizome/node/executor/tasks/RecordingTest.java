@@ -52,9 +52,9 @@ class RecordingTest {
         .hasMessage("a recording without sound");
   }
 
-  /** The file is a note of eight minutes, which Java's library would play. */
+  /** The file is an eight-minute MIDI note, which Java's library would synthesize. */
   @Test
-  void doesNotPlayMusic() {
+  void rejectsMidi() {
     ByteBuffer file = ByteBuffer.allocate(35);
     file.put("MThd".getBytes(StandardCharsets.US_ASCII)).putInt(6).putShort((short) 0);
     file.putShort((short) 1).putShort((short) 1);
@@ -85,7 +85,7 @@ class RecordingTest {
     return Recording.read(file, 8_000, 60);
   }
 
-  /** A file with so many bytes of zeros as its sound. */
+  /** Returns a WAV file whose data is {@code bytes} zeros. */
   static ByteBuffer wav(int encoding, int channels, int rate, int bits, int bytes) {
     int frame = channels * bits / 8;
     return ByteBuffer.allocate(44 + bytes)

@@ -22,9 +22,9 @@ class TextTokenizerTest {
     TaskFiles files = TaskFiles.in(Path.of("src", "test", "resources", "tasks", "embedding"));
     List<TensorSpec> inputs = List.of(TensorSpec.parse("input_ids:INT64[-1,-1]"));
     try (TextTokenizer tokenizer = TextTokenizer.load(files, inputs)) {
-      tokenizer.requireRoom(4_096, 512);
+      tokenizer.requireBatchFits(4_096, 512);
 
-      assertThatThrownBy(() -> tokenizer.requireRoom(4_097, 512))
+      assertThatThrownBy(() -> tokenizer.requireBatchFits(4_097, 512))
           .isInstanceOf(InferenceException.class)
           .hasMessageContaining("4097 texts of up to 512 tokens");
     }
