@@ -11,26 +11,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What travels beside a forwarded request, between nodes only: one binary header, {@value #NAME}.
+ * The metadata of a request forwarded between nodes, sent in the binary header {@value #NAME}.
  *
- * <p>Layout, big-endian: format (1 byte, 1); remaining budget in microseconds (8); hop limit (1);
- * wanted version counter, 0 for the newest (8); length of the model name (1) and the name in UTF-8;
- * number of visited nodes (1) and their ids (32 each), entry first; length of the tenant's name (1)
- * and the name in UTF-8, length of the origin (1) and the origin likewise; priority (1), 0 the most
- * urgent; length of the target's id (1), 0 or 32, and the id; length of the alias (1) and the alias
- * in UTF-8. What older nodes leave out at the end is empty, and of middle priority. Bytes after
- * that are ignored, for newer nodes.
+ * <p>The layout is big-endian, with sizes in bytes. A string is a length byte followed by UTF-8.
  *
- * @param budgetMicros time left until the request's deadline, relative, since clocks may disagree
- * @param hopLimit how many more hops the receiver may add
- * @param model the model's name, as the sender read it from the request
- * @param version the wanted version counter, 0 for the newest
- * @param visited nodes passed so far, entry first, the sender last
- * @param tenant whose request it is, as the entry node found; empty for nobody's
- * @param origin the region that it comes from, as the entry node found; empty where not known
- * @param priority how urgent it is: 0, the most urgent, to 255
- * @param target the holder that the receiver is to pass it to; null where it is to run it itself
- * @param alias the name that the client asked for, where policy gives it to the model; else empty
+ * <pre>
+ * format = 1 (1), budgetMicros (8), hopLimit (1), version (8), model (string)
+ * visited: count (1), ids (32 each)
+ * tenant (string), origin (string), priority (1)
+ * target: length, 0 or 32 (1), id
+ * alias (string)
+ * </pre>
+ *
+ * <p>Older nodes omit trailing fields, which default to empty and to the middle priority. Extra
+ * bytes from newer nodes are ignored.
+ *
+ * @param budgetMicros the time until the deadline; relative, because clocks may disagree
+ * @param hopLimit the number of hops that the receiver may add
+ * @param model the model name, as the sender read it from the request
+ * @param version the requested version; 0 for the newest
+ * @param visited the nodes so far, from the entry node to the sender
+ * @param tenant the tenant determined by the entry node; empty if there is none
+ * @param origin the origin region determined by the entry node; empty if unknown
+ * @param priority 0 (most urgent) to 255
+ * @param target the holder to relay the request to; null if the receiver should run it
+ * @param alias the name that the client used if it is a policy alias; otherwise empty
  */
 public record HopMetadata(
     long budgetMicros,
@@ -46,14 +51,14 @@ public record HopMetadata(
   /** The header's name. */
   public static final String NAME = "rhizome-hop-bin";
 
-  /** The header as gRPC knows it. */
+  /** The header's gRPC metadata key. */
   public static final Metadata.Key<byte[]> KEY =
       Metadata.Key.of(NAME, Metadata.BINARY_BYTE_MARSHALLER);
 
-  /** No request visits more nodes than this, whatever its hop limit says. */
+  /** The maximum path length, regardless of the hop limit. */
   public static final int MAX_VISITED = 16;
 
-  /** What a node that does not say it means by priority. */
+  /** The priority assumed if the sender omits the field. */
   private static final int MIDDLE_PRIORITY = 1;
 
   private static final byte FORMAT = 1;
@@ -121,13 +126,13 @@ public record HopMetadata(
     return bytes;
   }
 
-  /** Reads a header's value; {@link MalformedException} where it does not follow the layout. */
+  /** Decodes a header value. Throws {@link MalformedException} if it does not follow the layout. */
   public static HopMetadata decode(byte[] value) throws MalformedException {
     ByteBuffer in = ByteBuffer.wrap(value);
     try {
       byte format = in.get();
       if (format != FORMAT) {
-        throw new MalformedException(NAME + ": format " + format + " is not known here");
+        throw new MalformedException(NAME + ": format " + format + " is not supported");
       }
       long budgetMicros = in.getLong();
       int hopLimit = in.get();

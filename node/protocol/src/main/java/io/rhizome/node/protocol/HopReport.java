@@ -9,27 +9,32 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says at the end of every forwarded request, answer or rejection: one binary trailer,
- * {@value #NAME}. It is how load spreads.
+ * The outcome and load that a node reports after every forwarded request, in the binary trailer
+ * {@value #NAME}. Nodes learn each other's load from these reports.
  *
- * <p>Layout, big-endian: format (1 byte, 1); outcome (1); in flight (4); limit (4); queue delay in
- * nanoseconds (8); service time in nanoseconds (8); time the request spent at the receiver in
- * nanoseconds (8); when to try again in nanoseconds (8), absent from older nodes; where there is an
- * alternative: its id (32), in flight (4), limit (4), queue delay (8), service time (8), age (8);
- * where a router says something: all that in zeros where there is no alternative, the length of the
- * router's name (1) and the name in UTF-8, the length of what it says (1) and that. Bytes after
- * that are ignored, for newer nodes, and so is what a router cannot have said.
+ * <p>The layout is big-endian, with sizes in bytes.
  *
- * @param outcome how the request ended there
- * @param inFlight requests running and queued at the receiver
- * @param limit how many it accepts at once
- * @param queueNanos how long a request that arrives now would wait
- * @param serviceNanos typical run time of one request
- * @param elapsedNanos from the request's arrival at the receiver to this report: what is left of
- *     the sender's measure is the network's
- * @param retryNanos of a request refused for want of room: when there may be some; 0 for no idea
- * @param alternative of such a request: who may have room now; null for no idea
- * @param word what the receiver's router says to the sender's; null for nothing
+ * <pre>
+ * format = 1 (1), outcome (1), inFlight (4), limit (4)
+ * queueNanos (8), serviceNanos (8), elapsedNanos (8)
+ * retryNanos (8), omitted by older nodes
+ * optional alternative: id (32), inFlight (4), limit (4), queue (8), service (8), age (8)
+ * optional router payload: name length (1), name in UTF-8, payload length (1), payload
+ * </pre>
+ *
+ * <p>If there is a payload but no alternative, the alternative is all zeros. Invalid payloads and
+ * extra bytes from newer nodes are ignored.
+ *
+ * @param outcome the request's outcome at the receiver
+ * @param inFlight the requests running and queued at the receiver
+ * @param limit the receiver's concurrency limit
+ * @param queueNanos the expected queue delay of a new request
+ * @param serviceNanos the typical run time of a request
+ * @param elapsedNanos the time spent at the receiver; the rest of the sender's measurement is
+ *     network time
+ * @param retryNanos after an overload rejection, the suggested retry delay; 0 if unknown
+ * @param alternative after an overload rejection, a holder that may have capacity; null if unknown
+ * @param word the payload from the receiver's router to the sender's, or null
  */
 public record HopReport(
     Outcome outcome,
@@ -44,47 +49,48 @@ public record HopReport(
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
-  /** The trailer as gRPC knows it. */
+  /** The trailer's gRPC metadata key. */
   public static final Metadata.Key<byte[]> KEY =
       Metadata.Key.of(NAME, Metadata.BINARY_BYTE_MARSHALLER);
 
-  /** The most that a router may say. */
+  /** The maximum size of a router payload. */
   public static final int MAX_WORD_BYTES = 64;
 
   private static final byte FORMAT = 1;
-  private static final int LEAST = 1 + 1 + 4 + 4 + 8 + 8 + 8;
-  private static final int SIZE = LEAST + 8;
+  private static final int MIN_SIZE = 1 + 1 + 4 + 4 + 8 + 8 + 8;
+  private static final int SIZE = MIN_SIZE + 8;
   private static final int ALTERNATIVE_SIZE = NodeId.BYTES + 4 + 4 + 8 + 8 + 8;
-  private static final NodeId NOBODY = NodeId.of(new byte[NodeId.BYTES]);
+  private static final NodeId NO_NODE = NodeId.of(new byte[NodeId.BYTES]);
 
   /**
-   * Another holder, by what it said of its load.
+   * Another holder and its last reported load.
    *
-   * @param ageNanos how long ago it said that
+   * @param ageNanos the age of that report
    */
   public record Alternative(
       NodeId node, int inFlight, int limit, long queueNanos, long serviceNanos, long ageNanos) {}
 
   /**
-   * What a router says to those of its name.
+   * A payload exchanged between routers of the same name.
    *
-   * @param router the name, 255 bytes at most
-   * @param bytes 1 to {@value #MAX_WORD_BYTES}, of which nodes know no more
+   * @param router the router's name, at most 255 bytes
+   * @param bytes 1 to 64 bytes, opaque to nodes
    */
   public record Word(String router, ByteString bytes) {
     public Word {
       if (bytes.isEmpty() || bytes.size() > MAX_WORD_BYTES) {
-        throw new IllegalArgumentException("a router says 1 to 64 bytes, not " + bytes.size());
+        throw new IllegalArgumentException(
+            "a router payload must have 1 to 64 bytes, not " + bytes.size());
       }
     }
 
-    /** What came as that; null where it is nothing that a router can have said. */
+    /** Wraps received bytes. Returns null if their size is invalid. */
     public static @Nullable Word of(String router, ByteString bytes) {
       return bytes.isEmpty() || bytes.size() > MAX_WORD_BYTES ? null : new Word(router, bytes);
     }
   }
 
-  /** One that names no alternative and in which no router says anything. */
+  /** Creates a report without an alternative or a router payload. */
   public HopReport(
       Outcome outcome,
       int inFlight,
@@ -96,15 +102,15 @@ public record HopReport(
     this(outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, null, null);
   }
 
-  /** The same with that alternative. */
+  /** Returns a copy with the given alternative. */
   public HopReport with(@Nullable Alternative other) {
     return new HopReport(
         outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, other, word);
   }
 
-  /** The same in which a router says that. */
-  public HopReport saying(@Nullable Word said) {
-    return said == null
+  /** Returns a copy with the given router payload, or this report if that is null. */
+  public HopReport saying(@Nullable Word payload) {
+    return payload == null
         ? this
         : new HopReport(
             outcome,
@@ -115,24 +121,24 @@ public record HopReport(
             elapsedNanos,
             retryNanos,
             alternative,
-            said);
+            payload);
   }
 
-  /** How a request ended at a peer. */
+  /** The outcome of a request at a peer. */
   public enum Outcome {
-    /** Answered. */
+    /** The request succeeded. */
     ANSWERED(0),
-    /** Refused before any executor saw it, for want of room. */
+    /** Rejected before execution because of overload. */
     OVERLOADED(1),
-    /** Refused before any executor saw it, for another reason, such as not holding the model. */
+    /** Rejected before execution for another reason, such as a missing model. */
     REFUSED(2),
     /** Failed in a way that would be the same anywhere: bad input, or the model failed on it. */
     FINAL(3),
-    /** Its deadline passed. */
+    /** The deadline passed. */
     EXPIRED(4),
-    /** It was cancelled. */
+    /** The request was cancelled. */
     CANCELLED(5),
-    /** The node passed it on, and was not answered: it may have run. */
+    /** The peer relayed the request and got no response. The request may have run. */
     BROKEN(6);
 
     private final int code;
@@ -147,19 +153,19 @@ public record HopReport(
           return outcome;
         }
       }
-      throw new MalformedException(NAME + ": outcome " + code + " is not known here");
+      throw new MalformedException(NAME + ": outcome " + code + " is not supported");
     }
   }
 
   /** The trailer's value. */
   public byte[] encode() {
     Alternative other = alternative;
-    Word said = word;
-    byte[] name = said == null ? null : said.router.getBytes(StandardCharsets.UTF_8);
-    int wordSize = said == null || name == null ? 0 : 2 + name.length + said.bytes.size();
+    Word payload = word;
+    byte[] name = payload == null ? null : payload.router.getBytes(StandardCharsets.UTF_8);
+    int payloadSize = payload == null || name == null ? 0 : 2 + name.length + payload.bytes.size();
     ByteBuffer out =
         ByteBuffer.allocate(
-                SIZE + (other == null && said == null ? 0 : ALTERNATIVE_SIZE) + wordSize)
+                SIZE + (other == null && payload == null ? 0 : ALTERNATIVE_SIZE) + payloadSize)
             .put(FORMAT)
             .put((byte) outcome.code)
             .putInt(inFlight)
@@ -176,19 +182,21 @@ public record HopReport(
           .putLong(other.serviceNanos)
           .putLong(other.ageNanos);
     }
-    if (said != null && name != null) {
+    if (payload != null && name != null) {
       out.position(SIZE + ALTERNATIVE_SIZE)
           .put((byte) name.length)
           .put(name)
-          .put((byte) said.bytes.size())
-          .put(said.bytes.asReadOnlyByteBuffer());
+          .put((byte) payload.bytes.size())
+          .put(payload.bytes.asReadOnlyByteBuffer());
     }
     return out.array();
   }
 
-  /** Reads a trailer's value; {@link MalformedException} where it does not follow the layout. */
+  /**
+   * Decodes a trailer value. Throws {@link MalformedException} if it does not follow the layout.
+   */
   public static HopReport decode(byte[] value) throws MalformedException {
-    if (value.length < LEAST || value[0] != FORMAT) {
+    if (value.length < MIN_SIZE || value[0] != FORMAT) {
       throw new MalformedException(NAME + ": " + value.length + " bytes of an unknown format");
     }
     ByteBuffer in = ByteBuffer.wrap(value, 1, value.length - 1);
@@ -216,17 +224,17 @@ public record HopReport(
             Math.max(0, in.getLong()),
             Math.max(0, in.getLong()),
             Math.max(0, in.getLong()));
-    return node.equals(NOBODY) ? null : other;
+    return node.equals(NO_NODE) ? null : other;
   }
 
   private static @Nullable Word word(ByteBuffer in) {
-    ByteString router = piece(in);
-    ByteString bytes = router == null ? null : piece(in);
+    ByteString router = readLengthPrefixed(in);
+    ByteString bytes = router == null ? null : readLengthPrefixed(in);
     return router == null || bytes == null ? null : Word.of(router.toStringUtf8(), bytes);
   }
 
-  /** A length and so many bytes; null where there are not so many. */
-  private static @Nullable ByteString piece(ByteBuffer in) {
+  /** Reads length-prefixed bytes. Returns null if they are truncated. */
+  private static @Nullable ByteString readLengthPrefixed(ByteBuffer in) {
     int length = in.hasRemaining() ? in.get() & 0xff : Integer.MAX_VALUE;
     return length > in.remaining() ? null : ByteString.copyFrom(in, length);
   }

@@ -10,11 +10,11 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Accepts a certificate for its key alone. TLS itself proves that the peer holds the private half,
- * so nothing else in the certificate needs to be believed.
+ * Trusts a certificate by its public key alone. TLS proves that the peer holds the private key, so
+ * all other fields are ignored.
  */
 public final class PinnedKeys extends X509ExtendedTrustManager {
-  /** Accepts every key: what its holder may do is decided later. */
+  /** Accepts every key. Authorization happens later. */
   public static final PinnedKeys ANY = new PinnedKeys(peer -> true, "");
 
   private final Predicate<NodeId> accepted;
@@ -32,9 +32,9 @@ public final class PinnedKeys extends X509ExtendedTrustManager {
   }
 
   /**
-   * Accepts the keys of those nodes, asked at each connection.
+   * Accepts the nodes that match a predicate, evaluated at each handshake.
    *
-   * @param refusal why another node is refused, {@code %s} being its name
+   * @param refusal the error for other nodes, with {@code %s} for the node's short id
    */
   public static PinnedKeys where(Predicate<NodeId> accepted, String refusal) {
     return new PinnedKeys(accepted, refusal);
@@ -42,7 +42,7 @@ public final class PinnedKeys extends X509ExtendedTrustManager {
 
   private void check(X509Certificate[] chain) throws CertificateException {
     if (chain.length == 0) {
-      throw new CertificateException("the peer showed no certificate");
+      throw new CertificateException("the peer presented no certificate");
     }
     NodeId peer = NodeId.ofPublicKey(chain[0].getPublicKey().getEncoded());
     if (!accepted.test(peer)) {

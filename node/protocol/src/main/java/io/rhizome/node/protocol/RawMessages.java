@@ -21,8 +21,8 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
 /**
- * The inference methods with messages that stay encoded: a request is its bytes (kept, because it
- * may have to be sent again), a response is the transport's own buffers, passed on without a copy.
+ * Descriptors of the inference methods that leave messages encoded. A request is a byte array, kept
+ * for retries. A response is the transport's buffers, forwarded without a copy.
  */
 public final class RawMessages {
   /** {@code inference.GRPCInferenceService/ModelInfer}, as clients call it. */
@@ -56,7 +56,7 @@ public final class RawMessages {
     return message;
   }
 
-  /** All that is left of a message stream, in one array of that size where the stream knows it. */
+  /** Reads the rest of a stream, with a single allocation if its length is known. */
   public static byte[] bytes(InputStream stream) throws IOException {
     if (!(stream instanceof KnownLength)) {
       return stream.readAllBytes();
@@ -71,14 +71,14 @@ public final class RawMessages {
   }
 
   /**
-   * Parses a request; its raw tensors stay where they lie in {@code message}, which nobody may
-   * change from then on. {@link IOException} where it is none.
+   * Parses a request without copying its raw tensors, so {@code message} must not be modified
+   * afterwards. Throws {@link IOException} if it is malformed.
    */
   public static ModelInferRequest inferRequest(byte[] message) throws IOException {
     return ModelInferRequest.parseFrom(aliasing(message));
   }
 
-  /** Parses an answer; likewise. */
+  /** Parses a response, with the same contract as {@link #inferRequest}. */
   public static ModelInferResponse inferResponse(byte[] message) throws IOException {
     return ModelInferResponse.parseFrom(aliasing(message));
   }

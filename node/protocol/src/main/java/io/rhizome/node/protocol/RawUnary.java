@@ -8,10 +8,7 @@ import io.grpc.Status;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The server's half of a unary method of {@link RawMessages}: one encoded message in, one stream
- * out.
- */
+/** The server handler for a unary method of {@link RawMessages}. */
 public final class RawUnary implements ServerCallHandler<byte[], InputStream> {
   private final Body body;
 
@@ -20,14 +17,14 @@ public final class RawUnary implements ServerCallHandler<byte[], InputStream> {
     this.body = body;
   }
 
-  /** What is done with a request. */
+  /** The method's implementation. */
   @FunctionalInterface
   public interface Body {
     /**
-     * Takes one whole request, on the connection's event loop; must not block. It ends the call
-     * itself: headers, one message and a close with status OK, or a close with another status.
+     * Handles a complete request on the connection's event loop; must not block. Must end the call,
+     * either with headers, one message and status OK, or with another status.
      *
-     * @return what to do when the caller goes away before that
+     * @return the action to run if the client cancels first
      */
     Runnable serve(byte[] message, Metadata headers, ServerCall<byte[], InputStream> call);
   }
@@ -35,7 +32,7 @@ public final class RawUnary implements ServerCallHandler<byte[], InputStream> {
   @Override
   public ServerCall.Listener<byte[]> startCall(
       ServerCall<byte[], InputStream> call, Metadata headers) {
-    // Two, so that a client that sends a second message is noticed.
+    // Request two messages, to detect a client that sends more than one.
     call.request(2);
     return new Listener(call, headers);
   }

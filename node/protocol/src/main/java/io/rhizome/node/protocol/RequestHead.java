@@ -13,15 +13,15 @@ import java.io.IOException;
  * wins (as for any protobuf parser), and everything else, tensors above all, is skipped by its
  * length.
  *
- * @param modelName {@code model_name}, empty where absent
- * @param modelVersion {@code model_version}, empty where absent
- * @param id {@code id}, empty where absent
+ * @param modelName {@code model_name}, empty if absent
+ * @param modelVersion {@code model_version}, empty if absent
+ * @param id {@code id}, empty if absent
  */
 public record RequestHead(String modelName, String modelVersion, String id) {
   /** No model has a longer name; see {@code Manifest}. */
   public static final int MAX_NAME_CHARACTERS = 64;
 
-  /** Reads the head of an encoded request; {@link MalformedException} where it is not protobuf. */
+  /** Reads the head of an encoded request; {@link MalformedException} if it is not protobuf. */
   public static RequestHead scan(byte[] message) throws MalformedException {
     CodedInputStream in = CodedInputStream.newInstance(message);
     String modelName = "";
@@ -81,7 +81,7 @@ public record RequestHead(String modelName, String modelVersion, String id) {
   /**
    * The wanted version counter, 0 for the newest.
    *
-   * @throws MalformedException where {@code model_version} is not a whole number from 1
+   * @throws MalformedException if {@code model_version} is not a whole number from 1
    */
   public long version() throws MalformedException {
     return parseVersion(modelVersion);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What goes over the wire: generated messages, the metadata of a hop, the scanner that reads a
- * request's head without parsing its tensors, and the check of a TLS peer by its key.
+ * Wire formats: generated messages, hop metadata, a scanner that reads a request's routing fields
+ * without parsing its tensors, and TLS key pinning.
  *
  * <p>Start reading at {@link io.rhizome.node.protocol.HopMetadata}. Depends on gRPC, protobuf and
  * the value types of {@code io.rhizome.gossip}.

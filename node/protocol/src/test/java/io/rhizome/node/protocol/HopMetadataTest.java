@@ -27,7 +27,7 @@ class HopMetadataTest {
   }
 
   @Test
-  void aNodeThatKnowsNoPrioritiesMeansTheMiddleOneAndNoTarget() throws Exception {
+  void anOlderHeaderDefaultsToMiddlePriorityAndNoTarget() throws Exception {
     HopMetadata hop = new HopMetadata(1, 3, "digits", 7, List.of(A), "acme", "eu", 1, null, "");
     byte[] older = Arrays.copyOf(hop.encode(), hop.encode().length - 3);
     assertThat(HopMetadata.decode(older)).isEqualTo(hop);
@@ -41,7 +41,7 @@ class HopMetadataTest {
   }
 
   @Test
-  void refusesToBeMadeOfNonsense() {
+  void rejectsInvalidFields() {
     assertThatThrownBy(() -> new HopMetadata(1, 17, "m", 0, List.of(A), "", "", 1, null, ""))
         .hasMessageContaining("hop limit");
     assertThatThrownBy(() -> new HopMetadata(1, 4, "m", 0, List.of(), "", "", 1, null, ""))
@@ -69,14 +69,14 @@ class HopMetadataTest {
   }
 
   @Test
-  void anOlderNodesReportSaysNothingOfWhenToTryAgain() throws Exception {
+  void anOlderReportHasNoRetryDelay() throws Exception {
     HopReport report = new HopReport(Outcome.OVERLOADED, 5, 10, 1_000, 2_000, 3_000, 0);
     byte[] older = Arrays.copyOf(report.encode(), report.encode().length - Long.BYTES);
     assertThat(HopReport.decode(older)).isEqualTo(report);
   }
 
   @Test
-  void aReportCarriesWhatARouterSaysWithAnAlternativeAndWithout() throws Exception {
+  void aReportCarriesARouterPayloadWithOrWithoutAnAlternative() throws Exception {
     HopReport.Word longest = new HopReport.Word("q_routing", bytes(HopReport.MAX_WORD_BYTES));
     HopReport report = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4).saying(longest);
     HopReport pointing = report.with(new HopReport.Alternative(A, 1, 2, 3, 4, 5));
@@ -87,7 +87,7 @@ class HopMetadataTest {
   }
 
   @Test
-  void whereNoRouterSaysAnythingAReportIsNoLonger() {
+  void anAbsentRouterPayloadAddsNoBytes() {
     HopReport report = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
 
     assertThat(report.saying(null)).isSameAs(report);
@@ -95,7 +95,7 @@ class HopMetadataTest {
   }
 
   @Test
-  void whatNoRouterCanHaveSaidIsIgnoredAndTheRestOfTheReportIsNot() throws Exception {
+  void ignoresAnInvalidRouterPayloadButKeepsTheReport() throws Exception {
     HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
     byte[] value = plain.saying(new HopReport.Word("q", bytes(3))).encode();
     int length = value.length - 4;

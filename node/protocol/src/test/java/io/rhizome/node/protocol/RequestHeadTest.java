@@ -72,7 +72,7 @@ class RequestHeadTest {
   }
 
   @Test
-  void refusesVersionsThatAreNoCounters() {
+  void rejectsVersionsThatAreNotPositiveIntegers() {
     for (String text : new String[] {"0", "-1", "v2", "1.0", "9".repeat(60)}) {
       assertThatThrownBy(() -> RequestHead.parseVersion(text))
           .isInstanceOf(MalformedException.class)
