@@ -38,7 +38,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     void failed(ServingError error);
   }
 
-  private final Serving serving;
+  private final ServingContext node;
   private final Manifest model;
   private final ModelUse use;
   private final InferenceCodec.Decoded decoded;
@@ -52,7 +52,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private boolean cancelled;
 
   private LocalRun(
-      Serving serving,
+      ServingContext node,
       InboundRequest arrival,
       ReadyModel model,
       ModelUse use,
@@ -60,7 +60,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       String path,
       RunTimer timing,
       End end) {
-    this.serving = serving;
+    this.node = node;
     this.model = model.manifest();
     this.use = use;
     this.decoded = decoded;
@@ -76,8 +76,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             request.client().tenant(),
             request.priority(),
             arrival.deadlineNanos(),
-            serving
-                .executor
+            node.executor()
                 .batch(inference)
                 .map(batch -> new Batch(batch.kind(), batch.rows(), batch.mostRows()))
                 .orElse(null),
@@ -91,24 +90,24 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
    * @return null, and nothing is told, where that version is not loaded here
    */
   static @Nullable Cancellable begin(
-      Serving serving,
+      ServingContext node,
       InboundRequest arrival,
       long version,
       String path,
       Tracing.@Nullable Span span,
       End end) {
-    Optional<ReadyModel> model = serving.models.ready(arrival.request().model(), version);
+    Optional<ReadyModel> model = node.models().ready(arrival.request().model(), version);
     if (model.isEmpty()) {
       return null;
     }
-    ModelUse use = serving.models.use(model.get().id());
-    if (!use.begin(serving.clock.getAsLong())) {
+    ModelUse use = node.models().use(model.get().id());
+    if (!use.begin(node.clock().getAsLong())) {
       return null;
     }
     Manifest manifest = model.get().manifest();
     RunTimer timing =
         new RunTimer(
-            serving.counters.model(manifest.name(), manifest.version()), serving.clock, span);
+            node.counters().model(manifest.name(), manifest.version()), node.clock(), span);
     InferenceCodec.Decoded decoded;
     try {
       decoded = InferenceCodec.decode(arrival.message());
@@ -119,22 +118,23 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       end.failed(error);
       return () -> {};
     }
-    LocalRun run = new LocalRun(serving, arrival, model.get(), use, decoded, path, timing, end);
+    LocalRun run = new LocalRun(node, arrival, model.get(), use, decoded, path, timing, end);
     timing.queued();
-    serving.gate.offer(run.ticket);
+    node.admission().offer(run.ticket);
     return run;
   }
 
   @Override
   public void run(List<AdmissionDriver.Run> call) {
     if (call.size() == 1) {
-      began(serving.executor.infer(inference, this));
+      began(node.executor().infer(inference, this));
       return;
     }
     List<LocalRun> runs = call.stream().map(LocalRun.class::cast).toList();
     List<Cancellable> started =
-        serving.executor.inferTogether(
-            runs.stream().map(run -> new Executor.Call(run.inference, run)).toList());
+        node.executor()
+            .inferTogether(
+                runs.stream().map(run -> new Executor.Call(run.inference, run)).toList());
     for (int i = 0; i < runs.size(); i++) {
       runs.get(i).began(started.get(i));
     }
@@ -162,7 +162,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void cancel() {
-    if (serving.gate.cancel(ticket)) {
+    if (node.admission().cancel(ticket)) {
       fail(new ServingError(ErrorCode.CANCELLED, "cancelled while it waited"));
       return;
     }
@@ -188,12 +188,12 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     response =
         RESPONSES.stream(
             InferenceCodec.encode(
-                model, decoded.id(), outputs, serving.view.nameOf(serving.self), path));
+                model, decoded.id(), outputs, node.view().nameOf(node.self()), path));
   }
 
   @Override
   public void onCompleted() {
-    serving.gate.ended(ticket, timing.ranNanos());
+    node.admission().ended(ticket, timing.ranNanos());
     InputStream answer = response;
     if (answer == null) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
@@ -206,7 +206,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onFailed(InferenceException failure) {
-    serving.gate.ended(ticket, timing.ranNanos());
+    node.admission().ended(ticket, timing.ranNanos());
     fail(new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage())));
   }
 

@@ -11,6 +11,7 @@ import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Step;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,18 +22,21 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   private static final Logger log = LoggerFactory.getLogger(MessageExecution.class);
 
   private final VersionFallback versions;
+  private final Function<InboundRequest, Dispatch> redispatch;
   private final Reply reply;
   private InboundRequest arrival;
 
   MessageExecution(
-      Serving serving,
+      ServingContext node,
       InboundRequest arrival,
-      InFlightBytes.Hold hold,
+      Runnable release,
       Dispatch dispatch,
+      Function<InboundRequest, Dispatch> redispatch,
       Reply reply) {
-    super(serving, arrival.request(), arrival.timers(), arrival.caller(), hold, dispatch);
+    super(node, arrival.request(), arrival.timers(), arrival.caller(), release, dispatch);
     this.arrival = arrival;
     this.versions = new VersionFallback(arrival.others());
+    this.redispatch = redispatch;
     this.reply = reply;
   }
 
@@ -42,7 +46,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   }
 
   @Override
-  PeerAttempt newAttempt(Step.Forward step) {
+  RemoteAttempt newAttempt(Step.Forward step) {
     return new Remote(step);
   }
 
@@ -54,7 +58,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
       end(versions.error(error));
     } else {
       arrival = next;
-      restart(next.request(), serving.dispatch(next));
+      restart(next.request(), redispatch.apply(next));
     }
   }
 
@@ -70,6 +74,14 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     } else {
       close(response);
     }
+  }
+
+  /** Returns whether this node has that version loaded, or evicted it. */
+  private boolean isServed(String model, long version) {
+    return node.models().resident().stream()
+        .anyMatch(
+            held ->
+                held.model().equals(model) && held.version() == version && held.state().isServed());
   }
 
   private static void close(InputStream unwanted) {
@@ -93,14 +105,14 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     @Override
     protected void begin() {
       Supplier<@Nullable Cancellable> run =
-          () -> LocalRun.begin(serving, arrival, step.version(), path(), span, this);
+          () -> LocalRun.begin(node, arrival, step.version(), path(), span, this);
       Cancellable begun = run.get();
       if (begun != null) {
         running = begun;
-      } else if (step.cold() || serving.isServed(arrival.request().model(), step.version())) {
-        ColdRun cold = new ColdRun(serving.coldLoads, arrival, step.version(), context, run, this);
+      } else if (step.cold() || isServed(arrival.request().model(), step.version())) {
+        ColdRun cold = new ColdRun(node.coldLoads(), arrival, step.version(), context, run, this);
         running = cold;
-        cold.begin(serving.clock.getAsLong());
+        cold.begin(node.clock().getAsLong());
       } else {
         failed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
       }
@@ -123,14 +135,14 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   }
 
   /** An attempt at a peer. */
-  private final class Remote extends PeerAttempt implements Forwarder.Result {
+  private final class Remote extends RemoteAttempt implements Forwarder.Result {
     Remote(Step.Forward step) {
-      super(step);
+      super(MessageExecution.this, step);
     }
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      return serving.forwarder.forward(to, hop, arrival.message(), trace, this);
+      return node.forwarder().forward(to, hop, arrival.message(), trace, this);
     }
 
     @Override

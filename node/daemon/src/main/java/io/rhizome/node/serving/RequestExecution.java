@@ -3,8 +3,6 @@ package io.rhizome.node.serving;
 
 import io.grpc.SynchronizationContext;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.runtime.Timers;
@@ -19,7 +17,6 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouterWord;
 import io.rhizome.scheduler.Step;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +34,13 @@ import org.slf4j.MDC;
 abstract class RequestExecution implements DispatchDriver.Port {
   private static final Logger log = LoggerFactory.getLogger(RequestExecution.class);
 
-  final Serving serving;
+  final ServingContext node;
   final Tracing.@Nullable Span span;
   final SynchronizationContext context =
       new SynchronizationContext((thread, error) -> onDefect(error));
   private final LoadDomain domain;
   private final Timers timers;
-  private final InFlightBytes.Hold hold;
+  private final Runnable release;
   private final long startedNanos;
   private Request request;
   private DispatchDriver driver;
@@ -58,25 +55,25 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private boolean ended;
 
   /**
-   * An execution that has not begun.
+   * Creates an execution; {@link #start} runs it.
    *
-   * @param hold the memory of the request, given back at its end
+   * @param release frees the request's resources; runs once, before the final reply
    */
   RequestExecution(
-      Serving serving,
+      ServingContext node,
       Request request,
       Timers timers,
       @Nullable TraceContext caller,
-      InFlightBytes.Hold hold,
+      Runnable release,
       Dispatch dispatch) {
-    this.serving = serving;
-    this.domain = serving.domains.of(request.model());
+    this.node = node;
+    this.domain = node.domains().of(request.model());
     this.request = request;
     this.timers = timers;
-    this.hold = hold;
-    this.startedNanos = serving.clock.getAsLong();
+    this.release = release;
+    this.startedNanos = node.clock().getAsLong();
     this.driver = new DispatchDriver(this, domain.peers(), request, dispatch);
-    Tracing tracing = serving.tracing;
+    Tracing tracing = node.tracing();
     this.span = tracing == null ? null : tracing.arrived(request, caller);
   }
 
@@ -84,7 +81,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   abstract Attempt newAttempt(Step.RunHere step);
 
   /** Makes an attempt at a peer. */
-  abstract PeerAttempt newAttempt(Step.Forward step);
+  abstract RemoteAttempt newAttempt(Step.Forward step);
 
   /** Tells the client that there is no answer, or no more of it. */
   abstract void fail(ServingError error);
@@ -106,6 +103,10 @@ abstract class RequestExecution implements DispatchDriver.Port {
     driver.start();
   }
 
+  final Request request() {
+    return request;
+  }
+
   final DispatchDriver driver() {
     return driver;
   }
@@ -121,7 +122,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   @Override
   public final ClusterView view() {
-    return domain.view(serving.clock.getAsLong());
+    return domain.view(node.clock().getAsLong());
   }
 
   @Override
@@ -132,25 +133,25 @@ abstract class RequestExecution implements DispatchDriver.Port {
   @Override
   public final void onRejected(Attempt attempt, Failure failure) {
     rejections++;
-    serving.counters.addRejection(attempt.peer() == null, failure.kind());
+    node.counters().addRejection(attempt.peer() == null, failure.kind());
   }
 
   @Override
   public final void onDoubt(NodeId peer, boolean connection) {
     if (!connection) {
-      serving.counters.addRejection(false, Failure.Kind.SILENT);
+      node.counters().addRejection(false, Failure.Kind.SILENT);
     }
     domain.questions().failed(peer, connection);
   }
 
   @Override
   public final void onWord(NodeId peer, RouterWord word) {
-    serving.words.heard(peer, request.model(), word);
+    node.payloads().heard(peer, request.model(), word);
   }
 
   @Override
   public final Runnable schedule(Runnable task, long atNanos) {
-    long delay = Math.max(0, atNanos - serving.clock.getAsLong());
+    long delay = Math.max(0, atNanos - node.clock().getAsLong());
     return timers.schedule(() -> context.execute(task), delay)::cancel;
   }
 
@@ -175,7 +176,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private void onAttempt(int number) {
     explain();
     if (number > 1) {
-      serving.counters.addRetry();
+      node.counters().addRetry();
     }
   }
 
@@ -183,7 +184,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (span != null && span.isRecorded()) {
       Explanation why = driver.explain();
       if (why != null) {
-        span.decided(why, serving.view::nameOf);
+        span.decided(why, node.view()::nameOf);
       }
     }
   }
@@ -201,7 +202,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     // A model that the mesh has heard of is out of reach, not unknown.
     if (code == ErrorCode.UNKNOWN_MODEL
-        && serving.view.isKnown(request.model(), request.version())) {
+        && node.view().isKnown(request.model(), request.version())) {
       code = ErrorCode.UNAVAILABLE;
     }
     // The entry, which knows whether it may run twice, must not take it for one that did not run.
@@ -269,7 +270,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
       return false;
     }
     finish();
-    serving.counters.addAnswered(attempt.peer() == null);
+    node.counters().addAnswered(attempt.peer() == null);
     if (span != null) {
       span.end();
     }
@@ -282,7 +283,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     driver.end();
     finish();
-    serving.counters.addFailed(error.code());
+    node.counters().addFailed(error.code());
     logged(
         () ->
             log.debug(
@@ -298,9 +299,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   private void finish() {
     ended = true;
-    hold.release();
-    serving.underWay.decrementAndGet();
-    serving.counters.addEnded(request.isEntering(), serving.clock.getAsLong() - startedNanos);
+    release.run();
+    node.counters().addEnded(request.isEntering(), node.clock().getAsLong() - startedNanos);
   }
 
   /** Logs with the trace's id beside the line, if the request is traced. */
@@ -319,84 +319,12 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   /** The nodes on the way, separated by commas: their names, or ids where a name has a comma. */
   final String path() {
-    return Stream.concat(request.path().visited().stream(), Stream.of(serving.self))
+    return Stream.concat(request.path().visited().stream(), Stream.of(node.self()))
         .map(
             id -> {
-              String name = serving.view.nameOf(id);
+              String name = node.view().nameOf(id);
               return name.contains(",") ? id.shortName() : name;
             })
         .collect(Collectors.joining(","));
-  }
-
-  /** An attempt at a peer, which says itself how it ends. */
-  abstract class PeerAttempt extends Attempt implements Forwarder.Failures {
-    private final Step.Forward step;
-    private Tracing.@Nullable Span below;
-    private Cancellable sent = () -> {};
-
-    PeerAttempt(Step.Forward step) {
-      super(step);
-      this.step = step;
-    }
-
-    /** Sends the request. */
-    abstract Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace);
-
-    @Override
-    protected final void begin() {
-      Request onward = request.forwardedBy(serving.self, step.target());
-      HopMetadata hop =
-          new HopMetadata(
-              TimeUnit.NANOSECONDS.toMicros(step.timeoutNanos()),
-              onward.path().hopLimit(),
-              onward.model(),
-              onward.version(),
-              onward.path().visited(),
-              onward.client().tenant(),
-              onward.client().origin(),
-              onward.priority().level(),
-              step.target(),
-              onward.alias());
-      serving.counters.addHop();
-      below = span == null ? null : span.forward(serving.view.nameOf(step.to()));
-      sent = send(step.to(), hop, below == null ? null : below.context());
-    }
-
-    @Override
-    protected final void cancel() {
-      sent.cancel();
-    }
-
-    /** Ends the span of this attempt, which the peer answered. */
-    final void traceAnswer(@Nullable HopReport report) {
-      if (below != null) {
-        traceReport(below, report);
-        below.end();
-      }
-    }
-
-    private static void traceReport(Tracing.Span span, @Nullable HopReport report) {
-      if (report != null) {
-        span.reported(report);
-      }
-    }
-
-    @Override
-    public final void onFailure(ServingError error, @Nullable HopReport report) {
-      if (below != null) {
-        traceReport(below, report);
-        below.fail(error);
-      }
-      context.execute(() -> RequestExecution.this.onFailure(this, error, report));
-    }
-
-    @Override
-    public final void onBroken(String why, boolean sent) {
-      if (below != null) {
-        below.fail(why);
-      }
-      Failure.Kind kind = sent ? Failure.Kind.BROKEN : Failure.Kind.REFUSED;
-      context.execute(() -> driver.onBroken(this, new Failure(kind, why)));
-    }
   }
 }

@@ -56,29 +56,27 @@ public final class Serving {
   /** The memory that a stream takes beside its request, for chunks on their way. */
   private static final int STREAM_BYTES = 32 << 10;
 
-  final NodeId self;
-  final ClusterViewBuilder view;
-  final Peers peers;
-  final RouterPayloads words;
-  final LoadDomains domains;
-  final AdmissionDriver gate;
-  final ReadyModels models;
-  final ColdLoads coldLoads;
-  final Executor executor;
-  final Forwarder forwarder;
-  final AttachedEngines engines;
-  final long streamIdleNanos;
-  final InFlightBytes inFlightBytes;
-  final RequestCounters counters;
-  final AtomicInteger underWay = new AtomicInteger();
-  final AtomicInteger waitingStreams = new AtomicInteger();
-  final LongSupplier clock;
-  final @Nullable Tracing tracing;
+  private final NodeId self;
+  private final ClusterViewBuilder view;
+  private final RouterPayloads words;
+  private final LoadDomains domains;
+  private final AdmissionDriver gate;
+  private final ReadyModels models;
+  private final Executor executor;
+  private final Forwarder forwarder;
+  private final AttachedEngines engines;
+  private final InFlightBytes inFlightBytes;
+  private final RequestCounters counters;
+  private final AtomicInteger underWay = new AtomicInteger();
+  private final AtomicInteger waitingStreams = new AtomicInteger();
+  private final LongSupplier clock;
+  private final @Nullable Tracing tracing;
   private final ModelAccess access;
   private final Resilience resilience = Resilience.defaults();
   private final Routing routing;
   private final Supplier<MembershipView> membership;
   private final Supplier<RandomGenerator> random;
+  private final ServingContext context;
   private volatile boolean paused;
 
   /**
@@ -125,11 +123,9 @@ public final class Serving {
       Supplier<RandomGenerator> random) {
     this.self = parts.self();
     this.models = parts.models();
-    this.coldLoads = new ColdLoads(models, clock);
     this.executor = parts.executor();
     this.forwarder = parts.forwarder();
     this.engines = parts.engines();
-    this.streamIdleNanos = parts.streamIdleTimeout().toNanos();
     this.tracing = parts.tracing();
     this.access = access;
     this.routing = routing;
@@ -137,7 +133,7 @@ public final class Serving {
     this.random = random;
     this.inFlightBytes = inFlightBytes;
     this.gate = gate;
-    this.peers = new Peers(routing::routers);
+    Peers peers = new Peers(routing::routers);
     this.view =
         new ClusterViewBuilder(
             parts.membership(), this::resident, gate::load, routing, peers, clock.getAsLong());
@@ -153,6 +149,22 @@ public final class Serving {
                     now -> engines.load(model),
                     parts.doubt()));
     this.counters = new RequestCounters(System::currentTimeMillis, peers::ejections);
+    this.context =
+        new ServingContext(
+            self,
+            view,
+            domains,
+            words,
+            gate,
+            models,
+            new ColdLoads(models, clock),
+            executor,
+            engines,
+            forwarder,
+            parts.streamIdleTimeout().toNanos(),
+            counters,
+            clock,
+            tracing);
   }
 
   private LoadDomain domain(
@@ -186,7 +198,8 @@ public final class Serving {
             arrival.others());
     Dispatch dispatch = dispatch(bound.request(), bound.deadlineNanos(), limits);
     underWay.incrementAndGet();
-    MessageExecution execution = new MessageExecution(this, bound, hold, dispatch, reply);
+    MessageExecution execution =
+        new MessageExecution(context, bound, () -> release(hold), dispatch, this::dispatch, reply);
     execution.start();
     return execution;
   }
@@ -219,9 +232,23 @@ public final class Serving {
             arrival.caller());
     Dispatch dispatch = dispatch(bound.request(), bound.deadlineNanos(), limits);
     underWay.incrementAndGet();
-    StreamExecution execution = new StreamExecution(this, bound, hold, dispatch, reply);
+    waitingStreams.incrementAndGet();
+    StreamExecution execution =
+        new StreamExecution(
+            context,
+            bound,
+            () -> release(hold),
+            waitingStreams::decrementAndGet,
+            dispatch,
+            () -> objectionToEngines(bound.request()),
+            reply);
     execution.start();
     return execution;
+  }
+
+  private void release(InFlightBytes.Hold hold) {
+    hold.release();
+    underWay.decrementAndGet();
   }
 
   /** Takes the memory for a request. Returns why it cannot be served now; null if it can. */
@@ -241,7 +268,7 @@ public final class Serving {
   }
 
   /** Routes a request anew, for another version. */
-  Dispatch dispatch(InboundRequest arrival) {
+  private Dispatch dispatch(InboundRequest arrival) {
     return dispatch(arrival.request(), arrival.deadlineNanos(), routing.limits(arrival.request()));
   }
 
@@ -292,7 +319,7 @@ public final class Serving {
    * The reason why policy keeps a request from engines of this node that stand at other sites; null
    * if there is none.
    */
-  @Nullable String objectionToEngines(Request request) {
+  private @Nullable String objectionToEngines(Request request) {
     MembershipView members = membership.get();
     Member here = members.members().get(self);
     for (String site : engines.sites(request.model())) {
@@ -334,12 +361,8 @@ public final class Serving {
     return all;
   }
 
-  /** Returns whether this node has that version loaded, or evicted it. */
-  boolean isServed(String model, long version) {
-    return models.resident().stream()
-        .anyMatch(
-            held ->
-                held.model().equals(model) && held.version() == version && held.state().isServed());
+  ServingContext context() {
+    return context;
   }
 
   /** What has to be done a few times a second, whether or not there are requests. */

@@ -13,12 +13,19 @@ import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Step;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Serves one request for an engine's model: its answer is a stream. */
 final class StreamExecution extends RequestExecution implements EngineCall {
   private final InboundStream arrival;
   private final StreamReply reply;
+
+  /** Runs once, when an engine starts to respond or the request ends before that. */
+  private final Runnable onWaitEnded;
+
+  /** Supplies the reason why policy forbids this node's engines, or null if it allows them. */
+  private final Supplier<@Nullable String> engineObjection;
 
   /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
   private EngineCall call = EngineCall.NONE;
@@ -35,20 +42,23 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private boolean waiting = true;
 
   StreamExecution(
-      Serving serving,
+      ServingContext node,
       InboundStream arrival,
-      InFlightBytes.Hold hold,
+      Runnable release,
+      Runnable onWaitEnded,
       Dispatch dispatch,
+      Supplier<@Nullable String> engineObjection,
       StreamReply reply) {
-    super(serving, arrival.request(), arrival.timers(), arrival.caller(), hold, dispatch);
+    super(node, arrival.request(), arrival.timers(), arrival.caller(), release, dispatch);
     this.arrival = arrival;
     this.reply = reply;
+    this.onWaitEnded = onWaitEnded;
+    this.engineObjection = engineObjection;
   }
 
   @Override
   void start() {
-    movedNanos = serving.clock.getAsLong();
-    serving.waitingStreams.incrementAndGet();
+    movedNanos = node.clock().getAsLong();
     if (arrival.request().isEntering()) {
       context.execute(this::watchIdle);
     }
@@ -57,16 +67,16 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
   /** Sets the timer for the moment at which the stream was idle for too long, if it stays so. */
   private void watchIdle() {
-    idleTimer = schedule(this::onIdleTimer, movedNanos + serving.streamIdleNanos);
+    idleTimer = schedule(this::onIdleTimer, movedNanos + node.streamIdleNanos());
   }
 
   private void onIdleTimer() {
-    if (serving.clock.getAsLong() - movedNanos < serving.streamIdleNanos) {
+    if (node.clock().getAsLong() - movedNanos < node.streamIdleNanos()) {
       watchIdle();
       return;
     }
     String who = wanted > 0 ? "the engine sent" : "the client took";
-    String why = who + " nothing for " + serving.streamIdleNanos / 1_000_000_000 + " s";
+    String why = who + " nothing for " + node.streamIdleNanos() / 1_000_000_000 + " s";
     end(new ServingError(ErrorCode.DEADLINE_EXCEEDED, why));
   }
 
@@ -75,7 +85,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     context.execute(
         () -> {
           if (wanted == 0) {
-            movedNanos = serving.clock.getAsLong();
+            movedNanos = node.clock().getAsLong();
           }
           wanted += chunks;
           call.request(chunks);
@@ -88,7 +98,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   }
 
   @Override
-  PeerAttempt newAttempt(Step.Forward step) {
+  RemoteAttempt newAttempt(Step.Forward step) {
     return new Remote(step);
   }
 
@@ -106,7 +116,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private void stopWaiting() {
     if (waiting) {
       waiting = false;
-      serving.waitingStreams.decrementAndGet();
+      onWaitEnded.run();
     }
   }
 
@@ -120,14 +130,14 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private void onHead(Attempt attempt, int status, Map<String, String> headers) {
     if (driver().onHead(attempt)) {
       stopWaiting();
-      movedNanos = serving.clock.getAsLong();
+      movedNanos = node.clock().getAsLong();
       reply.onHead(status, headers);
     }
   }
 
   private void onChunk(Attempt attempt, byte[] bytes) {
     if (driver().isPending(attempt)) {
-      movedNanos = serving.clock.getAsLong();
+      movedNanos = node.clock().getAsLong();
       wanted--;
       reply.onChunk(bytes);
     }
@@ -150,12 +160,12 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     protected void begin() {
-      String objection = serving.objectionToEngines(arrival.request());
+      String objection = engineObjection.get();
       if (objection != null) {
         onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0));
         return;
       }
-      engine = serving.engines.call(arrival.request().model(), arrival.message(), this);
+      engine = node.engines().call(arrival.request().model(), arrival.message(), this);
       begun(engine);
     }
 
@@ -169,7 +179,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
       context.execute(
           () -> {
             Map<String, String> all = new HashMap<>(headers);
-            all.put(StreamReply.SERVED_BY, serving.view.nameOf(serving.self));
+            all.put(StreamReply.SERVED_BY, node.view().nameOf(node.self()));
             all.put(StreamReply.PATH, path());
             StreamExecution.this.onHead(this, status, all);
           });
@@ -201,14 +211,14 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   }
 
   /** An attempt at a peer, which passes the answer of its engine on. */
-  private final class Remote extends PeerAttempt implements Forwarder.StreamResult {
+  private final class Remote extends RemoteAttempt implements Forwarder.StreamResult {
     Remote(Step.Forward step) {
-      super(step);
+      super(StreamExecution.this, step);
     }
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      EngineCall sent = serving.forwarder.stream(to, hop, arrival.message(), trace, this);
+      EngineCall sent = node.forwarder().stream(to, hop, arrival.message(), trace, this);
       begun(sent);
       return sent::cancel;
     }

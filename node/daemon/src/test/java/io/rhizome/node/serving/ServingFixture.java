@@ -208,13 +208,19 @@ final class ServingFixture {
 
   /** As if a request sent at that moment had ended with this report. */
   void reports(NodeId peer, long sentNanos, HopReport report) {
-    serving.peers.onReport(
-        timers.now(),
-        peer,
-        "digits",
-        timers.now() - sentNanos - report.elapsedNanos(),
-        MESSAGE.length,
-        new Load(report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()));
+    serving
+        .context()
+        .domains()
+        .of("")
+        .peers()
+        .onReport(
+            timers.now(),
+            peer,
+            "digits",
+            timers.now() - sentNanos - report.elapsedNanos(),
+            MESSAGE.length,
+            new Load(
+                report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()));
   }
 
   /** Probes reach it no more, for all that gossip knows. */

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.scheduler.DispatchDriver.Attempt;
+import io.rhizome.scheduler.Failure;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.Step;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** An attempt at a peer, which says itself how it ends. */
+abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
+  private final RequestExecution execution;
+  private final Step.Forward step;
+  private Tracing.@Nullable Span below;
+  private Cancellable sent = () -> {};
+
+  RemoteAttempt(RequestExecution execution, Step.Forward step) {
+    super(step);
+    this.execution = execution;
+    this.step = step;
+  }
+
+  /** Sends the request. */
+  abstract Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace);
+
+  @Override
+  protected final void begin() {
+    ServingContext node = execution.node;
+    Request onward = execution.request().forwardedBy(node.self(), step.target());
+    HopMetadata hop =
+        new HopMetadata(
+            TimeUnit.NANOSECONDS.toMicros(step.timeoutNanos()),
+            onward.path().hopLimit(),
+            onward.model(),
+            onward.version(),
+            onward.path().visited(),
+            onward.client().tenant(),
+            onward.client().origin(),
+            onward.priority().level(),
+            step.target(),
+            onward.alias());
+    node.counters().addHop();
+    Tracing.Span parent = execution.span;
+    below = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
+    sent = send(step.to(), hop, below == null ? null : below.context());
+  }
+
+  @Override
+  protected final void cancel() {
+    sent.cancel();
+  }
+
+  /** Ends the span of this attempt, which the peer answered. */
+  final void traceAnswer(@Nullable HopReport report) {
+    if (below != null) {
+      traceReport(below, report);
+      below.end();
+    }
+  }
+
+  private static void traceReport(Tracing.Span span, @Nullable HopReport report) {
+    if (report != null) {
+      span.reported(report);
+    }
+  }
+
+  @Override
+  public final void onFailure(ServingError error, @Nullable HopReport report) {
+    if (below != null) {
+      traceReport(below, report);
+      below.fail(error);
+    }
+    execution.context.execute(() -> execution.onFailure(this, error, report));
+  }
+
+  @Override
+  public final void onBroken(String why, boolean sent) {
+    if (below != null) {
+      below.fail(why);
+    }
+    Failure.Kind kind = sent ? Failure.Kind.BROKEN : Failure.Kind.REFUSED;
+    execution.context.execute(() -> execution.driver().onBroken(this, new Failure(kind, why)));
+  }
+}

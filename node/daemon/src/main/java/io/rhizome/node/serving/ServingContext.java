@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.engines.AttachedEngines;
+import io.rhizome.node.executor.Executor;
+import io.rhizome.node.models.ReadyModels;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node's components that all request executions share.
+ *
+ * @param streamIdleNanos the time without progress after which a stream ends
+ * @param clock monotonic time in nanoseconds
+ * @param tracing null if tracing is off
+ */
+record ServingContext(
+    NodeId self,
+    ClusterViewBuilder view,
+    LoadDomains domains,
+    RouterPayloads payloads,
+    AdmissionDriver admission,
+    ReadyModels models,
+    ColdLoads coldLoads,
+    Executor executor,
+    AttachedEngines engines,
+    Forwarder forwarder,
+    long streamIdleNanos,
+    RequestCounters counters,
+    LongSupplier clock,
+    @Nullable Tracing tracing) {}
