@@ -129,7 +129,7 @@ public final class Node implements AutoCloseable {
             cluster.id,
             cluster.admitted,
             requests.serving,
-            requests.local.models(),
+            requests.local.models().exports(),
             List.of(
                 new PolicyFeedService(
                     cluster.id,

@@ -10,7 +10,7 @@ import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.models.Models;
+import io.rhizome.node.models.ModelExports;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
@@ -58,7 +58,7 @@ public final class MeshServer implements AutoCloseable {
       NodeId self,
       AdmittedMembers admitted,
       Serving serving,
-      Models models,
+      ModelExports models,
       List<? extends BindableService> services,
       JoinService join,
       EventLoops loops,

@@ -11,7 +11,7 @@ import io.rhizome.mesh.v1.GetChunkIndexRequest;
 import io.rhizome.mesh.v1.GetChunkIndexResponse;
 import io.rhizome.mesh.v1.GetManifestRequest;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
-import io.rhizome.node.models.Models;
+import io.rhizome.node.models.ModelExports;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
@@ -30,9 +30,9 @@ import org.slf4j.LoggerFactory;
 final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(ModelService.class);
 
-  private final Models models;
+  private final ModelExports models;
 
-  ModelService(Models models) {
+  ModelService(ModelExports models) {
     this.models = models;
   }
 

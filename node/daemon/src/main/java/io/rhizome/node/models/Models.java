@@ -10,7 +10,6 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;
-import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
@@ -22,7 +21,6 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import io.rhizome.store.UnreferencedFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,9 +28,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -65,7 +61,8 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelLoader loader;
   private final ModelOperationQueue operations;
   private final TransferCounters transfers = new TransferCounters();
-  private final Set<Digest> repairing = ConcurrentHashMap.newKeySet();
+  private final ModelImport imports;
+  private final ModelExports exports;
 
   /**
    * What this needs of the node.
@@ -96,12 +93,17 @@ public final class Models implements ReadyModels, AutoCloseable {
             ports.source(),
             ports.signers(),
             ports.membership(),
-            this::requestsWait,
+            ports.requestsWait(),
             transfers);
     this.upkeep = new FileRepair(store, fetch);
     this.engine = new VerifyingLoader(config, store, ports.executor(), ports.signers());
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
     this.operations = new ModelOperationQueue(config.maxQueuedOperations());
+    this.imports =
+        new ModelImport(store, inventory, fetch, loader, engine, ports.signers(), this::isOfEngine);
+    this.exports =
+        new ModelExports(
+            store, inventory, upkeep, operations, transfers, ports.signers(), ports.requestsWait());
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
@@ -132,15 +134,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    *     file is not one of its files. Blocks on disk, as the writer does.
    */
   public BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
-    requireAcceptable(manifest);
-    if (!manifest.manifest().files().contains(file)) {
-      throw new ModelException(Code.INVALID, manifest + " has no file '" + file.name() + "'");
-    }
-    try {
-      return store.begin(file);
-    } catch (IOException e) {
-      throw new ModelException(Code.STORAGE, "push of " + manifest + ": " + e.getMessage(), e);
-    }
+    return imports.stage(manifest, file);
   }
 
   /**
@@ -155,7 +149,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     CompletableFuture<ReadyModel> accepted =
         operations.submit("push of " + manifest, () -> accept(manifest, staged));
     // Where the operation never ran, its files are still open.
-    return accepted.whenComplete((done, failure) -> abort(staged));
+    return accepted.whenComplete((done, failure) -> ModelImport.abort(staged));
   }
 
   /**
@@ -321,60 +315,17 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   @Override
   public Optional<SignedManifest> manifest(Digest id) {
-    return inventory.get(id).filter(manifest -> manifest.trustedBy(ports.signers()));
+    return exports.manifest(id);
   }
 
-  /**
-   * How a file of a stored, trusted model is cut; for peers. Blocks on disk.
-   *
-   * @throws NoSuchFileException when no such model has it
-   */
+  /** The manifests and files that peers may download from this node. */
+  public ModelExports exports() {
+    return exports;
+  }
+
+  /** See {@link ModelExports#index}. */
   public ChunkIndex index(Digest file) throws IOException {
-    requireOffered(file);
-    return store.index(file);
-  }
-
-  /**
-   * A chunk of a file of a stored, trusted model, its digest just compared; for peers. Blocks on
-   * disk.
-   *
-   * @throws NoSuchFileException when no such model has it
-   * @throws DamagedFileException when other bytes are there
-   */
-  public ByteBuffer chunk(Digest file, Chunk chunk) throws IOException {
-    requireOffered(file);
-    try {
-      ByteBuffer bytes = store.chunk(file, chunk);
-      transfers.addServed(bytes.remaining());
-      return bytes;
-    } catch (DamagedFileException e) {
-      // Either the peer asks for what never was there, or this disk lost what was.
-      if (store.index(file).chunks().contains(chunk) && repairing.add(file)) {
-        LOG.warn("{}: it is read through, and repaired from peers if need be", e.getMessage());
-        var unused =
-            operations
-                .submit(
-                    "repair of file " + file.shortName(),
-                    () -> upkeep.verify(inventory.all(), file))
-                .whenComplete((done, failure) -> repairing.remove(file));
-      }
-      throw e;
-    }
-  }
-
-  /** Whether a request that came now would wait: then transfers hold back. */
-  public boolean requestsWait() {
-    return ports.requestsWait().getAsBoolean();
-  }
-
-  private void requireOffered(Digest file) throws NoSuchFileException {
-    boolean offered =
-        inventory.all().stream()
-            .filter(m -> m.manifest().files().stream().anyMatch(f -> f.digest().equals(file)))
-            .anyMatch(m -> m.trustedBy(ports.signers()));
-    if (!offered) {
-      throw new NoSuchFileException(file.toString());
-    }
+    return exports.index(file);
   }
 
   /** Stops; what runs is interrupted and fails, what is loaded stays so in the executor. Blocks. */
@@ -421,75 +372,11 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
-    requireAcceptable(manifest);
-    if (inventory.get(manifest.id()).isPresent()) {
+    if (!imports.commitAndLoad(manifest, staged)) {
       return loadKept(manifest, inventory.device(manifest), progress -> {});
-    }
-    boolean kept = false;
-    try {
-      for (BlobWriter file : staged) {
-        file.commit();
-      }
-      requireFiles(manifest);
-      loader.load(manifest, inventory.device(manifest), progress -> {});
-      inventory.keep(manifest);
-      kept = true;
-    } catch (DamagedFileException e) {
-      throw new ModelException(Code.INVALID, "push of " + manifest + ": " + e.getMessage(), e);
-    } finally {
-      if (!kept) {
-        giveUp(manifest);
-      }
     }
     inventory.serve(manifest);
     return new ReadyModel(manifest.id(), manifest.manifest());
-  }
-
-  /** Leaves nothing of a refused push behind; what cannot be deleted now is at the next start. */
-  private void giveUp(SignedManifest manifest) {
-    try {
-      engine.unload(manifest);
-      store.discard(manifest);
-    } catch (ModelException | IOException e) {
-      LOG.warn("{} was refused and not cleaned away: {}", manifest, e.getMessage());
-    }
-  }
-
-  private void requireFiles(SignedManifest manifest) throws ModelException, IOException {
-    for (Manifest.File file : manifest.manifest().files()) {
-      if (!store.has(file)) {
-        throw new ModelException(
-            Code.INVALID, "push of " + manifest + ": file '" + file.name() + "' was not sent");
-      }
-    }
-  }
-
-  private void requireAcceptable(SignedManifest manifest) throws ModelException {
-    if (!manifest.trustedBy(ports.signers())) {
-      throw new ModelException(
-          Code.UNTRUSTED, "no trusted key signed " + manifest + "; push it with an operator's key");
-    }
-    inventory.requireRoom(manifest);
-    String name = manifest.manifest().name();
-    if (isOfEngine(name)) {
-      throw new ModelException(
-          Code.CONFLICT, "an engine has a model '" + name + "'; push this one under another name");
-    }
-    NavigableSet<ModelVersion> known = fetch.advertised(name, 0);
-    known.addAll(inventory.numbers(name, 0));
-    for (ModelVersion taken : known) {
-      if (taken.counter() == manifest.manifest().version()
-          && !taken.manifest().equals(manifest.id())) {
-        throw new ModelException(
-            Code.CONFLICT,
-            "version %d of '%s' is another model (%s); push this one as version %d"
-                .formatted(
-                    taken.counter(),
-                    name,
-                    taken.manifest().shortName(),
-                    known.last().counter() + 1));
-      }
-    }
   }
 
   /** The manifest to load, checked, from here or from a peer. */
@@ -561,16 +448,6 @@ public final class Models implements ReadyModels, AutoCloseable {
       throw notFound(name, version, "this node does not hold it");
     }
     return stored;
-  }
-
-  private static void abort(List<BlobWriter> staged) {
-    for (BlobWriter file : staged) {
-      try {
-        file.abort();
-      } catch (IOException e) {
-        LOG.warn("a partial file stays until the next start: {}", e.getMessage());
-      }
-    }
   }
 
   /** Returns whether the name is that of an engine's model, which has no files. */

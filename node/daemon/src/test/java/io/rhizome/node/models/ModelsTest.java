@@ -159,8 +159,8 @@ class ModelsTest {
     assertThat(models.manifest(digits.id())).isPresent();
     Digest weights = digits.manifest().files().get(0).digest();
     Chunk whole = new Chunk(0, 7, weights);
-    assertThat(models.index(weights).chunks()).containsExactly(whole);
-    assertThat(models.chunk(weights, whole)).isEqualTo(ByteBuffer.wrap(bytes("weights")));
+    assertThat(models.exports().index(weights).chunks()).containsExactly(whole);
+    assertThat(models.exports().chunk(weights, whole)).isEqualTo(ByteBuffer.wrap(bytes("weights")));
   }
 
   @Test
@@ -272,7 +272,7 @@ class ModelsTest {
     assertThat(failure(models.remove("digits", 0)).code()).isEqualTo(Code.NOT_FOUND);
     assertThat(failure(models.unload("digits", 3)).code()).isEqualTo(Code.NOT_FOUND);
     assertThatExceptionOfType(NoSuchFileException.class)
-        .isThrownBy(() -> models.index(digits.manifest().files().get(0).digest()));
+        .isThrownBy(() -> models.exports().index(digits.manifest().files().get(0).digest()));
   }
 
   @Test
@@ -386,13 +386,13 @@ class ModelsTest {
     Path blob = directory.resolve("blobs").resolve(weights.toString());
     Chunk never = new Chunk(0, 3, weights);
     assertThatExceptionOfType(DamagedFileException.class)
-        .isThrownBy(() -> models.chunk(weights, never));
+        .isThrownBy(() -> models.exports().chunk(weights, never));
     assertThat(done(models.unload("digits", 0))).isEqualTo(1);
     assertThat(source.asked).as("a chunk that never was there repairs nothing").isEmpty();
     Files.writeString(blob, "wEights");
 
     assertThatExceptionOfType(DamagedFileException.class)
-        .isThrownBy(() -> models.chunk(weights, new Chunk(0, 7, weights)));
+        .isThrownBy(() -> models.exports().chunk(weights, new Chunk(0, 7, weights)));
 
     Awaitility.await().until(() -> Files.exists(blob) && Files.readString(blob).equals("weights"));
     assertThat(source.asked).contains("index of file0 from 1").doesNotHaveDuplicates();

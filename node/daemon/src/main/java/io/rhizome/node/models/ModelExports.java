@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.models;
+
+import io.rhizome.store.Chunk;
+import io.rhizome.store.ChunkIndex;
+import io.rhizome.store.DamagedFileException;
+import io.rhizome.store.Digest;
+import io.rhizome.store.FileModelStore;
+import io.rhizome.store.SignedManifest;
+import io.rhizome.store.Signers;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads manifests and file chunks for peers. Exports only stored models with a trusted signer, and
+ * schedules a repair if a file turns out to be damaged. Thread-safe.
+ */
+public final class ModelExports {
+  private static final Logger LOG = LoggerFactory.getLogger(ModelExports.class);
+
+  private final FileModelStore store;
+  private final Inventory inventory;
+  private final FileRepair upkeep;
+  private final ModelOperationQueue operations;
+  private final TransferCounters transfers;
+  private final Signers signers;
+  private final BooleanSupplier requestsWait;
+  private final Set<Digest> repairing = ConcurrentHashMap.newKeySet();
+
+  ModelExports(
+      FileModelStore store,
+      Inventory inventory,
+      FileRepair upkeep,
+      ModelOperationQueue operations,
+      TransferCounters transfers,
+      Signers signers,
+      BooleanSupplier requestsWait) {
+    this.store = store;
+    this.inventory = inventory;
+    this.upkeep = upkeep;
+    this.operations = operations;
+    this.transfers = transfers;
+    this.signers = signers;
+    this.requestsWait = requestsWait;
+  }
+
+  /** Returns a stored manifest, if its signer is currently trusted. */
+  public Optional<SignedManifest> manifest(Digest id) {
+    return inventory.get(id).filter(manifest -> manifest.trustedBy(signers));
+  }
+
+  /**
+   * How a file of a stored, trusted model is cut; for peers. Blocks on disk.
+   *
+   * @throws NoSuchFileException when no such model has it
+   */
+  public ChunkIndex index(Digest file) throws IOException {
+    requireOffered(file);
+    return store.index(file);
+  }
+
+  /**
+   * A chunk of a file of a stored, trusted model, its digest just compared; for peers. Blocks on
+   * disk.
+   *
+   * @throws NoSuchFileException when no such model has it
+   * @throws DamagedFileException when other bytes are there
+   */
+  public ByteBuffer chunk(Digest file, Chunk chunk) throws IOException {
+    requireOffered(file);
+    try {
+      ByteBuffer bytes = store.chunk(file, chunk);
+      transfers.addServed(bytes.remaining());
+      return bytes;
+    } catch (DamagedFileException e) {
+      // Either the peer asks for what never was there, or this disk lost what was.
+      if (store.index(file).chunks().contains(chunk) && repairing.add(file)) {
+        LOG.warn("{}: it is read through, and repaired from peers if need be", e.getMessage());
+        var unused =
+            operations
+                .submit(
+                    "repair of file " + file.shortName(),
+                    () -> upkeep.verify(inventory.all(), file))
+                .whenComplete((done, failure) -> repairing.remove(file));
+      }
+      throw e;
+    }
+  }
+
+  /** Whether a request that came now would wait: then transfers hold back. */
+  public boolean requestsWait() {
+    return requestsWait.getAsBoolean();
+  }
+
+  private void requireOffered(Digest file) throws NoSuchFileException {
+    boolean offered =
+        inventory.all().stream()
+            .filter(m -> m.manifest().files().stream().anyMatch(f -> f.digest().equals(file)))
+            .anyMatch(m -> m.trustedBy(signers));
+    if (!offered) {
+      throw new NoSuchFileException(file.toString());
+    }
+  }
+}
