@@ -76,7 +76,8 @@ final class ClusterWiring {
           admitted
               .now()
               .revocation(id)
-              .orElse("node " + id + " is not admitted to this mesh, as far as is known here");
+              .orElse(
+                  "node " + id + " is not admitted to this mesh according to its stored policy");
       throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
     }
     address = shutdown.add(new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6()));

@@ -52,14 +52,13 @@ public final class Node implements AutoCloseable {
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
-  private final RevocationNotice revocation = new RevocationNotice(this::showReady);
+  private final RevocationNotice revocation = new RevocationNotice(this::publishReadiness);
   private volatile boolean ready;
 
   /**
-   * Starts a node. When this returns it serves, with every model that it served when it last
-   * stopped.
+   * Starts a node. On return, the node serves the models that it served before it last stopped.
    *
-   * @throws IOException naming the file, directory or port that is in the way
+   * @throws IOException if a file, directory or port is unusable; the message names it
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
     ShutdownSequence shutdown = new ShutdownSequence();
@@ -99,7 +98,7 @@ public final class Node implements AutoCloseable {
     policy.start();
     reloadModels();
     ready = true;
-    showReady();
+    publishReadiness();
     jobs.start();
   }
 
@@ -169,7 +168,7 @@ public final class Node implements AutoCloseable {
 
   private List<String> pauseWarnings() {
     return requests.serving.isPaused()
-        ? List.of("paused: others answer its clients; `rhizome resume` ends that")
+        ? List.of("paused: other nodes serve its requests until `rhizome resume`")
         : List.of();
   }
 
@@ -178,7 +177,7 @@ public final class Node implements AutoCloseable {
     return ready && revocation.warnings().isEmpty();
   }
 
-  private synchronized void showReady() {
+  private synchronized void publishReadiness() {
     api.setReady(isReady());
   }
 
@@ -214,7 +213,7 @@ public final class Node implements AutoCloseable {
     return cluster.advertisement.api();
   }
 
-  /** The address of the gRPC port as commands take it. */
+  /** The address of the gRPC port in the form that CLI commands accept. */
   public String apiAddress() {
     return PortCertificates.address(config, apiEndpoint(), cluster.id);
   }

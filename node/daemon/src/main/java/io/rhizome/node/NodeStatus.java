@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The status that a node reports to operators. Any thread. */
+/** The status that a node reports to operators. Thread-safe. */
 final class NodeStatus {
   private final long startedNanos = System.nanoTime();
   private final NodeId id;

@@ -77,9 +77,9 @@ final class PolicyWiring {
             resources::check,
             System::currentTimeMillis);
     QuorumPorts.VoterOpening opening =
-        (directory, label, beside, welcome, gone, thread) ->
+        (directory, label, otherVoters, welcome, gone, thread) ->
             AtomixPolicyStore.start(
-                VoterConfig.of(directory, cluster.id, beside, welcome, gone),
+                VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone),
                 new FencedTransport(voters, epochs, label),
                 rules,
                 thread,

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The daemon. {@link io.rhizome.node.Node} wires it and does nothing else.
+ * The daemon's wiring. {@link io.rhizome.node.Node} starts the subsystems through the {@code
+ * *Wiring} classes.
  *
- * <p>Start reading at {@code Node}; then follow a request from {@code api.grpc} through {@code
+ * <p>Start reading at {@code Node}. Then follow a request from {@code api.grpc} through {@code
  * serving} to the executor, or over {@code mesh} to a peer's {@code serving}.
  */
 @NullMarked

@@ -29,7 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Nodes of one mesh that gossip on real sockets and do nothing else, numbered from 0. */
 public final class GossipMembers implements AutoCloseable {
-  /** Probes three times as often as a node does, and leaves the accused as much time. */
+  /** Probes three times as often as the default, with the same suspicion timeout. */
   private static final GossipConfig QUICK =
       new GossipConfig(
           300,
@@ -55,7 +55,7 @@ public final class GossipMembers implements AutoCloseable {
   private final List<SwimEvent> events = new CopyOnWriteArrayList<>();
   private final AdmittedMembers admitted;
 
-  /** That many, all admitted, their keys in that directory; none gossips yet. */
+  /** Creates admitted nodes with keys in the directory. Gossip is not started. */
   public GossipMembers(Path dir, int nodes) throws IOException {
     List<Roster.Entry> entries = new ArrayList<>();
     for (int node = 0; node < nodes; node++) {
@@ -78,7 +78,7 @@ public final class GossipMembers implements AutoCloseable {
     return admitted;
   }
 
-  /** Lets a node gossip from a UDP socket that is bound there. */
+  /** Starts a node's gossip on a UDP socket bound to {@code bind}. */
   public GossipLoop start(
       int node, Endpoint bind, NodeState state, List<Endpoint> seeds, StreamTransport streams)
       throws IOException {
@@ -101,14 +101,14 @@ public final class GossipMembers implements AutoCloseable {
     return loop;
   }
 
-  /** A node without models that says one word of itself. */
+  /** Returns a state without models and with the single label {@code word}. */
   public static NodeState state(Endpoint at, String word) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("word", word);
     return new NodeState(at, at, "", labels, List.of());
   }
 
-  /** Whether a node has another in use, at that address and saying that word. */
+  /** Returns whether the loop sees the node as usable, with the given address and label. */
   public boolean sees(GossipLoop loop, int node, Endpoint at, String word) {
     return loop.view()
         .member(id(node))
@@ -117,12 +117,12 @@ public final class GossipMembers implements AutoCloseable {
         .isPresent();
   }
 
-  /** All that any of them noticed of that kind. */
+  /** Returns all nodes' events of one kind. */
   public <T extends SwimEvent> List<T> noticed(Class<T> kind) {
     return events.stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
-  /** A port at which nothing listened just now, over TCP or UDP. */
+  /** Returns a port that is currently free for both TCP and UDP. */
   public static int freePort(String host) throws IOException {
     InetAddress address = InetAddress.getByName(host);
     try (ServerSocket tcp = new ServerSocket(0, 1, address);

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Files that release b2f5de6 stored, read by the present classes. What takes a running node to read
- * (the policy log, jobs, model files) is opened by {@code StoredMeshIT}.
+ * Reads files that release b2f5de6 stored. {@code StoredMeshIT} covers the data that needs a
+ * running node: the policy log, jobs and model files.
  */
 class StoredFormatsTest {
   private static final Path ARCHIVE =
@@ -33,7 +33,7 @@ class StoredFormatsTest {
 
   @TempDir private static Path mesh;
 
-  /** Reads one file and tells something that only a right reading gives. */
+  /** Reads a file and returns a value that proves that it was parsed correctly. */
   private interface Reader {
     Object read(Path file) throws IOException;
   }

@@ -10,30 +10,30 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps on disk who belongs to the mesh, one write at a time. Any thread. */
+/** Persists the mesh's admissions, one write at a time. Thread-safe. */
 public final class AdmissionsWriter {
   private static final Logger log = LoggerFactory.getLogger(AdmissionsWriter.class);
 
   private final AdmissionFile file;
   private final Supplier<Admissions> newest;
   private final BackgroundTask writing;
-  private volatile Admissions kept;
+  private volatile Admissions saved;
   private volatile boolean failed;
 
-  /** A writer for a file that has what is newest now. */
+  /** Creates a writer for a file that is currently up to date. */
   public AdmissionsWriter(AdmissionFile file, Supplier<Admissions> newest, Executor blocking) {
     this.file = file;
     this.newest = newest;
     this.writing = new BackgroundTask(blocking, this::write);
-    this.kept = newest.get();
+    this.saved = newest.get();
   }
 
   /**
-   * Writes what is newest, unless the file has it. Does not block; to be called now and then, for a
-   * write may fail.
+   * Writes the latest admissions if they changed. Does not block. Call periodically to retry failed
+   * writes.
    */
   public void update() {
-    if (kept != newest.get()) {
+    if (saved != newest.get()) {
       writing.start();
     }
   }
@@ -42,11 +42,11 @@ public final class AdmissionsWriter {
     Admissions next = newest.get();
     try {
       file.save(next);
-      kept = next;
+      saved = next;
       failed = false;
     } catch (IOException e) {
       if (!failed) {
-        log.error("cannot keep who belongs to the mesh, and goes on trying: {}", e.getMessage());
+        log.error("cannot save the mesh's admissions, will retry: {}", e.getMessage());
       }
       failed = true;
     }

@@ -16,12 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership as gossip knows it, without those who are not admitted, and with the labels that
- * each was admitted with in place of what it says of itself. Nobody, until gossip has started. Any
- * thread.
+ * The gossip membership, restricted to admitted nodes. Labels from a node's admission override the
+ * labels that it advertises. Empty until gossip starts. Thread-safe.
  */
 public final class Membership implements Supplier<MembershipView> {
-  private final MembershipView nobody;
+  private final MembershipView emptyView;
   private final PolicyAdmittedMembers admitted;
   private volatile @Nullable GossipLoop gossip;
   private volatile @Nullable Latest latest;
@@ -29,7 +28,7 @@ public final class Membership implements Supplier<MembershipView> {
   private record Latest(long gossiped, long admitted, MembershipView view) {}
 
   public Membership(NodeId self, PolicyAdmittedMembers admitted) {
-    this.nobody = new MembershipView(self, 0, new TreeMap<>());
+    this.emptyView = new MembershipView(self, 0, new TreeMap<>());
     this.admitted = admitted;
   }
 
@@ -37,7 +36,7 @@ public final class Membership implements Supplier<MembershipView> {
     gossip = started;
   }
 
-  /** Traffic could not reach that member. */
+  /** Reports to gossip that a request could not reach the member. */
   public void doubt(NodeId id) {
     GossipLoop running = gossip;
     if (running != null) {
@@ -45,7 +44,7 @@ public final class Membership implements Supplier<MembershipView> {
     }
   }
 
-  /** Calls back with each new view, on whichever thread made it new; must not block. */
+  /** Registers a listener, which runs on the thread that changed the view and must not block. */
   public void onChange(GossipLoop started, Consumer<MembershipView> listener) {
     started.onChange(view -> listener.accept(get()));
     admitted.onChange(admissions -> listener.accept(get()));
@@ -55,7 +54,7 @@ public final class Membership implements Supplier<MembershipView> {
   public MembershipView get() {
     GossipLoop running = gossip;
     if (running == null) {
-      return nobody;
+      return emptyView;
     }
     MembershipView gossiped = running.view();
     Admissions now = admitted.now();
@@ -71,7 +70,7 @@ public final class Membership implements Supplier<MembershipView> {
     return made.view();
   }
 
-  /** Both versions only grow, so their sum tells one view from another. */
+  /** The gossip and policy versions only increase, so their sum identifies the view. */
   static MembershipView admittedOnly(MembershipView gossiped, Admissions now) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped

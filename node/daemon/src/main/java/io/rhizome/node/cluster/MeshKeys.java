@@ -19,39 +19,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the mesh key that seals gossip. Policy's key always wins. A node that slept through a
- * change of the key hears no gossip and so reaches no voter: only while policy has not been heard
- * of for long, a newer key that another admitted node offers is tried. It is given up if it brings
- * no company, since that node may have lied. Any thread.
+ * Selects the mesh key that seals gossip. The policy's key takes precedence.
+ *
+ * <p>A node that missed a key rotation cannot read gossip and so cannot reach a voter. Only while
+ * its policy is stale, it tries a newer key offered by another admitted node. The offer may be
+ * false, so the key is discarded if the node stays isolated. Thread-safe.
  */
 public final class MeshKeys {
   private static final Logger log = LoggerFactory.getLogger(MeshKeys.class);
-  private static final int CALLS_IN_COMPANY = 10;
-  private static final int MAX_GIVEN_UP = 16;
-  private static final long LOST_NANOS = 4_000_000_000L;
+  private static final int CALLS_BETWEEN_SEEKS = 10;
+  private static final int MAX_DISCARDED = 16;
+  private static final long STALE_NANOS = 4_000_000_000L;
 
-  /** Calls of {@link #seek} without company after which an offered key is given up. */
+  /** The number of {@link #seek} calls in isolation after which an offered key is discarded. */
   static final int CALLS_ALONE = 5;
 
   private final Consumer<Bytes> rekey;
   private final Supplier<MembershipView> gossip;
   private final List<Endpoint> seeds;
-  private final Deque<Bytes> givenUp = new ArrayDeque<>();
+  private final Deque<Bytes> discarded = new ArrayDeque<>();
   private Key policy;
   private Key used;
-  private boolean lost;
+  private boolean stale;
   private int calls;
   private int callsAlone;
 
-  /** A key, and the policy version that it is of. */
+  /** A key and its policy version. */
   private record Key(long version, Bytes bytes) {}
 
   /**
-   * Begins with the key that gossip was started with.
+   * Starts with gossip's initial key.
    *
-   * @param rekey seals gossip with another key
-   * @param gossip the members that gossip sees, this node included
-   * @param seeds addresses to ask besides those where members were last known to be
+   * @param rekey switches gossip to another key
+   * @param gossip the gossip membership, including this node
+   * @param seeds addresses to query in addition to the members' last known addresses
    */
   public MeshKeys(
       Consumer<Bytes> rekey,
@@ -65,26 +66,29 @@ public final class MeshKeys {
     this.used = policy;
   }
 
-  /** Policy has changed. */
+  /** Applies the key of a new policy version. */
   public void onAdmissions(Admissions now) {
     now.meshKey().ifPresent(key -> onPolicyKey(now.meshKeyVersion(), key));
   }
 
   synchronized void onPolicyKey(long version, Bytes key) {
-    Key said = new Key(version, key);
-    if (!said.equals(policy)) {
-      policy = said;
-      use(said);
+    Key latest = new Key(version, key);
+    if (!latest.equals(policy)) {
+      policy = latest;
+      use(latest);
     }
   }
 
-  /** Another admitted node says that this is the key of that policy version. */
+  /** Considers a key that another admitted node reports for a policy version. */
   public synchronized void offer(long version, Bytes key) {
     if (key.size() != PacketSeal.KEY_BYTES) {
       log.warn("a node offered a mesh key of {} bytes: it is ignored", key.size());
       return;
     }
-    if (lost && version > used.version() && !key.equals(used.bytes()) && !givenUp.contains(key)) {
+    if (stale
+        && version > used.version()
+        && !key.equals(used.bytes())
+        && !discarded.contains(key)) {
       use(new Key(version, key));
     }
   }
@@ -93,32 +97,32 @@ public final class MeshKeys {
     boolean changed = !next.bytes().equals(used.bytes());
     used = next;
     callsAlone = 0;
-    if (changed) { // At the founding the same key only becomes policy.
+    if (changed) { // At bootstrap only the version changes, which needs no rekeying.
       rekey.accept(next.bytes());
       log.info("gossip is sealed with another mesh key, of policy version {}", next.version());
     }
   }
 
   /**
-   * Asks nodes that this one does not hear for the key while policy has not been heard of for long:
-   * at each call if it hears nobody, at every tenth otherwise, for all of them may lack the key.
-   * For one thread, every few seconds.
+   * Requests the mesh key from seeds and unreachable members while the policy is stale. An isolated
+   * node asks on every call. Other nodes ask on every tenth, because all their reachable peers may
+   * lack the key too. Call from one thread, every few seconds.
    */
   public void seek(PolicyStatus status, Consumer<Set<Endpoint>> ask) {
     Set<Endpoint> addresses = new LinkedHashSet<>(seeds);
-    Set<Endpoint> heard = new LinkedHashSet<>(); // This node among them.
+    Set<Endpoint> reachable = new LinkedHashSet<>(); // Includes this node.
     for (Member member : gossip.get().members().values()) {
-      (member.status().usable() ? heard : addresses).add(member.state().mesh());
+      (member.status().usable() ? reachable : addresses).add(member.state().mesh());
     }
-    addresses.removeAll(heard);
-    if (isDue(status.ageNanos() >= LOST_NANOS, heard.size() == 1)) {
+    addresses.removeAll(reachable);
+    if (isDue(status.ageNanos() >= STALE_NANOS, reachable.size() == 1)) {
       ask.accept(addresses);
     }
   }
 
-  private synchronized boolean isDue(boolean policyLost, boolean alone) {
-    lost = policyLost;
-    if (!lost) {
+  private synchronized boolean isDue(boolean policyStale, boolean alone) {
+    stale = policyStale;
+    if (!stale) {
       calls = 0;
       if (!used.equals(policy)) {
         use(policy);
@@ -126,16 +130,16 @@ public final class MeshKeys {
       return false;
     }
     if (alone && !used.equals(policy) && ++callsAlone >= CALLS_ALONE) {
-      giveUp();
+      discardOfferedKey();
     }
-    return alone || ++calls % CALLS_IN_COMPANY == 0;
+    return alone || ++calls % CALLS_BETWEEN_SEEKS == 0;
   }
 
-  private void giveUp() {
-    log.warn("nobody answers under the mesh key that another node offered: it is given up");
-    givenUp.add(used.bytes());
-    if (givenUp.size() > MAX_GIVEN_UP) {
-      givenUp.remove();
+  private void discardOfferedKey() {
+    log.warn("discarding the mesh key that another node offered: no peer responds to it");
+    discarded.add(used.bytes());
+    if (discarded.size() > MAX_DISCARDED) {
+      discarded.remove();
     }
     use(policy);
   }

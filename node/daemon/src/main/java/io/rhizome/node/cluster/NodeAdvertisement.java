@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where this node is reached and what it says of itself to the mesh: its addresses, which may
- * change while it runs, its cell and labels and what it holds. Any thread.
+ * The state that this node advertises: its addresses, which may change at runtime, and its cell,
+ * labels and models. Thread-safe.
  */
 public final class NodeAdvertisement {
   private final NodeConfig config;
@@ -37,7 +37,7 @@ public final class NodeAdvertisement {
     this.labels = labels;
   }
 
-  /** What it says of itself: as configured, then as admitted; and what people call it. */
+  /** Merges the configured labels, the admission's labels, which override them, and the name. */
   public static SortedMap<String, String> labels(
       NodeConfig config, NodeId id, PolicyAdmittedMembers admitted) {
     SortedMap<String, String> all = new TreeMap<>(config.labels());
@@ -52,17 +52,17 @@ public final class NodeAdvertisement {
     return labels;
   }
 
-  /** Where peers reach it. */
+  /** The address for peers. */
   public Endpoint mesh() {
     return config.mesh().advertised(address.host());
   }
 
-  /** Where clients reach it. */
+  /** The address for clients. */
   public Endpoint api() {
     return config.api().advertised(address.host());
   }
 
-  /** The configured seeds but itself. */
+  /** The configured seeds, excluding this node. */
   public List<Endpoint> otherSeeds() {
     return config.seeds().stream().filter(seed -> !seed.equals(mesh())).toList();
   }
@@ -78,7 +78,7 @@ public final class NodeAdvertisement {
     return new NodeState(mesh(), api(), config.cell(), marked, stored);
   }
 
-  /** From now on the mesh, and the local network if it is looked at, are told what changes. */
+  /** Starts publishing changes to gossip and, if enabled, to LAN discovery. */
   public synchronized void tell(GossipLoop mesh, @Nullable LanDiscovery network) {
     gossip = mesh;
     lan = network;
@@ -91,30 +91,30 @@ public final class NodeAdvertisement {
   /** Advertises the models that the node holds. */
   public synchronized void hold(List<Residency> loaded) {
     held = loaded;
-    tellMesh();
+    publishToGossip();
   }
 
   /** Advertises the models that the node's engines serve. */
   public synchronized void attach(List<Residency> served) {
     attached = served;
-    tellMesh();
+    publishToGossip();
   }
 
-  /** Advertises that the node is paused and serves no models, or that it does again. */
+  /** Advertises whether the node is paused. A paused node advertises no served models. */
   public synchronized void pause(boolean now) {
     paused = now;
-    tellMesh();
+    publishToGossip();
   }
 
-  private synchronized void tellMesh() {
-    GossipLoop told = gossip;
-    if (told != null) {
-      told.publish(state());
+  private synchronized void publishToGossip() {
+    GossipLoop running = gossip;
+    if (running != null) {
+      running.publish(state());
     }
   }
 
   private synchronized void publish() {
-    tellMesh();
+    publishToGossip();
     LanDiscovery network = lan;
     if (network != null) {
       NodeConfig.Listen listen = config.mesh();

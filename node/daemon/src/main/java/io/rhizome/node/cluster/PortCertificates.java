@@ -31,23 +31,21 @@ public final class PortCertificates {
   private static final Logger log = LoggerFactory.getLogger(PortCertificates.class);
   private static final Duration PERIOD = Duration.ofSeconds(2);
 
-  private final NodeConfig config;
   private final Identity node;
-  private final NodeAdvertisement presence;
+  private final NodeAdvertisement advertisement;
   private final Path issued;
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
   private @Nullable PortCertificate own;
 
-  public PortCertificates(NodeConfig config, Identity node, NodeAdvertisement presence) {
-    this.config = config;
+  public PortCertificates(NodeConfig config, Identity node, NodeAdvertisement advertisement) {
     this.node = node;
-    this.presence = presence;
+    this.advertisement = advertisement;
     this.issued = config.data().resolve("identity").resolve(NodeCertificate.FILE);
   }
 
   /**
-   * The address of the gRPC port as commands take it: {@code HOST:PORT} for plain text, {@code
-   * tls://HOST:PORT#ID} if the port shows the node's own key, or else {@code tls://HOST:PORT}.
+   * Formats the gRPC address for CLI commands: {@code HOST:PORT} for plaintext, {@code
+   * tls://HOST:PORT#ID} if the port presents the node's own key, else {@code tls://HOST:PORT}.
    */
   public static String address(NodeConfig config, Endpoint api, NodeId id) {
     if (config.apiPlaintext()) {
@@ -56,7 +54,7 @@ public final class PortCertificates {
     return "tls://" + api + (config.apiCertificate() == null ? "#" + id : "");
   }
 
-  /** The certificate of one port, from these files; null for the node's own. */
+  /** Returns a port's certificate from the files, or the node's own if {@code files} is null. */
   public PortCertificate of(@Nullable PemFiles files) throws IOException {
     PortCertificate certificate =
         files == null ? own() : PortCertificate.ofFiles(files.certificate(), files.key());
@@ -74,21 +72,25 @@ public final class PortCertificates {
   }
 
   private List<String> hosts() {
-    return Stream.of(presence.api().host(), presence.mesh().host()).distinct().toList();
+    return Stream.of(advertisement.api().host(), advertisement.mesh().host()).distinct().toList();
   }
 
-  /** Begins to keep certificates that the mesh's authority issues, and to see files change. */
+  /**
+   * Starts saving the certificates that the mesh's authority issues, and reloading changed files.
+   */
   public void follow(PolicyStore policy, EventLoops loops, Executor blocking) {
     var unused =
         PolicyWatcher.ofKinds(
-            policy, NodeCertificate.KIND::equals, now -> blocking.execute(() -> keep(policy)));
+            policy,
+            NodeCertificate.KIND::equals,
+            now -> blocking.execute(() -> saveIssued(policy)));
     BackgroundTask refresh =
         new BackgroundTask(blocking, () -> used.forEach(PortCertificate::refresh));
     loops.every(PERIOD, refresh::start);
   }
 
   /** Writes the newest certificate; synchronized, so that an older one cannot replace it. */
-  private synchronized void keep(PolicyStore policy) {
+  private synchronized void saveIssued(PolicyStore policy) {
     NodeId id = node.nodeId();
     policy
         .snapshot()
@@ -98,7 +100,7 @@ public final class PortCertificates {
               try {
                 NodeCertificate.parse(id, resource.body()).write(issued);
               } catch (IOException | IllegalArgumentException e) {
-                log.error("this node's new certificate cannot be kept: {}", e.getMessage());
+                log.error("this node's new certificate cannot be saved: {}", e.getMessage());
               }
             });
   }

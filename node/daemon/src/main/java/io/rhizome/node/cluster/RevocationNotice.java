@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The warning that this node's key was revoked, as policy or an admitted node says. The warning
- * ends when an admitted node accepts the key after all. Any thread.
+ * Warns that policy or an admitted node reports this node's key as revoked. The warning is cleared
+ * if an admitted node later accepts the key. Thread-safe.
  */
 public final class RevocationNotice {
   private static final Logger log = LoggerFactory.getLogger(RevocationNotice.class);
@@ -16,12 +16,12 @@ public final class RevocationNotice {
   private final Runnable changed;
   private volatile @Nullable String notice;
 
-  /** No notice yet; {@code changed} runs each time that one begins or ends. */
+  /** Creates a cleared notice. {@code changed} runs whenever the warning is raised or cleared. */
   public RevocationNotice(Runnable changed) {
     this.changed = changed;
   }
 
-  /** An admitted node, or policy, says that this node's key was revoked. */
+  /** Raises the warning. */
   public synchronized void onRevoked(String text) {
     if (notice == null) {
       notice = text + "; to use its machine again, join with a token in a new directory";
@@ -30,7 +30,7 @@ public final class RevocationNotice {
     }
   }
 
-  /** An admitted node accepts this node's key. */
+  /** Clears the warning, because an admitted node accepted this node's key. */
   public synchronized void onAccepted() {
     if (notice != null) {
       notice = null;

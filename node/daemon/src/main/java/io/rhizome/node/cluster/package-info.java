@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * This node's place in the mesh: the members that it sees, what it advertises to them, and the key
+ * Mesh membership of this node: its view of the members, the state that it advertises, and the key
  * that seals gossip.
  *
  * <p>Start reading at {@link io.rhizome.node.cluster.Membership}. This package may depend on {@code

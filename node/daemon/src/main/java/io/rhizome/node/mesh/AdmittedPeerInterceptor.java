@@ -11,8 +11,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.AdmittedMembers;
 
 /**
- * Lets calls through whose caller is an admitted node, and ends those whose caller is not any more
- * when there is something to tell it.
+ * Accepts calls only from admitted nodes. If the caller is revoked during a call, the call is
+ * closed at the next outbound message.
  */
 final class AdmittedPeerInterceptor implements ServerInterceptor {
   private final AdmittedMembers admitted;
@@ -32,10 +32,10 @@ final class AdmittedPeerInterceptor implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** Tells a revoked node nothing more. */
+  /** Checks the caller's admission before each outbound message. */
   private final class StillAdmitted<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final NodeId caller;
-    private boolean over;
+    private boolean closed;
 
     StillAdmitted(ServerCall<Q, R> call, NodeId caller) {
       super(call);
@@ -46,16 +46,16 @@ final class AdmittedPeerInterceptor implements ServerInterceptor {
     public void sendMessage(R message) {
       if (admitted.isNode(caller)) {
         super.sendMessage(message);
-      } else if (!over) {
-        over = true;
+      } else if (!closed) {
+        closed = true;
         super.close(refusal(caller), new Metadata());
       }
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (!over) {
-        over = true;
+      if (!closed) {
+        closed = true;
         super.close(status, trailers);
       }
     }

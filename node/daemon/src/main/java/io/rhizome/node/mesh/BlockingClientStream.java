@@ -12,9 +12,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A call that streams messages to a peer, for one answer. One thread sends, and blocks. */
+/** A blocking client-streaming call to a peer, with one response. Used by one sending thread. */
 public final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
-  /** What is said of a call that broke, whatever the other end made of it. */
+  /** Status codes that leave open whether the peer processed the call. */
   private static final Set<Status.Code> UNCLEAR =
       EnumSet.of(
           Status.Code.CANCELLED,
@@ -27,15 +27,15 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
   private final CompletableFuture<ClientCallStreamObserver<M>> call = new CompletableFuture<>();
   private boolean mayBeDone;
 
-  /** What sends the messages of a call. */
+  /** Produces the messages of a call. */
   public interface Messages<M> {
-    /** Calls it with each message, in order. */
-    void forEach(Taker<M> taker) throws IOException;
+    /** Passes each message to the sink, in order. */
+    void forEach(Taker<M> sink) throws IOException;
   }
 
-  /** Takes messages. */
+  /** Consumes the messages of a call. */
   public interface Taker<M> {
-    /** The next. */
+    /** Sends the next message. */
     void take(M message) throws IOException;
   }
 
@@ -45,10 +45,10 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
   }
 
   /**
-   * Sends them and gives the answer; messages that follow an early answer are not sent.
+   * Sends the messages and returns the response. Stops sending if the peer responds early.
    *
-   * @param seconds that the other end may take for a message, and for the answer once all is sent
-   * @throws IOException where there is none
+   * @param seconds the timeout for each message, and for the response after the last one
+   * @throws IOException if the call fails or times out
    */
   public R run(Messages<M> messages, long seconds) throws IOException {
     ClientCallStreamObserver<M> to = call.join();
@@ -65,7 +65,7 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
         to.onCompleted();
       }
     } catch (IOException e) {
-      to.cancel("given up", e);
+      to.cancel("cancelled by the caller", e);
       throw e;
     }
     try {
@@ -75,14 +75,14 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
       mayBeDone &= UNCLEAR.contains(status.getCode());
       throw new IOException(status.getDescription(), e);
     } catch (TimeoutException e) {
-      throw new IOException("it does not answer", e);
+      throw new IOException("the peer did not respond in time", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
   }
 
-  /** After {@link #run} failed: whether the other end may have done all the same what it was to. */
+  /** Returns whether the peer may have processed the call although {@link #run} failed. */
   public boolean mayBeDone() {
     return mayBeDone;
   }
@@ -99,6 +99,6 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
 
   @Override
   public void onCompleted() {
-    done.completeExceptionally(new IOException("it answered nothing"));
+    done.completeExceptionally(new IOException("the peer closed the call without a response"));
   }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Lets a thread that may block send no faster than the other end takes. */
+/** Applies gRPC flow control to a sender by blocking its thread. */
 public final class BlockingFlowControl {
   private static final long LIMIT_SECONDS = 10;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -15,18 +15,17 @@ public final class BlockingFlowControl {
   private BlockingFlowControl() {}
 
   /**
-   * Returns once there is room for a message, or the call is over.
+   * Blocks until the call can accept a message or has ended.
    *
-   * @param seconds that the other end may take for what was sent before
-   * @throws IOException where the other end takes nothing for too long
+   * @throws IOException if the receiver reads nothing for {@code seconds}
    */
-  public static void await(CallStreamObserver<?> call, BooleanSupplier over, long seconds)
+  public static void await(CallStreamObserver<?> call, BooleanSupplier ended, long seconds)
       throws IOException {
     long limitNanos = TimeUnit.SECONDS.toNanos(seconds);
     long begun = System.nanoTime();
-    while (!call.isReady() && !over.getAsBoolean()) {
+    while (!call.isReady() && !ended.getAsBoolean()) {
       if (System.nanoTime() - begun > limitNanos) {
-        throw new IOException("the other end took nothing for " + seconds + " s");
+        throw new IOException("the receiver read nothing for " + seconds + " s");
       }
       LockSupport.parkNanos(PAUSE_NANOS);
       if (Thread.currentThread().isInterrupted()) {
@@ -35,8 +34,8 @@ public final class BlockingFlowControl {
     }
   }
 
-  /** The same, within 10 seconds. */
-  public static void await(CallStreamObserver<?> call, BooleanSupplier over) throws IOException {
-    await(call, over, LIMIT_SECONDS);
+  /** Blocks with the default timeout of 10 seconds. */
+  public static void await(CallStreamObserver<?> call, BooleanSupplier ended) throws IOException {
+    await(call, ended, LIMIT_SECONDS);
   }
 }

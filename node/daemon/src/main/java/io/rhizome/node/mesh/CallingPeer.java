@@ -11,7 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.rhizome.gossip.NodeId;
 import javax.net.ssl.SSLSession;
 
-/** Tells generated services who calls them: the TLS identity of the connection. */
+/** Puts the caller's TLS identity into the gRPC context, for generated services. */
 public final class CallingPeer implements ServerInterceptor {
   public static final Context.Key<NodeId> KEY = Context.key("rhizome-caller");
   static final Context.Key<SSLSession> SESSION = Context.key("rhizome-caller-session");

@@ -7,17 +7,16 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Bounds how many connections a port has: further ones are closed at once. Any thread. */
+/** Limits the open connections of a port and closes excess ones immediately. Thread-safe. */
 public final class ConnectionLimit {
-  private final int most;
+  private final int maxConnections;
   private final AtomicInteger open = new AtomicInteger();
 
-  /** So many at once. */
-  public ConnectionLimit(int most) {
-    this.most = most;
+  public ConnectionLimit(int maxConnections) {
+    this.maxConnections = maxConnections;
   }
 
-  /** Bounds what this socket accepts; call before it listens. */
+  /** Installs the limit on a server socket. Call before binding it. */
   public <C extends ServerChannel> C on(C socket) {
     socket
         .pipeline()
@@ -26,7 +25,7 @@ public final class ConnectionLimit {
               @Override
               public void channelRead(ChannelHandlerContext context, Object accepted) {
                 Channel channel = (Channel) accepted;
-                if (open.incrementAndGet() > most) {
+                if (open.incrementAndGet() > maxConnections) {
                   open.decrementAndGet();
                   channel.unsafe().closeForcibly();
                 } else {

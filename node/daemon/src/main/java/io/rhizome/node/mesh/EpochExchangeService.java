@@ -10,13 +10,14 @@ import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus;
 import java.util.function.Supplier;
 
-/** Learns of epochs from any node, and tells what this one knows. Any thread. */
+/**
+ * Receives a peer's epoch and returns this node's epoch, voters and policy version. Thread-safe.
+ */
 public final class EpochExchangeService
     extends AcquaintanceServiceGrpc.AcquaintanceServiceImplBase {
   private final Epochs epochs;
   private final Supplier<PolicyStatus> status;
 
-  /** A service over these. */
   public EpochExchangeService(Epochs epochs, Supplier<PolicyStatus> status) {
     this.epochs = epochs;
     this.status = status;

@@ -20,10 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One follower: sends what it lacks as fast as it takes it, and keeps nothing for it meanwhile. Any
- * thread.
- */
+/** Streams policy to one follower. Respects flow control and buffers nothing. Thread-safe. */
 final class FollowerStream {
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -31,8 +28,8 @@ final class FollowerStream {
   private final VotingEpoch epoch;
   private final ServerCallStreamObserver<FollowPolicyResponse> follower;
   private long sent;
-  private @Nullable Voters told;
-  private boolean over;
+  private @Nullable Voters sentVoters;
+  private boolean closed;
 
   FollowerStream(
       PolicyStore store,
@@ -45,7 +42,7 @@ final class FollowerStream {
     this.follower = follower;
   }
 
-  /** Begins; {@code ended} runs when the follower is gone. */
+  /** Starts streaming. {@code ended} runs when the call closes. */
   void start(Runnable ended) {
     Runnable stop =
         store.watch(
@@ -73,40 +70,40 @@ final class FollowerStream {
     send();
   }
 
-  /** Sends what the follower lacks and can take now. */
+  /** Sends missing updates while the call is ready. */
   synchronized void send() {
-    if (over || follower.isCancelled()) {
+    if (closed || follower.isCancelled()) {
       return;
     }
     byte[] statement = epoch.epochs().encoded();
     PolicyStatus status = store.status();
-    // Last, so that what was read before is of the epoch that the statement names.
+    // Checked last, so that the status read above belongs to the statement's epoch.
     if (status.role() == PolicyStatus.Role.FOLLOWER || epoch.over()) {
-      over = true;
+      closed = true;
       follower.onError(
-          Status.UNAVAILABLE.withDescription("it has no vote any more").asRuntimeException());
+          Status.UNAVAILABLE.withDescription("the node is no longer a voter").asRuntimeException());
       return;
     }
     Voters voters = voters(status, statement);
-    if (follower.isReady() && !voters.equals(told)) {
-      told = voters;
+    if (follower.isReady() && !voters.equals(sentVoters)) {
+      sentVoters = voters;
       follower.onNext(
           FollowPolicyResponse.newBuilder().setVoters(withNewest(voters, status)).build());
     }
     while (follower.isReady() && sendNext(store.image())) {}
   }
 
-  /** Says once more who votes, by which the follower knows how old its policy is. */
+  /** Resends the voter set as a heartbeat, from which the follower derives its policy's age. */
   synchronized void repeat() {
-    told = null;
+    sentVoters = null;
     send();
   }
 
   private synchronized void end() {
-    over = true;
+    closed = true;
   }
 
-  /** False where the follower has everything. */
+  /** Sends the next record or a full image. Returns false if the follower is up to date. */
   private boolean sendNext(PolicyImage image) {
     if (sent >= image.snapshot().version()) {
       return false;

@@ -4,7 +4,7 @@ package io.rhizome.node.mesh;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The followers of this node, at most so many. Any thread. */
+/** The bounded set of streams to this node's followers. Thread-safe. */
 final class FollowerStreams {
   private final int max;
   private final List<FollowerStream> streams = new CopyOnWriteArrayList<>();
@@ -13,7 +13,7 @@ final class FollowerStreams {
     this.max = max;
   }
 
-  /** False where there is no room. */
+  /** Adds a stream. Returns false if the limit is reached. */
   synchronized boolean add(FollowerStream stream) {
     return streams.size() < max && streams.add(stream);
   }
@@ -22,7 +22,7 @@ final class FollowerStreams {
     streams.remove(stream);
   }
 
-  /** Tells each what has changed, and that nothing has. */
+  /** Sends a heartbeat and any pending updates to every follower. */
   void repeat() {
     streams.forEach(FollowerStream::repeat);
   }

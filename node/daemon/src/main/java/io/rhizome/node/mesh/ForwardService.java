@@ -37,8 +37,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The mesh's door for requests: what a peer forwards is checked against what it says of it, and
- * then takes the same road as a client's.
+ * Receives requests that peers forward. Validates each against its hop metadata and passes it to
+ * {@link Serving}, like a client's request.
  */
 final class ForwardService {
   private final NodeId self;
@@ -47,9 +47,9 @@ final class ForwardService {
   private final long maxBudgetNanos;
 
   /**
-   * A door to this serving.
+   * Creates the service.
    *
-   * @param maxBudgetNanos no peer can make a request live longer than this
+   * @param maxBudgetNanos caps the time budget that a peer can give a unary request
    */
   ForwardService(NodeId self, Serving serving, EventLoops loops, long maxBudgetNanos) {
     this.self = self;
@@ -125,7 +125,7 @@ final class ForwardService {
       refuse(call, e, arrived);
       return EngineCall.NONE;
     }
-    // A stream may have no deadline: the caller sends the most that there can be.
+    // For a stream without a deadline, the caller sends the maximum budget.
     long budget = TimeUnit.MICROSECONDS.toNanos(hop.budgetMicros());
     long deadline = budget > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : arrived + budget;
     Request request = request(hop, message.body().length);
@@ -166,7 +166,7 @@ final class ForwardService {
       throw new MalformedException(HopMetadata.NAME + ": the sender is not the last visited node");
     }
     if (visited.contains(self)) {
-      throw new MalformedException(HopMetadata.NAME + ": the request was here before");
+      throw new MalformedException(HopMetadata.NAME + ": the request already visited this node");
     }
     return hop;
   }

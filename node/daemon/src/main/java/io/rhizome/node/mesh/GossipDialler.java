@@ -24,21 +24,21 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Opens streams for {@link GossipStreams}: a connection for each, which ends with it. */
+/** Opens outbound streams for {@link GossipStreams}. Each stream owns its connection. */
 final class GossipDialler {
   private static final long KEEPALIVE_SECONDS = 10;
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
-  private static final long FAREWELL_SECONDS = 2;
+  private static final long CLOSE_GRACE_SECONDS = 2;
 
   private final EventLoops loops;
   private final SslContext tls;
   private final GossipStreams streams;
 
   /**
-   * A dialler.
+   * Creates a dialler.
    *
-   * @param tls takes any admitted node at the other end
-   * @param streams told what becomes of what it opens
+   * @param tls accepts any admitted node as the server
+   * @param streams receives the events of the opened streams
    */
   GossipDialler(EventLoops loops, SslContext tls, GossipStreams streams) {
     this.loops = loops;
@@ -46,7 +46,7 @@ final class GossipDialler {
     this.streams = streams;
   }
 
-  /** Begins to open a stream; called under the lock of the streams. */
+  /** Starts opening a stream. The caller holds the lock of {@link GossipStreams}. */
   GossipStream dial(Endpoint at, @Nullable NodeId wanted) {
     EventLoop loop = loops.current();
     ManagedChannel channel =
@@ -83,21 +83,21 @@ final class GossipDialler {
     GossipStream start() {
       call.start(this, new Metadata());
       call.request(1);
-      later(this::giveUp, StreamTransport.DIAL_SECONDS);
+      schedule(this::onDialTimeout, StreamTransport.DIAL_SECONDS);
       return stream;
     }
 
-    private void giveUp() {
+    private void onDialTimeout() {
       if (peer == null) {
         channel.shutdownNow();
       }
     }
 
-    private void later(Runnable task, long seconds) {
+    private void schedule(Runnable task, long seconds) {
       try {
         var unused = loop.schedule(task, seconds, TimeUnit.SECONDS);
       } catch (RejectedExecutionException e) {
-        // The loops have stopped, and with them what ran there.
+        // The event loops have shut down.
         channel.shutdownNow();
       }
     }
@@ -116,7 +116,7 @@ final class GossipDialler {
     public void end() {
       call.halfClose();
       channel.shutdown();
-      later(channel::shutdownNow, FAREWELL_SECONDS);
+      schedule(channel::shutdownNow, CLOSE_GRACE_SECONDS);
     }
 
     @Override

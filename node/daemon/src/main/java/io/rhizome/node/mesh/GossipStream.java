@@ -11,8 +11,8 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of {@link GossipStreams}, dialled or accepted: who is at its other end and what waits
- * for it. Not thread-safe: all under the lock of those.
+ * A dialled or accepted gossip stream, with its peer and send queue. Guarded by the lock of {@link
+ * GossipStreams}.
  */
 final class GossipStream {
   private final Call call;
@@ -24,9 +24,9 @@ final class GossipStream {
   private @Nullable NodeId peer;
   private long usedNanos;
   private boolean open;
-  private boolean over;
+  private boolean closed;
 
-  /** The call that carries it. None of it blocks. */
+  /** The underlying gRPC call. No method blocks. */
   interface Call {
     boolean isReady();
 
@@ -46,20 +46,20 @@ final class GossipStream {
   }
 
   /**
-   * One that is being dialled.
+   * Creates an outbound stream that is not open yet.
    *
-   * @param wanted who must be there; null for any node that is admitted
+   * @param wanted the expected peer; null for any admitted node
    */
   static GossipStream dialled(Call call, Endpoint at, @Nullable NodeId wanted) {
     return new GossipStream(call, at, true, wanted, wanted);
   }
 
-  /** One that a peer opened. */
+  /** Creates an inbound stream. */
   static GossipStream accepted(Call call, Endpoint from, NodeId peer) {
     return new GossipStream(call, from, false, peer, peer);
   }
 
-  /** Where its other end is, or is dialled. */
+  /** The remote address. */
   Endpoint far() {
     return far;
   }
@@ -68,13 +68,13 @@ final class GossipStream {
     return dialled;
   }
 
-  /** Whether what is sent to that node may go here: it is there, or is expected to be. */
+  /** Returns whether the node is this stream's authenticated or expected peer. */
   boolean isTo(NodeId node) {
     NodeId there = peer;
     return there != null && there.equals(node);
   }
 
-  /** When a packet was last sent or received, on the {@link System#nanoTime()} scale. */
+  /** The time of the last packet in either direction, on the {@link System#nanoTime()} scale. */
   long usedNanos() {
     return usedNanos;
   }
@@ -83,7 +83,7 @@ final class GossipStream {
     usedNanos = nowNanos;
   }
 
-  /** That node is at the other end; false where another is wanted. */
+  /** Records the authenticated peer. Returns false if another peer was expected. */
   boolean opened(NodeId proved) {
     if (wanted != null && !wanted.equals(proved)) {
       return false;
@@ -94,18 +94,18 @@ final class GossipStream {
     return true;
   }
 
-  /** Sends as soon as it can, unless too much waits already. */
+  /** Queues a packet, or drops it if the queue is full. */
   void send(byte[] packet) {
-    if (!over && waitingBytes + packet.length <= StreamTransport.MAX_UNSENT_BYTES) {
+    if (!closed && waitingBytes + packet.length <= StreamTransport.MAX_UNSENT_BYTES) {
       waiting.addLast(packet);
       waitingBytes += packet.length;
       flush();
     }
   }
 
-  /** Sends what waits, as far as the call takes it. */
+  /** Sends queued packets while the call is ready. */
   void flush() {
-    while (open && !over && call.isReady()) {
+    while (open && !closed && call.isReady()) {
       byte[] next = waiting.pollFirst();
       if (next == null) {
         return;
@@ -117,18 +117,18 @@ final class GossipStream {
 
   /** Ends the call, unless it has ended. */
   void end() {
-    if (!over) {
-      over = true;
+    if (!closed) {
+      closed = true;
       call.end();
     }
   }
 
   /** The call has ended. */
   void ended() {
-    over = true;
+    closed = true;
   }
 
   boolean isOver() {
-    return over;
+    return closed;
   }
 }

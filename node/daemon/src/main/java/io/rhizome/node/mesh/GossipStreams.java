@@ -33,20 +33,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gossip's streams as calls on the mesh port: those that this node dials, and, as a service of that
- * port, those that peers open. Any thread.
+ * Carries gossip over gRPC streams on the mesh port, both outbound and inbound. Thread-safe.
  *
- * <p>Of the streams that one peer opened the newest is kept; an address that could not be dialled
- * is left alone for a while, each time for longer.
+ * <p>Only the newest inbound stream of each peer is kept. Failed addresses are dialled again with
+ * exponential backoff.
  */
 public final class GossipStreams implements StreamTransport, BindableService, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GossipStreams.class);
   private static final int MAX_PACKET_BYTES = 1_200;
-  private static final int MAX_PAUSES = 256;
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long LAST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int MAX_BACKOFFS = 256;
+  private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long SWEEP_SECONDS = 10;
-  private static final Receiver NOBODY = (peer, from, packet) -> {};
+  private static final Receiver NO_RECEIVER = (peer, from, packet) -> {};
 
   private final NodeId self;
   private final AdmittedMembers admitted;
@@ -54,14 +53,14 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private final GossipDialler dialler;
   private final java.util.concurrent.Future<?> sweep;
   private final List<GossipStream> streams = new ArrayList<>();
-  private final Map<Endpoint, Pause> pauses = new LinkedHashMap<>(16, 0.75f, true);
-  private volatile Receiver receiver = NOBODY;
+  private final Map<Endpoint, Backoff> backoffs = new LinkedHashMap<>(16, 0.75f, true);
+  private volatile Receiver receiver = NO_RECEIVER;
   private boolean closed;
 
-  /** An address is not dialled until then. */
-  private record Pause(long untilNanos, long nanos) {}
+  /** The backoff of an address: its end and its length. */
+  private record Backoff(long untilNanos, long nanos) {}
 
-  /** Streams of that node; {@link SSLException} where TLS cannot be set up. */
+  /** Creates the transport. Throws {@link SSLException} if TLS cannot be set up. */
   public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, AdmittedMembers admitted)
       throws SSLException {
     this(self, loops, tls, admitted, System::nanoTime);
@@ -82,8 +81,8 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   }
 
   @Override
-  public void receive(Receiver taker) {
-    receiver = taker;
+  public void receive(Receiver next) {
+    receiver = next;
   }
 
   @Override
@@ -112,20 +111,20 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   }
 
   private Optional<GossipStream> dial(Endpoint at, @Nullable NodeId wanted) {
-    Pause pause = pauses.get(at);
+    Backoff backoff = backoffs.get(at);
     long now = nanoClock.getAsLong();
-    if (closed || (pause != null && now - pause.untilNanos() < 0)) {
+    if (closed || (backoff != null && now - backoff.untilNanos() < 0)) {
       return Optional.empty();
     }
     GossipStream stream = dialler.dial(at, wanted);
     if (stream.isOver()) {
       return Optional.empty();
     }
-    keep(stream, now);
+    register(stream, now);
     return Optional.of(stream);
   }
 
-  private void keep(GossipStream stream, long now) {
+  private void register(GossipStream stream, long now) {
     if (streams.size() >= MAX_STREAMS) {
       GossipStream oldest =
           Collections.min(streams, Comparator.comparingLong(GossipStream::usedNanos));
@@ -136,34 +135,33 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
     streams.add(stream);
   }
 
-  /** The node that was dialled has let this one in, and proved who it is. */
+  /** Called when the dialled node has authenticated itself and accepted the stream. */
   synchronized void onOpened(GossipStream stream, NodeId peer) {
     if (peer.equals(self) || !stream.opened(peer)) {
-      log.debug("at {} is {}, which was not looked for", stream.far(), peer.shortName());
-      pauseFor(stream.far());
+      log.debug("the address {} belongs to the unexpected node {}", stream.far(), peer.shortName());
+      backOff(stream.far());
       drop(stream);
       return;
     }
-    pauses.remove(stream.far());
+    backoffs.remove(stream.far());
     stream.flush();
   }
 
-  /** It takes more. */
+  /** Called when the stream can accept more packets. */
   synchronized void onReady(GossipStream stream) {
     stream.flush();
   }
 
-  /** A stream is over; what waited for it is lost. */
+  /** Called when a stream has ended. Queued packets are lost. */
   synchronized void onEnded(GossipStream stream, boolean opened, String why) {
     stream.ended();
     streams.remove(stream);
     if (!opened) {
       log.debug("no stream to {}: {}", stream.far(), why);
-      pauseFor(stream.far());
+      backOff(stream.far());
     }
   }
 
-  /** A packet came. */
   void onPacket(GossipStream stream, NodeId peer, GossipPacket packet) {
     synchronized (this) {
       if (packet.getSealed().size() > MAX_PACKET_BYTES || !admitted.isNode(peer)) {
@@ -180,17 +178,17 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
     stream.end();
   }
 
-  private void pauseFor(Endpoint at) {
-    Pause before = pauses.get(at);
+  private void backOff(Endpoint at) {
+    Backoff before = backoffs.get(at);
     long nanos =
-        before == null ? FIRST_PAUSE_NANOS : Math.min(LAST_PAUSE_NANOS, 2 * before.nanos());
-    pauses.put(at, new Pause(nanoClock.getAsLong() + nanos, nanos));
-    if (pauses.size() > MAX_PAUSES) {
-      pauses.remove(pauses.keySet().iterator().next());
+        before == null ? MIN_BACKOFF_NANOS : Math.min(MAX_BACKOFF_NANOS, 2 * before.nanos());
+    backoffs.put(at, new Backoff(nanoClock.getAsLong() + nanos, nanos));
+    if (backoffs.size() > MAX_BACKOFFS) {
+      backoffs.remove(backoffs.keySet().iterator().next());
     }
   }
 
-  /** Closes those that carried nothing for too long. */
+  /** Closes the streams that exceeded the idle timeout. */
   synchronized void closeIdle() {
     long now = nanoClock.getAsLong();
     for (GossipStream stream : List.copyOf(streams)) {
@@ -200,12 +198,12 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
     }
   }
 
-  /** How many are open or being opened. */
+  /** Returns the number of open and opening streams. */
   synchronized int open() {
     return streams.size();
   }
 
-  /** Ends all streams and opens no more; what was sent before still goes. */
+  /** Closes all streams and opens no more. Packets already passed to gRPC are still sent. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -226,14 +224,16 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
     Accepted accepted = new Accepted(call, peer);
     synchronized (this) {
       if (closed || peer.equals(self)) {
-        call.close(Status.UNAVAILABLE.withDescription("no gossip here"), new Metadata());
+        call.close(
+            Status.UNAVAILABLE.withDescription("this node is stopping or dialled itself"),
+            new Metadata());
         return new ServerCall.Listener<>() {};
       }
       streams.stream()
           .filter(stream -> !stream.isDialled() && stream.isTo(peer))
           .toList()
           .forEach(this::drop);
-      keep(accepted.stream, nanoClock.getAsLong());
+      register(accepted.stream, nanoClock.getAsLong());
       call.sendHeaders(new Metadata());
       call.request(1);
     }

@@ -19,9 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Tells other nodes of epochs, and learns from them; {@link EpochExchangeService} is the other end.
- */
+/** Exchanges epochs with other nodes, as the client of {@link EpochExchangeService}. */
 public final class GrpcEpochExchange {
   private static final long ASK_SECONDS = 3;
   private static final int MAX_VOTERS = 16;
@@ -31,9 +29,9 @@ public final class GrpcEpochExchange {
   private final Executor threads;
 
   /**
-   * Over these channels.
+   * Creates the client.
    *
-   * @param threads where answers are read; may block
+   * @param threads processes responses, which may block
    */
   public GrpcEpochExchange(MeshChannels channels, Epochs epochs, Executor threads) {
     this.channels = channels;
@@ -41,13 +39,13 @@ public final class GrpcEpochExchange {
     this.threads = threads;
   }
 
-  /** Asks a node; an IOException where it does not answer. */
+  /** Exchanges epochs with a node. Fails with an {@link IOException} if it does not respond. */
   public CompletionStage<PeerPolicy> ask(NodeId node) {
     ManagedChannel channel = channels.to(node);
     if (channel == null) {
-      return CompletableFuture.failedFuture(new IOException("it is not a usable member"));
+      return CompletableFuture.failedFuture(new IOException("the node is not a usable member"));
     }
-    Asked asked = new Asked(epochs);
+    ResponseObserver observer = new ResponseObserver(epochs);
     AcquaintRequest request =
         AcquaintRequest.newBuilder().setEpoch(ByteString.copyFrom(epochs.encoded())).build();
     Context.ROOT.run(
@@ -55,15 +53,15 @@ public final class GrpcEpochExchange {
             AcquaintanceServiceGrpc.newStub(channel)
                 .withExecutor(threads)
                 .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
-                .acquaint(request, asked));
-    return asked.answer;
+                .acquaint(request, observer));
+    return observer.answer;
   }
 
-  private static final class Asked implements StreamObserver<AcquaintResponse> {
+  private static final class ResponseObserver implements StreamObserver<AcquaintResponse> {
     final CompletableFuture<PeerPolicy> answer = new CompletableFuture<>();
     private final Epochs epochs;
 
-    Asked(Epochs epochs) {
+    ResponseObserver(Epochs epochs) {
       this.epochs = epochs;
     }
 
@@ -76,7 +74,7 @@ public final class GrpcEpochExchange {
             .limit(MAX_VOTERS)
             .forEach(id -> voters.add(NodeId.of(id.toByteArray())));
       } catch (IllegalArgumentException e) {
-        answer.completeExceptionally(new IOException("it sent what cannot be read", e));
+        answer.completeExceptionally(new IOException("the peer sent a malformed response", e));
         return;
       }
       answer.complete(new PeerPolicy(voters, response.getVersion()));
@@ -89,7 +87,7 @@ public final class GrpcEpochExchange {
 
     @Override
     public void onCompleted() {
-      answer.completeExceptionally(new IOException("it answered nothing"));
+      answer.completeExceptionally(new IOException("the peer closed the call without a response"));
     }
   }
 }

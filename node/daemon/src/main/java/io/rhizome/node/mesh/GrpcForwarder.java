@@ -31,19 +31,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards over {@link MeshChannels}. The deadline is the caller's to keep: one timer per request
- * is enough.
+ * Forwards requests over {@link MeshChannels}. The caller enforces the deadline, so that a request
+ * needs only one timer.
  */
 public final class GrpcForwarder implements Forwarder {
   private static final Logger log = LoggerFactory.getLogger(GrpcForwarder.class);
 
-  /** A node that does not say how busy it is within this is not well. */
-  private static final long ASK_MILLIS = 1_000;
+  /** The timeout of a load probe. A slower peer counts as failing. */
+  private static final long PROBE_TIMEOUT_MILLIS = 1_000;
 
   private final MeshChannels channels;
   private final InFlightBytes inFlight;
 
-  /** A forwarder over these channels, whose answers take that memory. */
+  /** Creates a forwarder that charges responses to {@code inFlight}. */
   public GrpcForwarder(MeshChannels channels, InFlightBytes inFlight) {
     this.channels = channels;
     this.inFlight = inFlight;
@@ -57,21 +57,21 @@ public final class GrpcForwarder implements Forwarder {
       result.onBroken("left the mesh", false);
       return () -> {};
     }
-    // The client's gRPC context has a deadline and a cancellation of its own, which would end the
-    // call behind the back of the one who keeps them here.
-    Context clients = Context.ROOT.attach();
+    // Detach from the client's gRPC context: its deadline and cancellation would end the call
+    // without the request execution's knowledge.
+    Context previous = Context.ROOT.attach();
     try {
-      Sent sent = new Sent(inFlight.hold());
+      ResponseTracker tracker = new ResponseTracker(inFlight.hold());
       ClientCall<byte[], InputStream> call =
           channel.newCall(
-              RawMessages.FORWARD_INFER, CallOptions.DEFAULT.withStreamTracerFactory(sent));
-      call.start(new Attempt(result, sent), headers(hop, trace));
+              RawMessages.FORWARD_INFER, CallOptions.DEFAULT.withStreamTracerFactory(tracker));
+      call.start(new Attempt(result, tracker), headers(hop, trace));
       call.request(2);
       call.sendMessage(message);
       call.halfClose();
-      return () -> call.cancel("given up", null);
+      return () -> call.cancel("cancelled by the caller", null);
     } finally {
-      Context.ROOT.detach(clients);
+      Context.ROOT.detach(previous);
     }
   }
 
@@ -96,7 +96,7 @@ public final class GrpcForwarder implements Forwarder {
       result.onBroken("left the mesh", false);
       return EngineCall.NONE;
     }
-    Context clients = Context.ROOT.attach();
+    Context previous = Context.ROOT.attach();
     try {
       PeerFailures failures = new PeerFailures();
       StreamCaller caller =
@@ -109,7 +109,7 @@ public final class GrpcForwarder implements Forwarder {
       caller.start(headers(hop, trace), request);
       return caller;
     } finally {
-      Context.ROOT.detach(clients);
+      Context.ROOT.detach(previous);
     }
   }
 
@@ -120,21 +120,21 @@ public final class GrpcForwarder implements Forwarder {
       answer.onSilence("left the mesh");
       return;
     }
-    Asked asked = new Asked(router, answer);
-    GetLoadRequest question = GetLoadRequest.newBuilder().setModel(model).setRouter(router).build();
+    LoadObserver observer = new LoadObserver(router, answer);
+    GetLoadRequest probe = GetLoadRequest.newBuilder().setModel(model).setRouter(router).build();
     Context.ROOT.run(
         () ->
             ForwardServiceGrpc.newStub(channel)
-                .withDeadlineAfter(ASK_MILLIS, TimeUnit.MILLISECONDS)
-                .getLoad(question, asked));
+                .withDeadlineAfter(PROBE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .getLoad(probe, observer));
   }
 
-  private static final class Asked implements StreamObserver<GetLoadResponse> {
+  private static final class LoadObserver implements StreamObserver<GetLoadResponse> {
     private final String router;
     private final LoadAnswer answer;
     private boolean answered;
 
-    Asked(String router, LoadAnswer answer) {
+    LoadObserver(String router, LoadAnswer answer) {
       this.router = router;
       this.answer = answer;
     }
@@ -159,16 +159,16 @@ public final class GrpcForwarder implements Forwarder {
     @Override
     public void onCompleted() {
       if (!answered) {
-        answer.onSilence("it said nothing");
+        answer.onSilence("the peer closed the call without a response");
       }
     }
   }
 
-  /** Counts an answer while it arrives. */
-  private static final class Sent extends PeerFailures {
+  /** Charges a response to the memory budget while it arrives. */
+  private static final class ResponseTracker extends PeerFailures {
     private final InFlightBytes.Hold hold;
 
-    Sent(InFlightBytes.Hold hold) {
+    ResponseTracker(InFlightBytes.Hold hold) {
       this.hold = hold;
     }
 
@@ -193,12 +193,12 @@ public final class GrpcForwarder implements Forwarder {
 
   private static final class Attempt extends ClientCall.Listener<InputStream> {
     private final Result result;
-    private final Sent sent;
+    private final ResponseTracker tracker;
     private @Nullable InputStream response;
 
-    Attempt(Result result, Sent sent) {
+    Attempt(Result result, ResponseTracker tracker) {
       this.result = result;
-      this.sent = sent;
+      this.tracker = tracker;
     }
 
     @Override
@@ -220,7 +220,7 @@ public final class GrpcForwarder implements Forwarder {
       if (answer != null) {
         close(answer);
       }
-      sent.tell(status, trailers, result);
+      tracker.tell(status, trailers, result);
     }
 
     private static void close(InputStream unwanted) {

@@ -28,16 +28,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Gets models from peers' {@code ModelService} over {@link MeshChannels}. */
 public final class GrpcModelSource implements ModelSource {
-  /** What a message takes beside its one large field. */
+  /** The allowance for a message's bytes outside its payload field. */
   private static final int FRAMING_BYTES = 64;
 
   private final MeshChannels channels;
   private final Executor threads;
 
   /**
-   * A source over these channels.
+   * Creates the source.
    *
-   * @param threads where answers are taken, so that no event loop waits for a disk
+   * @param threads processes responses, so that disk writes never block an event loop
    */
   public GrpcModelSource(MeshChannels channels, Executor threads) {
     this.channels = channels;
@@ -48,12 +48,12 @@ public final class GrpcModelSource implements ModelSource {
   public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
     ManagedChannel channel = channels.to(holder);
     if (channel == null) {
-      return CompletableFuture.failedFuture(gone(holder));
+      return CompletableFuture.failedFuture(notUsable(holder));
     }
     ManifestReceiver receiver = new ManifestReceiver();
     GetManifestRequest request =
         GetManifestRequest.newBuilder().setManifestId(ByteString.copyFrom(id.bytes())).build();
-    // Whoever asked may go away; what is learnt is kept for the next.
+    // The call outlives the requesting client, because its result is cached.
     Context.ROOT.run(
         () ->
             ModelServiceGrpc.newStub(channel).withExecutor(threads).getManifest(request, receiver));
@@ -64,7 +64,7 @@ public final class GrpcModelSource implements ModelSource {
   public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
     ManagedChannel channel = channels.to(holder);
     if (channel == null) {
-      return CompletableFuture.failedFuture(gone(holder));
+      return CompletableFuture.failedFuture(notUsable(holder));
     }
     IndexReceiver receiver = new IndexReceiver(file.bytes());
     GetChunkIndexRequest request =
@@ -82,7 +82,7 @@ public final class GrpcModelSource implements ModelSource {
   public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
     ManagedChannel channel = channels.to(holder);
     if (channel == null) {
-      return CompletableFuture.failedFuture(gone(holder));
+      return CompletableFuture.failedFuture(notUsable(holder));
     }
     ChunkReceiver receiver = new ChunkReceiver();
     FetchChunkRequest request =
@@ -99,17 +99,17 @@ public final class GrpcModelSource implements ModelSource {
     return receiver.result;
   }
 
-  private static IOException gone(NodeId holder) {
+  private static IOException notUsable(NodeId holder) {
     return new IOException("node " + holder.shortName() + " is not a usable member");
   }
 
-  /** One call to a peer, whose result is a future that gives the call up when it is cancelled. */
+  /** Exposes a call's result as a future. Cancelling the future cancels the call. */
   private abstract static class Receiver<Q, M, T> implements ClientResponseObserver<Q, M> {
     final CompletableFuture<T> result = new CompletableFuture<>();
 
-    abstract void take(M message) throws MalformedException;
+    abstract void decode(M message) throws MalformedException;
 
-    abstract @Nullable T taken();
+    abstract @Nullable T decoded();
 
     @Override
     public void beforeStart(ClientCallStreamObserver<Q> call) {
@@ -117,7 +117,7 @@ public final class GrpcModelSource implements ModelSource {
           result.whenComplete(
               (value, error) -> {
                 if (error != null) {
-                  call.cancel("given up", error);
+                  call.cancel("cancelled by the caller", error);
                 }
               });
     }
@@ -128,7 +128,7 @@ public final class GrpcModelSource implements ModelSource {
         return;
       }
       try {
-        take(message);
+        decode(message);
       } catch (MalformedException e) {
         result.completeExceptionally(e);
       }
@@ -141,7 +141,7 @@ public final class GrpcModelSource implements ModelSource {
 
     @Override
     public void onCompleted() {
-      result.complete(taken());
+      result.complete(decoded());
     }
   }
 
@@ -150,12 +150,12 @@ public final class GrpcModelSource implements ModelSource {
     private @Nullable SignedManifest manifest;
 
     @Override
-    void take(io.rhizome.v1.SignedManifest message) throws MalformedException {
+    void decode(io.rhizome.v1.SignedManifest message) throws MalformedException {
       manifest = ManifestMessages.fromMessage(message);
     }
 
     @Override
-    @Nullable SignedManifest taken() {
+    @Nullable SignedManifest decoded() {
       return manifest;
     }
   }
@@ -170,7 +170,7 @@ public final class GrpcModelSource implements ModelSource {
     }
 
     @Override
-    void take(GetChunkIndexResponse message) throws MalformedException {
+    void decode(GetChunkIndexResponse message) throws MalformedException {
       try {
         index = ChunkIndex.parse(message.getIndex().toByteArray(), fileBytes);
       } catch (IllegalArgumentException e) {
@@ -179,7 +179,7 @@ public final class GrpcModelSource implements ModelSource {
     }
 
     @Override
-    @Nullable ChunkIndex taken() {
+    @Nullable ChunkIndex decoded() {
       return index;
     }
   }
@@ -189,12 +189,12 @@ public final class GrpcModelSource implements ModelSource {
     private @Nullable Fetched fetched;
 
     @Override
-    void take(FetchChunkResponse message) {
+    void decode(FetchChunkResponse message) {
       fetched = new Fetched(message.getData().asReadOnlyByteBuffer(), message.getRequestsWait());
     }
 
     @Override
-    @Nullable Fetched taken() {
+    @Nullable Fetched decoded() {
       return fetched;
     }
   }

@@ -39,16 +39,16 @@ public final class GrpcPolicySource implements PolicySource {
   private final Executor threads;
 
   /**
-   * A source over these channels.
+   * Creates the source.
    *
-   * @param epochs voters of an older one are not followed
-   * @param threads where answers are read; may block
+   * @param epochs used to reject voters of an older epoch
+   * @param threads processes responses, which may block
    */
   public GrpcPolicySource(MeshChannels channels, Epochs epochs, Executor threads) {
     this(channels::to, epochs, threads);
   }
 
-  /** A source over these, null where a node cannot be reached. */
+  /** Creates a source whose {@code channels} function returns null for an unreachable node. */
   GrpcPolicySource(
       Function<NodeId, @Nullable ManagedChannel> channels, Epochs epochs, Executor threads) {
     this.channels = channels;
@@ -60,7 +60,7 @@ public final class GrpcPolicySource implements PolicySource {
   public Runnable follow(NodeId voter, long after, Listener listener) {
     ManagedChannel channel = channels.apply(voter);
     if (channel == null) {
-      listener.onEnd("it is not a usable member");
+      listener.onEnd("the node is not a usable member");
       return () -> {};
     }
     Receiver receiver = new Receiver(listener);
@@ -75,31 +75,31 @@ public final class GrpcPolicySource implements PolicySource {
                 .withExecutor(threads)
                 .withMaxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .follow(request, receiver));
-    return receiver::giveUp;
+    return receiver::cancel;
   }
 
   @Override
   public CompletionStage<Long> propose(NodeId voter, Proposal proposal) {
     ManagedChannel channel = channels.apply(voter);
     if (channel == null) {
-      return CompletableFuture.failedFuture(new IOException("it is not a usable member"));
+      return CompletableFuture.failedFuture(new IOException("the node is not a usable member"));
     }
     ProposeRequest request =
         ProposeRequest.newBuilder()
             .setProposal(ByteString.copyFrom(PolicyCodec.encode(proposal)))
             .build();
-    Written written = new Written();
+    ProposalObserver observer = new ProposalObserver();
     Context.ROOT.run(
         () ->
             PolicyFeedServiceGrpc.newStub(channel)
                 .withExecutor(threads)
                 .withDeadlineAfter(PROPOSE_SECONDS, TimeUnit.SECONDS)
-                .propose(request, written));
-    return written.version;
+                .propose(request, observer));
+    return observer.version;
   }
 
   /** The answer to one proposal. */
-  private static final class Written implements StreamObserver<ProposeResponse> {
+  private static final class ProposalObserver implements StreamObserver<ProposeResponse> {
     final CompletableFuture<Long> version = new CompletableFuture<>();
 
     @Override
@@ -114,11 +114,11 @@ public final class GrpcPolicySource implements PolicySource {
 
     @Override
     public void onCompleted() {
-      version.completeExceptionally(new IOException("it answered nothing"));
+      version.completeExceptionally(new IOException("the peer closed the call without a response"));
     }
   }
 
-  /** What one voter sends. */
+  /** Receives one voter's policy feed. */
   private final class Receiver
       implements ClientResponseObserver<FollowPolicyRequest, FollowPolicyResponse> {
     private final Listener listener;
@@ -133,7 +133,7 @@ public final class GrpcPolicySource implements PolicySource {
       call = started;
     }
 
-    void giveUp() {
+    void cancel() {
       ClientCallStreamObserver<FollowPolicyRequest> running = call;
       if (running != null) {
         running.cancel("another voter is followed", null);
@@ -150,8 +150,8 @@ public final class GrpcPolicySource implements PolicySource {
           case NEWS_NOT_SET -> {}
         }
       } catch (IllegalArgumentException e) {
-        giveUp();
-        listener.onEnd("it sent what cannot be read: " + e.getMessage());
+        cancel();
+        listener.onEnd("the peer sent a malformed response: " + e.getMessage());
       }
     }
 
@@ -160,8 +160,8 @@ public final class GrpcPolicySource implements PolicySource {
         listener.onVoting(
             new Voting(voters(voters), voters.getCurrent(), voters.getLeadsIn(), newest(voters)));
       } else {
-        giveUp();
-        listener.onEnd("its vote is of an epoch that is over, or that no operator signed");
+        cancel();
+        listener.onEnd("the voter's epoch is superseded or not signed by an operator");
       }
     }
 
@@ -184,7 +184,7 @@ public final class GrpcPolicySource implements PolicySource {
 
     @Override
     public void onCompleted() {
-      listener.onEnd("it ended");
+      listener.onEnd("the voter closed the stream");
     }
   }
 }

@@ -14,9 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a streamed answer to the peer that asked for it.
+ * Streams a response to the peer that forwarded the request.
  *
- * @param trailers what goes with the end: of an error, or of an answer for null
+ * @param trailers builds the trailers from the error, which is null on success
  */
 record GrpcStreamReply(
     ServerCall<?, StreamResponse> call, Function<@Nullable ServingError, Metadata> trailers)

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Raft between voters over {@link MeshChannels}; {@link RaftService} is the other end. */
+/** Sends Raft messages over {@link MeshChannels}, as the client of {@link RaftService}. */
 public final class GrpcVoterTransport implements VoterTransport {
   private static final Logger log = LoggerFactory.getLogger(GrpcVoterTransport.class);
   private static final long INVITE_SECONDS = 5;
@@ -33,7 +33,6 @@ public final class GrpcVoterTransport implements VoterTransport {
   private final MeshChannels channels;
   private volatile @Nullable Handler handler;
 
-  /** A transport over these channels. */
   public GrpcVoterTransport(MeshChannels channels) {
     this.channels = channels;
   }
@@ -50,8 +49,8 @@ public final class GrpcVoterTransport implements VoterTransport {
             .setSubject(subject)
             .setBody(UnsafeByteOperations.unsafeWrap(body))
             .build();
-    Answer answer = new Answer();
-    // Whatever led to this call may end before it.
+    CallObserver answer = new CallObserver();
+    // The call may outlive the gRPC context that triggered it.
     Context.ROOT.run(
         () ->
             RaftServiceGrpc.newStub(channel)
@@ -60,9 +59,7 @@ public final class GrpcVoterTransport implements VoterTransport {
     return answer.body;
   }
 
-  /**
-   * Asks a node to take a vote beside these voters, once; what comes of it is seen in the voters.
-   */
+  /** Invites a node to join the voters. Does not retry; success shows in the voter set. */
   public void invite(NodeId node, SortedSet<NodeId> voters) {
     ManagedChannel channel = channels.to(node);
     if (channel == null) {
@@ -74,7 +71,7 @@ public final class GrpcVoterTransport implements VoterTransport {
         () ->
             RaftServiceGrpc.newStub(channel)
                 .withDeadlineAfter(INVITE_SECONDS, TimeUnit.SECONDS)
-                .invite(request.build(), new Invited(node)));
+                .invite(request.build(), new InviteObserver(node)));
   }
 
   @Override
@@ -82,13 +79,13 @@ public final class GrpcVoterTransport implements VoterTransport {
     handler = served;
   }
 
-  /** Hands a call in; a node without a vote refuses it. */
+  /** Passes an inbound call to the handler. Fails if this node is not a voter. */
   CompletionStage<byte[]> received(NodeId from, String subject, byte[] body) {
     Handler serving = handler;
     if (serving == null) {
       return CompletableFuture.failedFuture(new ConnectException("this node has no vote"));
     }
-    // It is up again: calls to it need not sit out the wait between attempts to connect.
+    // The sender is up, so calls to it can skip the reconnect backoff.
     ManagedChannel back = channels.to(from);
     if (back != null && back.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       back.resetConnectBackoff();
@@ -97,13 +94,14 @@ public final class GrpcVoterTransport implements VoterTransport {
   }
 
   /** The answer to an invitation. */
-  private record Invited(NodeId node) implements StreamObserver<InviteResponse> {
+  private record InviteObserver(NodeId node) implements StreamObserver<InviteResponse> {
     @Override
     public void onNext(InviteResponse response) {}
 
     @Override
     public void onError(Throwable error) {
-      log.warn("node {} takes no vote: {}", node.shortName(), error.getMessage());
+      log.warn(
+          "node {} did not accept the voter invitation: {}", node.shortName(), error.getMessage());
     }
 
     @Override
@@ -111,7 +109,7 @@ public final class GrpcVoterTransport implements VoterTransport {
   }
 
   /** The answer to one call. */
-  private static final class Answer implements StreamObserver<RaftResponse> {
+  private static final class CallObserver implements StreamObserver<RaftResponse> {
     final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
     @Override
@@ -130,7 +128,8 @@ public final class GrpcVoterTransport implements VoterTransport {
 
     @Override
     public void onCompleted() {
-      body.completeExceptionally(new ConnectException("it answered nothing"));
+      body.completeExceptionally(
+          new ConnectException("the peer closed the call without a response"));
     }
   }
 }

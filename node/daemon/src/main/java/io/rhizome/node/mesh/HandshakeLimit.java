@@ -6,29 +6,29 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Bounds how many connections are in their TLS handshake, all together and from one address: before
- * its end nothing is known of the other side. Any thread.
+ * Limits concurrent TLS handshakes, in total and per address, because their peers are not
+ * authenticated yet. Thread-safe.
  */
 final class HandshakeLimit {
   private static final int MAX = 512;
-  private static final int MAX_AN_ADDRESS = 128;
+  private static final int MAX_PER_ADDRESS = 128;
 
   private final Map<InetAddress, Integer> byAddress = new HashMap<>();
   private int all;
 
-  /** Begins a handshake if its address has room for one; the caller then has to {@link #end} it. */
+  /** Counts a handshake if the limits allow it. After true, the caller must call {@link #end}. */
   synchronized boolean begin(InetAddress from) {
-    int here = byAddress.getOrDefault(from, 0);
-    if (all == MAX || here == MAX_AN_ADDRESS) {
+    int count = byAddress.getOrDefault(from, 0);
+    if (all == MAX || count == MAX_PER_ADDRESS) {
       return false;
     }
     all++;
-    byAddress.put(from, here + 1);
+    byAddress.put(from, count + 1);
     return true;
   }
 
   synchronized void end(InetAddress from) {
     all--;
-    byAddress.computeIfPresent(from, (address, here) -> here == 1 ? null : here - 1);
+    byAddress.computeIfPresent(from, (address, count) -> count == 1 ? null : count - 1);
   }
 }

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Asks a mesh to let this node in. Blocks; used by one thread. */
+/** Requests this node's admission to a mesh. Blocks; not thread-safe. */
 public final class JoinClient {
   private static final int ROUNDS = 4;
   private static final long PAUSE_MILLIS = 500;
@@ -38,7 +38,6 @@ public final class JoinClient {
   private final MeshTls tls;
   private final JoinToken token;
 
-  /** A client that shows that token. */
   public JoinClient(Identity self, JoinToken token) {
     this.self = self;
     this.tls = new MeshTls(self, Admissions.NONE);
@@ -46,11 +45,11 @@ public final class JoinClient {
   }
 
   /**
-   * Asks the token's seeds in turn, a few times.
+   * Tries the token's seeds in order, for a few rounds.
    *
-   * @param labels those that policy depends on, of what the token allows
-   * @param progress told in words whom it asks, and who does not answer
-   * @throws IOException that says what each seed answered, or what the mesh has against it
+   * @param labels the policy-relevant labels, which the token must allow
+   * @param progress receives a line for each attempt and each failure
+   * @throws IOException with each seed's error, or the reason for a final rejection
    */
   public JoinResponse join(String name, Map<String, String> labels, Consumer<String> progress)
       throws IOException {
@@ -77,7 +76,7 @@ public final class JoinClient {
     throw new IOException("none of the token's seeds lets this node in: " + answers);
   }
 
-  /** Whether no other seed would answer otherwise. */
+  /** Returns whether every other seed would reject the request too. */
   private static boolean isFinal(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, INVALID_ARGUMENT ->

@@ -25,15 +25,17 @@ import java.security.PublicKey;
 import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
-/** The door of the mesh. Who asks is the TLS identity, nothing in a message. Does not block. */
+/**
+ * Admits new nodes and gives the mesh key to admitted ones. Callers are identified by TLS, never by
+ * message fields. Does not block.
+ */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
-  private final JoinHandler desk;
+  private final JoinHandler handler;
   private final PolicyAdmittedMembers admitted;
   private final PolicyStore store;
 
-  /** A door that leads to that desk. */
-  public JoinService(JoinHandler desk, PolicyAdmittedMembers admitted, PolicyStore store) {
-    this.desk = desk;
+  public JoinService(JoinHandler handler, PolicyAdmittedMembers admitted, PolicyStore store) {
+    this.handler = handler;
     this.admitted = admitted;
     this.store = store;
   }
@@ -42,7 +44,9 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   public void challenge(
       JoinChallengeRequest request, StreamObserver<JoinChallengeResponse> observer) {
     observer.onNext(
-        JoinChallengeResponse.newBuilder().setNonce(ByteString.copyFrom(desk.challenge())).build());
+        JoinChallengeResponse.newBuilder()
+            .setNonce(ByteString.copyFrom(handler.challenge()))
+            .build());
     observer.onCompleted();
   }
 
@@ -56,13 +60,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       return;
     }
     var unused =
-        desk.join(joiner, request)
+        handler
+            .join(joiner, request)
             .whenComplete(
                 (joined, failure) -> {
                   if (failure != null) {
                     observer.onError(status(failure));
                   } else {
-                    observer.onNext(welcome());
+                    observer.onNext(joinResponse());
                     observer.onCompleted();
                   }
                 });
@@ -73,14 +78,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
   }
 
-  /** The answer to a joiner, from policy itself: {@link #admitted} may follow a moment later. */
-  private JoinResponse welcome() {
-    JoinResponse.Builder welcome =
+  /** Builds the response from the policy store, because {@link #admitted} may lag behind. */
+  private JoinResponse joinResponse() {
+    JoinResponse.Builder joinResponse =
         JoinResponse.newBuilder()
             .setAdmissions(
                 ByteString.copyFrom(AdmissionFile.encode(Admissions.of(store.snapshot()))));
-    store.status().voters().forEach(id -> welcome.addVoters(ByteString.copyFrom(id.bytes())));
-    return welcome.build();
+    store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
+    return joinResponse.build();
   }
 
   @Override

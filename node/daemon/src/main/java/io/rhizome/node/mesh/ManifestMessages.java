@@ -7,11 +7,11 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 
-/** Between a signed manifest and its message. */
+/** Converts signed manifests to and from protobuf messages. */
 public final class ManifestMessages {
   private ManifestMessages() {}
 
-  /** As it travels. */
+  /** Encodes a manifest. */
   public static io.rhizome.v1.SignedManifest toMessage(SignedManifest manifest) {
     return io.rhizome.v1.SignedManifest.newBuilder()
         .setManifest(ByteString.copyFrom(manifest.canonicalJson()))
@@ -20,7 +20,7 @@ public final class ManifestMessages {
         .build();
   }
 
-  /** As it is used; checked for form, not for trust. */
+  /** Decodes a manifest. Validates its format but not its signature. */
   public static SignedManifest fromMessage(io.rhizome.v1.SignedManifest message)
       throws MalformedException {
     byte[] json = message.getManifest().toByteArray();

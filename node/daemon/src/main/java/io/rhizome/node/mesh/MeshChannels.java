@@ -23,10 +23,11 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to peers: at most one per peer and event loop, made when first used, dropped when the
- * peer leaves the membership or comes back under another address or incarnation, and made anew when
- * used while it cannot be made: gRPC would not try again for up to two minutes. Any thread; does
- * not block.
+ * Keeps at most one connection per peer and event loop. Thread-safe; does not block.
+ *
+ * <p>A connection opens on first use. It closes when the peer leaves, restarts or changes its
+ * address. A failing connection is replaced on use, because gRPC would back off for up to two
+ * minutes.
  */
 public final class MeshChannels implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
@@ -34,7 +35,7 @@ public final class MeshChannels implements AutoCloseable {
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
 
-  /** A connection that cannot be made is tried anew at most this often. */
+  /** The minimum age at which a failing connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final EventLoops loops;
@@ -61,7 +62,6 @@ public final class MeshChannels implements AutoCloseable {
     }
   }
 
-  /** Channels to the members of this membership. */
   public MeshChannels(
       EventLoops loops, MeshTls tls, Supplier<MembershipView> membership, int maxMessageBytes) {
     this.loops = loops;
@@ -70,7 +70,10 @@ public final class MeshChannels implements AutoCloseable {
     this.maxMessageBytes = maxMessageBytes;
   }
 
-  /** The channel to that peer on the calling event loop; null where it is no usable member. */
+  /**
+   * Returns the channel to a peer on the calling event loop; null if the node is not a usable
+   * member.
+   */
   public @Nullable ManagedChannel to(NodeId peer) {
     Key key = new Key(peer, loops.current());
     Connection connection = connections.get(key);
@@ -85,7 +88,7 @@ public final class MeshChannels implements AutoCloseable {
       return null;
     }
     Connection made = connections.computeIfAbsent(key, k -> connect(k, member));
-    // The membership may have moved on meanwhile, and its listener found nothing to drop.
+    // The membership listener may have run before the connection was registered.
     if (!made.leadsTo(membership.get().members().get(peer)) && connections.remove(key, made)) {
       made.channel().shutdown();
       return null;
@@ -108,7 +111,7 @@ public final class MeshChannels implements AutoCloseable {
     }
   }
 
-  /** What runs at a node that is gone is cut off, to be tried elsewhere; else it may still end. */
+  /** Aborts calls to a dead or restarted peer so that they are retried. Other calls may finish. */
   private static void drop(Connection connection, @Nullable Member member) {
     boolean gone =
         member == null

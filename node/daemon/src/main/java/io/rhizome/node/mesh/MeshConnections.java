@@ -16,17 +16,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The connections that peers opened to this node: those of a node that is revoked are closed, and
- * those of nodes that are not admitted, or have not proved who they are, are few and short. Any
- * thread.
+ * Tracks inbound mesh connections. Closes those of revoked nodes, and limits the number and
+ * lifetime of those that are unauthenticated or not admitted. Thread-safe.
  */
 final class MeshConnections {
-  private static final int MAX_STRANGERS = 64;
-  private static final long STRANGER_SECONDS = 30;
+  private static final int MAX_UNADMITTED = 64;
+  private static final long UNADMITTED_SECONDS = 30;
 
   private final AdmittedMembers admitted;
   private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
-  private final AtomicInteger strangers = new AtomicInteger();
+  private final AtomicInteger unadmitted = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
 
   private static final class Connection {
@@ -44,7 +43,7 @@ final class MeshConnections {
     this.admitted = admitted;
   }
 
-  /** Sees what this socket accepts; call before it listens. */
+  /** Tracks the connections that a server socket accepts. Call before binding it. */
   <C extends ServerChannel> C watched(C socket) {
     socket
         .pipeline()
@@ -88,7 +87,7 @@ final class MeshConnections {
     }
   }
 
-  /** The peer there has proved who it is. */
+  /** Records a connection's peer after the TLS handshake. */
   void identified(SocketAddress from, NodeId peer) {
     Connection connection = open.get(from);
     if (connection == null) {
@@ -101,16 +100,16 @@ final class MeshConnections {
       return;
     }
     Channel channel = connection.channel;
-    int count = strangers.incrementAndGet();
-    channel.closeFuture().addListener(closed -> strangers.decrementAndGet());
-    if (count > MAX_STRANGERS) {
+    int count = unadmitted.incrementAndGet();
+    channel.closeFuture().addListener(closed -> unadmitted.decrementAndGet());
+    if (count > MAX_UNADMITTED) {
       var unused = channel.close();
       return;
     }
     var unused =
         channel
             .eventLoop()
-            .schedule(() -> closeUnlessAdmitted(connection), STRANGER_SECONDS, TimeUnit.SECONDS);
+            .schedule(() -> closeUnlessAdmitted(connection), UNADMITTED_SECONDS, TimeUnit.SECONDS);
   }
 
   private void closeUnlessAdmitted(Connection connection) {
@@ -119,7 +118,7 @@ final class MeshConnections {
     }
   }
 
-  /** Closes the connections of nodes that were admitted, and are not any more. */
+  /** Closes the connections of nodes that are no longer admitted. */
   void closeRevoked() {
     open.values().stream()
         .filter(connection -> connection.known)

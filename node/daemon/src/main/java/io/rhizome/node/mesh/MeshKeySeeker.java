@@ -24,46 +24,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks whichever admitted nodes are at some addresses for the mesh key: a node that was away while
- * it changed hears no gossip, and so cannot know who is where. Any thread; does not block.
+ * Requests the mesh key from any admitted node at given addresses. A node that missed a key
+ * rotation cannot read gossip, so it does not know which node has which address. Thread-safe; does
+ * not block.
  */
 public final class MeshKeySeeker {
   private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
   private static final long CALL_SECONDS = 3;
   private static final int MAX_ADDRESSES = 16;
 
-  /** Marks a refusal as one for ever; its description says why. */
+  /** Marks a rejection as a revocation. The status description gives the reason. */
   private static final Metadata.Key<String> REVOKED =
       Metadata.Key.of("rhizome-revoked", Metadata.ASCII_STRING_MARSHALLER);
 
   private final EventLoops loops;
   private final SslContext tls;
-  private final BiConsumer<Long, Bytes> found;
+  private final BiConsumer<Long, Bytes> onKey;
   private final Consumer<String> revoked;
 
   /**
-   * A seeker.
+   * Creates the client.
    *
-   * @param found told each key that some node has, with the policy version that it is of
-   * @param revoked told what a node says that refuses this one because it was revoked
+   * @param onKey receives each returned key with its policy version
+   * @param revoked receives the reason if a peer rejects this node as revoked
    */
   public MeshKeySeeker(
-      EventLoops loops, MeshTls tls, BiConsumer<Long, Bytes> found, Consumer<String> revoked)
+      EventLoops loops, MeshTls tls, BiConsumer<Long, Bytes> onKey, Consumer<String> revoked)
       throws SSLException {
     this.loops = loops;
     this.tls = tls.clientOfAny();
-    this.found = found;
+    this.onKey = onKey;
     this.revoked = revoked;
   }
 
-  /** The answer to a node that was revoked. */
+  /** Builds the error for a revoked caller. */
   static StatusRuntimeException revoked(String why) {
     Metadata trailers = new Metadata();
     trailers.put(REVOKED, "true");
     return Status.PERMISSION_DENIED.withDescription(why).asRuntimeException(trailers);
   }
 
-  /** Asks at these addresses. */
+  /** Requests the key from at most {@value #MAX_ADDRESSES} of the addresses. */
   public void ask(Collection<Endpoint> addresses) {
     addresses.stream().limit(MAX_ADDRESSES).forEach(this::ask);
   }
@@ -84,7 +85,7 @@ public final class MeshKeySeeker {
             new StreamObserver<>() {
               @Override
               public void onNext(GetMeshKeyResponse answer) {
-                found.accept(answer.getVersion(), Bytes.of(answer.getKey().toByteArray()));
+                onKey.accept(answer.getVersion(), Bytes.of(answer.getKey().toByteArray()));
               }
 
               @Override

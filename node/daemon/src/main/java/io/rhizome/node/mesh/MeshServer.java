@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The mesh port, over mutual TLS only: what this node does for admitted peers, and the door by
- * which others are let in.
+ * The gRPC server of the mesh port, which requires mutual TLS. Offers the join service to any
+ * caller, and all other services to admitted peers.
  */
 public final class MeshServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
@@ -33,7 +33,7 @@ public final class MeshServer implements AutoCloseable {
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
   private static final long HANDSHAKE_SECONDS = 10;
 
-  /** The largest message of those who are not admitted yet. */
+  /** The message size limit for callers that are not admitted yet. */
   private static final int JOIN_BYTES = 16 << 10;
 
   private final Server server;
@@ -45,12 +45,13 @@ public final class MeshServer implements AutoCloseable {
   }
 
   /**
-   * Starts listening; {@link IOException} where that fails.
+   * Starts the server.
    *
-   * @param admitted who may call more than {@code join}
-   * @param services what else answers to admitted peers: policy, gossip
-   * @param join what anybody may call who has proved its key
-   * @param blocking where calls that read files run
+   * @param admitted the nodes that may call services other than {@code join}
+   * @param services further services for admitted peers, such as policy and gossip
+   * @param join open to any caller that completes the TLS handshake
+   * @param blocking runs the calls that block
+   * @throws IOException if the port cannot be bound
    */
   public static MeshServer start(
       InetSocketAddress address,
@@ -66,7 +67,7 @@ public final class MeshServer implements AutoCloseable {
       int maxMessageBytes)
       throws IOException {
     MeshConnections connections = new MeshConnections(admitted);
-    AdmittedPeerInterceptor only = new AdmittedPeerInterceptor(admitted);
+    AdmittedPeerInterceptor admittedOnly = new AdmittedPeerInterceptor(admitted);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .channelFactory(() -> connections.watched(loops.newServerChannel()))
@@ -84,18 +85,19 @@ public final class MeshServer implements AutoCloseable {
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .addService(
                 ServerInterceptors.intercept(
-                    new ForwardService(self, serving, loops, MAX_BUDGET_NANOS).definition(), only))
-            .addService(ServerInterceptors.intercept(new ModelService(models), only))
+                    new ForwardService(self, serving, loops, MAX_BUDGET_NANOS).definition(),
+                    admittedOnly))
+            .addService(ServerInterceptors.intercept(new ModelService(models), admittedOnly))
             .addService(ServerInterceptors.intercept(join, new CallingPeer()));
     new CallMemory(serving.inFlightBytes(), method -> largestMessage(method, maxMessageBytes))
         .countCallsOf(builder);
     for (BindableService service : services) {
-      builder.addService(ServerInterceptors.intercept(service, new CallingPeer(), only));
+      builder.addService(ServerInterceptors.intercept(service, new CallingPeer(), admittedOnly));
     }
     return new MeshServer(builder.build().start(), connections);
   }
 
-  /** Requests count as those of clients do; what keeps the mesh going always finds room. */
+  /** Forwarded requests and joins count against the memory budget. Control traffic is exempt. */
   private static int largestMessage(String method, int requestBytes) {
     if (method.equals(RawMessages.FORWARD_INFER.getFullMethodName())
         || method.equals(ForwardServiceGrpc.getStreamMethod().getFullMethodName())) {
@@ -106,17 +108,17 @@ public final class MeshServer implements AutoCloseable {
         : CallMemory.UNCOUNTED;
   }
 
-  /** Closes the connections of nodes that are not admitted any more. Any thread. */
+  /** Closes the connections of nodes that are not admitted any more. Thread-safe. */
   public void closeRevoked() {
     connections.closeRevoked();
   }
 
-  /** Stops accepting calls; those that run go on. */
+  /** Stops accepting calls. Running calls continue. */
   public void shutdown() {
     server.shutdown();
   }
 
-  /** Waits for the calls that run, until that moment on the {@link System#nanoTime()} scale. */
+  /** Waits for running calls until a deadline on the {@link System#nanoTime()} scale. */
   public void awaitEnd(long endNanos) throws InterruptedException {
     server.awaitTermination(Math.max(0, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
   }

@@ -23,10 +23,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Gives peers the manifests and the files' chunks that this node has. Blocks on the disk; runs off
- * the event loops.
- */
+/** Serves manifests and file chunks to peers. Blocks on disk, so it runs off the event loops. */
 final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(ModelService.class);
 
@@ -84,7 +81,7 @@ final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
         });
   }
 
-  /** What a peer asked for, read from disk. */
+  /** Reads a response from disk. */
   @FunctionalInterface
   private interface Reading<M> {
     M read() throws IOException;

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells why a call to a peer was not answered. To know whether the peer can have seen any of the
- * request, it watches whether the call got as far as a connection.
+ * Classifies the failure of a call to a peer. Tracks whether the call reached a connection, because
+ * only then can the peer have received the request.
  */
 class PeerFailures extends ClientStreamTracer.Factory {
   private static final Logger log = LoggerFactory.getLogger(PeerFailures.class);
@@ -29,7 +29,7 @@ class PeerFailures extends ClientStreamTracer.Factory {
     return new Tracer();
   }
 
-  /** Sees the headers of the request leave. */
+  /** Records that the request headers were sent. */
   class Tracer extends ClientStreamTracer {
     @Override
     public void outboundHeaders() {
@@ -39,21 +39,24 @@ class PeerFailures extends ClientStreamTracer.Factory {
 
   void tell(Status status, Metadata trailers, Failures result) {
     HopReport report = report(trailers);
-    String said = status.getDescription() == null ? "" : status.getDescription();
+    String description = status.getDescription() == null ? "" : status.getDescription();
     if (report != null) {
       ErrorCode code = ErrorCode.ofPeer(report.outcome(), status.getCode());
-      result.onFailure(new ServingError(code, said, report.retryNanos()), report);
-    } else if (InFlightBytes.isRefusal(said)) {
-      result.onFailure(new ServingError(ErrorCode.OVERLOADED, said), null);
+      result.onFailure(new ServingError(code, description, report.retryNanos()), report);
+    } else if (InFlightBytes.isRefusal(description)) {
+      result.onFailure(new ServingError(ErrorCode.OVERLOADED, description), null);
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-      // A transport on the way, here or at the peer, refuses the size: it would do so anywhere.
+      // A transport rejected the message size. Another node would do the same.
       result.onFailure(
-          new ServingError(ErrorCode.TOO_LARGE, said + "; raise request.maxBytes"), null);
+          new ServingError(ErrorCode.TOO_LARGE, description + "; raise request.maxBytes"), null);
     } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
       result.onFailure(
-          new ServingError(ErrorCode.UNAVAILABLE, "its release cannot do that: " + said), null);
+          new ServingError(
+              ErrorCode.UNAVAILABLE,
+              "the peer's release does not support this call: " + description),
+          null);
     } else {
-      // The peer never spoke: what the transport says is all there is.
+      // The peer sent no report, so only the transport's status is known.
       result.onBroken(describe(status), sent);
     }
   }

@@ -12,18 +12,17 @@ import java.net.SocketAddress;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
-/** Learns who the peer of each connection is, once, from its TLS session. */
+/** Reads the peer's id from the TLS session, once per connection. */
 final class PeerIdentity extends ServerTransportFilter {
   private static final Attributes.Key<NodeId> PEER = Attributes.Key.create("rhizome-peer");
 
   private final MeshConnections connections;
 
-  /** Tells these who is at the other end. */
   PeerIdentity(MeshConnections connections) {
     this.connections = connections;
   }
 
-  /** Who made this call. */
+  /** Returns the caller's node id. */
   static NodeId of(ServerCall<?, ?> call) {
     NodeId peer = call.getAttributes().get(PEER);
     if (peer == null) {
@@ -36,7 +35,9 @@ final class PeerIdentity extends ServerTransportFilter {
   public Attributes transportReady(Attributes transport) {
     SSLSession session = transport.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     if (session == null) {
-      throw Status.UNAUTHENTICATED.withDescription("the mesh port speaks TLS").asRuntimeException();
+      throw Status.UNAUTHENTICATED
+          .withDescription("the mesh port requires TLS")
+          .asRuntimeException();
     }
     try {
       NodeId peer = MeshTls.peer(session);

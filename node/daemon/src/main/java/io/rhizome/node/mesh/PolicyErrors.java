@@ -8,14 +8,14 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import java.io.IOException;
 
-/** {@link PolicyException}s as gRPC statuses, there and back. */
+/** Converts {@link PolicyException}s to and from gRPC statuses. */
 public final class PolicyErrors {
   private static final Metadata.Key<String> CODE =
       Metadata.Key.of("rhizome-policy-code", Metadata.ASCII_STRING_MARSHALLER);
 
   private PolicyErrors() {}
 
-  /** What to answer for that failure of a proposal. */
+  /** Returns the status for a failed proposal. */
   public static StatusRuntimeException toStatus(Throwable failure) {
     Throwable cause = PolicyException.cause(failure);
     if (!(cause instanceof PolicyException refused)) {
@@ -36,7 +36,7 @@ public final class PolicyErrors {
     return status.withDescription(refused.getMessage()).asRuntimeException(trailers);
   }
 
-  /** What a peer meant by that answer; an {@link IOException} where it did not answer. */
+  /** Decodes a peer's error. Returns an {@link IOException} if the peer was unavailable. */
   static Exception fromStatus(Throwable answer) {
     Status status = Status.fromThrowable(answer);
     Metadata trailers = Status.trailersFromThrowable(answer);

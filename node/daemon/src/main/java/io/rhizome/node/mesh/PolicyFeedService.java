@@ -16,7 +16,7 @@ import io.rhizome.v1.ProposeResponse;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Gives policy to nodes without a vote, and takes their proposals, while this node has a vote. */
+/** Streams policy to followers and accepts their proposals, while this node is a voter. */
 public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedServiceImplBase {
   private static final int MAX_FOLLOWERS = 4_096;
   private static final long REPEAT_MILLIS = 1_000;
@@ -27,10 +27,10 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
 
   /**
-   * A service over this node's policy.
+   * Creates the service.
    *
-   * @param epoch in which it votes
-   * @param thread where followers are told, every second, who votes; the caller's to stop
+   * @param epoch the epoch in which this node votes
+   * @param thread sends a heartbeat to the followers every second; the caller shuts it down
    */
   public PolicyFeedService(
       NodeId self, PolicyStore store, VotingEpoch epoch, ScheduledExecutorService thread) {
@@ -64,7 +64,9 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
             (ServerCallStreamObserver<FollowPolicyResponse>) observer);
     if (!streams.add(stream)) {
       observer.onError(
-          Status.UNAVAILABLE.withDescription("too many follow this node").asRuntimeException());
+          Status.UNAVAILABLE
+              .withDescription("this voter has too many followers")
+              .asRuntimeException());
       return;
     }
     stream.start(() -> streams.remove(stream));

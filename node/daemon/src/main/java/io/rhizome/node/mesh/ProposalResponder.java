@@ -10,14 +10,14 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 
-/** How a proposal is answered, from clients and from peers alike. */
+/** Submits a client's or peer's proposal and sends the gRPC response. */
 public final class ProposalResponder {
   private ProposalResponder() {}
 
-  /** What must hold before a proposal goes to the store. */
+  /** A precondition for submitting a proposal. */
   @FunctionalInterface
   public interface Check {
-    /** Passes it, or says why not. */
+    /** Throws if the proposal must be rejected. */
     void check(Proposal proposal) throws PolicyException;
   }
 

@@ -13,16 +13,18 @@ import io.rhizome.mesh.v1.RaftServiceGrpc;
 import java.util.List;
 import java.util.function.BiPredicate;
 
-/** What voters ask of this node. Who asks is the TLS identity, nothing in a message. */
+/**
+ * Receives Raft messages and voter invitations. Callers are identified by TLS, never by message
+ * fields.
+ */
 public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
   private final GrpcVoterTransport transport;
   private final BiPredicate<NodeId, List<NodeId>> invited;
 
   /**
-   * A service that hands calls to this transport's handler.
+   * Creates a service that passes calls to the transport's handler.
    *
-   * @param invited takes a vote beside these voters, at that node's word; false where that node may
-   *     not give one
+   * @param invited receives the inviter and the voters; returns false if that node may not invite
    */
   public RaftService(GrpcVoterTransport transport, BiPredicate<NodeId, List<NodeId>> invited) {
     this.transport = transport;
@@ -65,7 +67,7 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
     if (!invited.test(from, voters)) {
       observer.onError(
           Status.PERMISSION_DENIED
-              .withDescription("node " + from.shortName() + " has no vote, as far as is known here")
+              .withDescription("node " + from.shortName() + " is not a known voter")
               .asRuntimeException());
       return;
     }

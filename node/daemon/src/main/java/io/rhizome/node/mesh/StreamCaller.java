@@ -14,10 +14,10 @@ import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.serving.Forwarder.StreamResult;
 
 /**
- * The caller's side of a stream between two nodes.
+ * The caller's side of a stream between two nodes. Thread-safe.
  *
- * <p>The peer is told of chunks that the client can take once they are as many as it may still
- * send: so it never has to wait, and gets few messages. Any thread.
+ * <p>Flow control credit is sent once the unsent credit reaches the peer's remaining credit. That
+ * keeps the peer sending, with few messages.
  */
 final class StreamCaller extends ClientCall.Listener<StreamResponse> implements EngineCall {
   private final ClientCall<StreamRequest, StreamResponse> call;
@@ -27,8 +27,8 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
   /** The number of chunks that the peer may still send. */
   private int granted;
 
-  /** The number of chunks that the client can take and the peer does not know of. */
-  private int untold;
+  /** The number of chunks requested by the client but not yet granted to the peer. */
+  private int pendingCredit;
 
   private boolean ended;
 
@@ -55,27 +55,27 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
 
   @Override
   public synchronized void request(int chunks) {
-    untold += chunks;
-    tell();
+    pendingCredit += chunks;
+    grantCredit();
   }
 
-  private void tell() {
-    if (!ended && untold > 0 && untold >= granted) {
-      call.sendMessage(StreamRequest.newBuilder().setChunks(untold).build());
-      granted += untold;
-      untold = 0;
+  private void grantCredit() {
+    if (!ended && pendingCredit > 0 && pendingCredit >= granted) {
+      call.sendMessage(StreamRequest.newBuilder().setChunks(pendingCredit).build());
+      granted += pendingCredit;
+      pendingCredit = 0;
     }
   }
 
-  private synchronized boolean take() {
+  private synchronized boolean consumeCredit() {
     granted--;
-    tell();
+    grantCredit();
     return granted >= 0;
   }
 
   @Override
   public void cancel() {
-    cancel("given up");
+    cancel("cancelled by the caller");
   }
 
   private void cancel(String why) {
@@ -90,7 +90,7 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
     if (message.hasHead()) {
       HttpHead head = message.getHead();
       result.onHead(head.getStatus(), head.getHeadersMap());
-    } else if (take()) {
+    } else if (consumeCredit()) {
       result.onChunk(message.getChunk().toByteArray());
     } else {
       cancel("more chunks than asked for");

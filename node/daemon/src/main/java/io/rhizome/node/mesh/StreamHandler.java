@@ -13,7 +13,7 @@ import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.InFlightBytes;
 import org.jspecify.annotations.Nullable;
 
-/** Receives the requests that peers stream the answers of. */
+/** Receives forwarded requests whose responses are streamed. */
 final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResponse> {
   private final Body body;
 

@@ -5,13 +5,13 @@ import io.rhizome.node.policy.Epochs;
 import java.util.function.Supplier;
 
 /**
- * In which epoch this node votes, if it does.
+ * The epoch in which this node votes, if it is a voter.
  *
- * @param epochs what it knows of epochs
- * @param votesIn the label of the epoch that its voter is of
+ * @param epochs the epochs known to this node
+ * @param votesIn supplies the label of the local voter's epoch
  */
 public record VotingEpoch(Epochs epochs, Supplier<String> votesIn) {
-  /** Whether a newer one is known: its voter counts no more, though it may not have stopped yet. */
+  /** Returns whether a newer epoch is known. If so, the voter is obsolete even if it still runs. */
   boolean over() {
     return !votesIn.get().equals(epochs.label());
   }

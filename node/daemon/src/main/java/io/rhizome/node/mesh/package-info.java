@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Talk between nodes over the mesh port: gRPC on mutual TLS, where the caller is its key.
+ * Node-to-node gRPC on the mesh port. Mutual TLS identifies each caller by its key.
  *
- * <p>Start reading at {@link io.rhizome.node.mesh.MeshServer} for what is offered to peers and at
- * {@link io.rhizome.node.mesh.MeshChannels} for how peers are reached.
+ * <p>Start reading at {@link io.rhizome.node.mesh.MeshServer} for inbound calls and at {@link
+ * io.rhizome.node.mesh.MeshChannels} for outbound calls.
  */
 @NullMarked
 package io.rhizome.node.mesh;

@@ -12,20 +12,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
-/** Waits on the models thread for what others do, never without a bound. */
+/** Blocking waits with timeouts, for the models thread. */
 final class BoundedWait {
   private BoundedWait() {}
 
-  /**
-   * The stage's result; its own exception, unwrapped, as the cause of an {@link
-   * ExecutionException}.
-   */
+  /** Returns the stage's result. A failure becomes the cause of an {@link ExecutionException}. */
   static <T> T forResult(CompletionStage<T> stage, Duration limit, String what)
       throws ExecutionException, ModelException {
     return whileMoving(stage, limit, () -> 0, what);
   }
 
-  /** Like {@link #forResult}, but gives up only when {@code progress} stands still that long. */
+  /** Like {@link #forResult}, but times out only if {@code progress} stops changing. */
   static <T> T whileMoving(
       CompletionStage<T> stage, Duration stall, LongSupplier progress, String what)
       throws ExecutionException, ModelException {
@@ -39,7 +36,7 @@ final class BoundedWait {
         if (now == seen) {
           future.cancel(true);
           throw new ModelException(
-              Code.UNAVAILABLE, what + ": nothing for " + stall.toMillis() + " ms", e);
+              Code.UNAVAILABLE, what + ": no progress for " + stall.toMillis() + " ms", e);
         }
         seen = now;
       } catch (CancellationException e) {
@@ -52,7 +49,7 @@ final class BoundedWait {
     }
   }
 
-  /** Waits that long; {@code UNAVAILABLE} where the node is stopping. */
+  /** Sleeps. Throws {@code UNAVAILABLE} if the node is stopping. */
   static void sleep(Duration time, String what) throws ModelException {
     try {
       TimeUnit.NANOSECONDS.sleep(time.toNanos());
@@ -62,7 +59,7 @@ final class BoundedWait {
     }
   }
 
-  /** What made the stage fail. */
+  /** Returns the cause of a stage's failure. */
   static Throwable cause(ExecutionException e) {
     return Objects.requireNonNullElse(e.getCause(), e);
   }

@@ -6,7 +6,10 @@ import com.fasterxml.jackson.core.io.CharacterEscapes;
 import com.fasterxml.jackson.core.io.SerializedString;
 import org.jspecify.annotations.Nullable;
 
-/** RFC 8785 section 3.2.2.2: control characters without a short form as four lower-case digits. */
+/**
+ * Escapes control characters that lack a short form as four lower-case hex digits (RFC 8785,
+ * section 3.2.2.2).
+ */
 final class CanonicalEscapes extends CharacterEscapes {
   private static final long serialVersionUID = 1L;
   private static final int FIRST_PRINTABLE = 0x20;
@@ -24,7 +27,7 @@ final class CanonicalEscapes extends CharacterEscapes {
 
   @Override
   public @Nullable SerializableString getEscapeSequence(int character) {
-    // Asked for every character beyond ASCII too; those are written as they are.
+    // Jackson also calls this for non-ASCII characters, which stay unescaped.
     return character >= FIRST_PRINTABLE
         ? null
         : new SerializedString("\\u%04x".formatted(character));

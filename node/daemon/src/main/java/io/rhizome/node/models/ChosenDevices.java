@@ -18,7 +18,7 @@ import java.util.TreeMap;
 
 /**
  * The devices that users chose for served models, in the file {@code devices.json}: an object with
- * a device for each manifest id. Earlier releases ignore the file. One thread.
+ * a device for each manifest id. Earlier releases ignore the file. Not thread-safe.
  */
 final class ChosenDevices {
   private static final JsonMapper JSON = new JsonMapper();
@@ -29,7 +29,7 @@ final class ChosenDevices {
   private final Path file;
   private final SortedMap<Digest, DeviceChoice> choices = new TreeMap<>();
 
-  /** Reads the file; one that cannot be understood is set aside as {@link LoadedSet} does. */
+  /** Reads the file. An unparsable file is renamed, as in {@link LoadedSet}. */
   ChosenDevices(Path file) throws IOException {
     this.file = file;
     if (!Files.exists(file)) {

@@ -30,9 +30,9 @@ public final class ConversionAdvice {
   private ConversionAdvice() {}
 
   /**
-   * Advice on a file that is no archive.
+   * Returns advice for a file that is not an archive.
    *
-   * @param head its first bytes, some thousand where it has them
+   * @param head the first few thousand bytes, or the whole file if it is shorter
    */
   static String of(String name, byte[] head, long fileBytes) {
     String text = new String(head, StandardCharsets.ISO_8859_1);
@@ -73,10 +73,10 @@ public final class ConversionAdvice {
   }
 
   /**
-   * Advice on a folder in which there is no ONNX file.
+   * Returns advice for a folder without an ONNX file.
    *
-   * @param names the names of its files
-   * @param task the task of its model as Optimum names it, which only finds it on the hub
+   * @param names the names of the folder's files
+   * @param task the model's Optimum task, which Optimum detects only for models on the hub
    */
   public static String ofFolder(String folder, List<String> names, String task) {
     if (names.contains("saved_model.pb")) {

@@ -7,31 +7,28 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Chooses the idle models that make room for another: those that are worth least for the memory
- * that they take. Pure functions.
- */
+/** Selects the idle models to evict, lowest value per byte first. Pure functions. */
 final class Eviction {
   private Eviction() {}
 
   /**
-   * A loaded model that no request uses now.
+   * A loaded model without active requests.
    *
-   * @param bytes memory that it takes
-   * @param loadNanos how long it takes to load it again
-   * @param expectedRequests how many requests are expected for it, on one scale for all models
-   * @param lastUseNanos when a request last used it
+   * @param bytes the model's memory use
+   * @param loadNanos the time needed to reload it
+   * @param expectedRequests the expected demand, on the same scale for all models
+   * @param lastUseNanos the time of the last request
    */
   record Idle(Digest id, long bytes, long loadNanos, double expectedRequests, long lastUseNanos) {
-    /** The time that its memory saves: requests that need not wait for a load, for each byte. */
+    /** The expected load time saved per byte by keeping the model loaded. */
     private double worth() {
       return expectedRequests * Math.max(1, loadNanos) / Math.max(1, bytes);
     }
   }
 
   /**
-   * The models to evict so that {@code freeBytes} becomes at least {@code neededBytes}, as few as
-   * will do; empty where even all of them are not enough.
+   * Returns a minimal set of models whose eviction raises {@code freeBytes} to {@code neededBytes},
+   * or empty if evicting all is not enough.
    *
    * @param nowNanos on the scale of {@link Idle#lastUseNanos}
    */
@@ -44,23 +41,23 @@ final class Eviction {
                 Comparator.comparingLong((Idle m) -> nowNanos - m.lastUseNanos()).reversed())
             .thenComparing(Idle::id));
     long missing = neededBytes - freeBytes;
-    List<Idle> leaving = new ArrayList<>();
+    List<Idle> victims = new ArrayList<>();
     for (Idle next : leastWorthFirst) {
       if (missing <= 0) {
         break;
       }
-      leaving.add(next);
+      victims.add(next);
       missing -= next.bytes();
     }
     if (missing > 0) {
       return Optional.empty();
     }
-    // A large one may have made those before it unnecessary.
-    for (int i = leaving.size() - 1; i >= 0; i--) {
-      if (missing + leaving.get(i).bytes() <= 0) {
-        missing += leaving.remove(i).bytes();
+    // Evicting a large model may make earlier choices unnecessary.
+    for (int i = victims.size() - 1; i >= 0; i--) {
+      if (missing + victims.get(i).bytes() <= 0) {
+        missing += victims.remove(i).bytes();
       }
     }
-    return Optional.of(leaving.stream().map(Idle::id).toList());
+    return Optional.of(victims.stream().map(Idle::id).toList());
   }
 }

@@ -6,7 +6,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.util.function.Consumer;
 
-/** Counts one model's bytes as they come, and tells whoever asked for it. One thread. */
+/** Tracks a model's download and reports the progress to a listener. Not thread-safe. */
 final class FetchProgress {
   private final SignedManifest manifest;
   private final long total;
@@ -24,32 +24,32 @@ final class FetchProgress {
     this.transfers = transfers;
   }
 
-  /** Of the next file, that much is here already. */
+  /** Starts the next file, of which {@code bytesHere} are already on disk. */
   void begin(long bytesHere) {
     file = bytesHere;
-    tell(0);
+    reportProgress(0);
   }
 
-  /** A chunk of it came; so many peers are sending still. */
+  /** Records a received chunk and the number of peers that are still sending. */
   void arrived(int bytes, int peers) {
     file += bytes;
     fetched += bytes;
     transfers.addFetched(bytes);
-    tell(peers);
+    reportProgress(peers);
   }
 
-  /** It is whole. */
+  /** Records a completed file. */
   void end(Manifest.File whole) {
     files += whole.bytes();
     file = 0;
   }
 
-  /** What came from peers, of all files. */
+  /** The bytes received from peers, over all files. */
   long fetched() {
     return fetched;
   }
 
-  private void tell(int peers) {
+  private void reportProgress(int peers) {
     listener.accept(
         new LoadProgress(
             Stage.FETCHING,

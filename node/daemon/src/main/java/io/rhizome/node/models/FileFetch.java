@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives one {@link Download}: asks peers, writes what they send, tells the download. Chunks are
- * digested and written on the threads that bring them, several at once; everything else happens on
- * the models thread, which {@link #run} blocks.
+ * Drives one {@link Download}: requests chunks, writes them and reports the results. Chunks are
+ * hashed and written concurrently on the receiving threads. Everything else runs on the models
+ * thread, which {@link #run} blocks.
  */
 final class FileFetch {
   private static final Logger LOG = LoggerFactory.getLogger(FileFetch.class);
@@ -49,8 +49,8 @@ final class FileFetch {
   private final BooleanSupplier requestsWait;
   private final FetchProgress progress;
   private final Executor settling;
-  private final BitSet here;
-  // As many as there are asks, which the download bounds.
+  private final BitSet present;
+  // Bounded by the download's limit on outstanding requests.
   private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
   private final SortedMap<Long, CompletableFuture<?>> calls = new TreeMap<>();
   private final SortedSet<NodeId> senders = new TreeSet<>();
@@ -64,23 +64,23 @@ final class FileFetch {
 
   private record Arrived(DownloadStep.Ask ask, boolean requestsWait) implements Answer {}
 
-  private record Wrong(DownloadStep.Ask ask) implements Answer {}
+  private record Corrupt(DownloadStep.Ask ask) implements Answer {}
 
   private record Refused(DownloadStep.Ask ask, Throwable why) implements Answer {}
 
-  private record Unwritten(DownloadStep.Ask ask, IOException why) implements Answer {}
+  private record WriteFailed(DownloadStep.Ask ask, IOException why) implements Answer {}
 
   /**
-   * A fetch of what is missing.
+   * Creates a fetch of the missing chunks.
    *
-   * @param here the chunks that are here already; this object's from now on
-   * @param settling where what has come is digested and forced to disk while more comes
+   * @param present the chunks already on disk; this object takes ownership
+   * @param settling hashes and syncs received data while the download continues
    */
   FileFetch(
       Manifest.File file,
       PartialFile partial,
       ChunkIndex index,
-      BitSet here,
+      BitSet present,
       Download download,
       ModelSource source,
       Supplier<? extends Collection<NodeId>> holders,
@@ -95,16 +95,16 @@ final class FileFetch {
     this.holders = holders;
     this.requestsWait = requestsWait;
     this.progress = progress;
-    this.here = here;
+    this.present = present;
     this.settling = settling;
   }
 
   /**
-   * Gets all chunks that are missing.
+   * Fetches all missing chunks.
    *
-   * @return who sent any
-   * @throws ModelException {@code UNAVAILABLE} where no peer is left that may be asked
-   * @throws IOException where this node cannot write them
+   * @return the peers that sent at least one chunk
+   * @throws ModelException {@code UNAVAILABLE} if no usable peer is left
+   * @throws IOException if a chunk cannot be written
    */
   SortedSet<NodeId> run() throws ModelException, IOException {
     try {
@@ -113,12 +113,12 @@ final class FileFetch {
         long now = System.nanoTime();
         download.requestsWait(requestsWait.getAsBoolean());
         if (now - peersAt >= 0) {
-          act(download.onPeers(now, holders.get()));
+          executeSteps(download.onPeers(now, holders.get()));
           peersAt = now + PEERS_NANOS;
         } else {
           long wait = Math.min(download.nextDeadlineNanos() - now, peersAt - now);
           Answer answer = answers.poll(wait, TimeUnit.NANOSECONDS);
-          act(answer == null ? download.onTick(System.nanoTime()) : told(answer));
+          executeSteps(answer == null ? download.onTick(System.nanoTime()) : handleAnswer(answer));
         }
       }
     } catch (InterruptedException e) {
@@ -135,9 +135,9 @@ final class FileFetch {
     return senders;
   }
 
-  /** Hands over what has come from the beginning on without a gap, if that is worth it. */
+  /** Hashes and syncs the file's contiguous prefix in the background, once it has grown enough. */
   private void settle() throws IOException {
-    int gap = here.nextClearBit(0);
+    int gap = present.nextClearBit(0);
     long end = gap < index.chunks().size() ? index.chunks().get(gap).offset() : file.bytes();
     if (end - settledTo < SETTLE_BYTES || !settled.isDone()) {
       return;
@@ -167,7 +167,7 @@ final class FileFetch {
     }
   }
 
-  private void act(List<DownloadStep> steps) {
+  private void executeSteps(List<DownloadStep> steps) {
     for (DownloadStep step : steps) {
       if (step instanceof DownloadStep.Ask ask) {
         ask(ask);
@@ -198,13 +198,13 @@ final class FileFetch {
     try {
       return partial.write(chunk, fetched.bytes())
           ? new Arrived(ask, fetched.requestsWait())
-          : new Wrong(ask);
+          : new Corrupt(ask);
     } catch (IOException e) {
-      return new Unwritten(ask, e);
+      return new WriteFailed(ask, e);
     }
   }
 
-  private List<DownloadStep> told(Answer answer) throws IOException {
+  private List<DownloadStep> handleAnswer(Answer answer) throws IOException {
     DownloadStep.Ask ask = answer.ask();
     if (calls.remove(ask.number()) == null) {
       return List.of();
@@ -213,13 +213,13 @@ final class FileFetch {
     long now = System.nanoTime();
     if (answer instanceof Arrived arrived) {
       senders.add(ask.peer());
-      here.set(ask.chunk());
+      present.set(ask.chunk());
       List<DownloadStep> steps = download.onChunk(now, ask, arrived.requestsWait());
       progress.arrived(chunk.length(), download.peersAsked());
       settle();
       return steps;
     }
-    if (answer instanceof Unwritten unwritten) {
+    if (answer instanceof WriteFailed unwritten) {
       throw unwritten.why();
     }
     if (answer instanceof Refused refused) {
@@ -227,13 +227,13 @@ final class FileFetch {
       warn(ask, chunk, why);
       return download.onFailure(now, ask, why);
     }
-    warn(ask, chunk, "sent other bytes; it is asked no more");
+    warn(ask, chunk, "digest mismatch; excluding the node");
     return download.onWrongBytes(now, ask);
   }
 
   private void warn(DownloadStep.Ask ask, Chunk chunk, String what) {
     LOG.warn(
-        "chunk at {} of file '{}' ({}) not got from node {}: {}",
+        "chunk at {} of file '{}' ({}) could not be fetched from node {}: {}",
         chunk.offset(),
         file.name(),
         file.digest().shortName(),

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps stored files what their digests say: reads them through, and gets from peers what is not.
- * Blocks; the models thread only.
+ * Verifies stored files against their digests and refetches damaged ones from peers. Blocks; runs
+ * only on the models thread.
  */
 final class FileRepair {
   private static final Logger LOG = LoggerFactory.getLogger(FileRepair.class);

@@ -5,22 +5,20 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 
 /**
- * What became of one file that was read through.
+ * The result of verifying one file.
  *
- * @param manifest the model it belongs to
- * @param file the file
- * @param state how it is now
- * @param reason why it is still damaged; empty otherwise
+ * @param manifest the model that contains the file
+ * @param reason the reason why the repair failed; empty otherwise
  */
 public record FileVerification(
     SignedManifest manifest, Manifest.File file, State state, String reason) {
-  /** How a file is after it was read through. */
+  /** The state of a file after verification. */
   public enum State {
-    /** Its digest is right. */
+    /** The digest matches. */
     SOUND,
-    /** It was damaged, and was fetched anew from peers. */
+    /** The file was damaged and has been refetched from peers. */
     REPAIRED,
-    /** It is damaged, and no peer gave it. */
+    /** The file is damaged and no peer supplied it. */
     DAMAGED
   }
 }

@@ -25,9 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node holds and what of it is loaded, on disk, in memory and as the mesh is told.
- * Changes on the models thread only; {@link #ready}, {@link #resident}, {@link #get} and {@link
- * #all} from any thread.
+ * Tracks, persists and advertises this node's stored and loaded models. Only the models thread
+ * changes it. {@link #ready}, {@link #resident}, {@link #get} and {@link #all} are thread-safe.
  */
 final class Inventory {
   private static final Logger LOG = LoggerFactory.getLogger(Inventory.class);
@@ -69,7 +68,7 @@ final class Inventory {
     return ready.find(name, version).filter(model -> !use(model.id()).isClosed());
   }
 
-  /** The requests of a version that is kept here; any thread. */
+  /** Returns the usage tracker of a stored version. Thread-safe. */
   ModelUse use(Digest id) {
     return uses.computeIfAbsent(id, first -> new ModelUse());
   }
@@ -117,7 +116,10 @@ final class Inventory {
     return served.loaded();
   }
 
-  /** {@code FULL} if this manifest is new and there is no room, or a file of it is too large. */
+  /**
+   * Throws {@code FULL} if a file is too large, or a new model exceeds the model limit or disk
+   * space.
+   */
   void requireRoom(SignedManifest manifest) throws ModelException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (file.bytes() > config.maxFileBytes()) {
@@ -146,7 +148,7 @@ final class Inventory {
     }
   }
 
-  /** Keeps a model whose files are all in the store. */
+  /** Stores the manifest of a model whose files are all in the store. */
   void keep(SignedManifest manifest) throws IOException {
     store.put(manifest);
     catalogue.add(manifest);
@@ -163,8 +165,8 @@ final class Inventory {
   }
 
   /**
-   * Counts a kept model as loaded, from now on and after a restart. It is served even where writing
-   * that down fails; calling this again tries that again.
+   * Marks a stored model as loaded and persists that. If the write fails, the model is still
+   * served, and calling again retries the write.
    */
   void serve(SignedManifest manifest) throws IOException {
     loaded.put(manifest.id(), manifest);
@@ -176,7 +178,7 @@ final class Inventory {
     }
   }
 
-  /** The device for a model: as a user chose, else as configured. */
+  /** Returns the device that a user chose for the model, or the configured default. */
   DeviceChoice device(SignedManifest manifest) {
     return served.device(manifest.id()).orElse(config.device());
   }
@@ -186,18 +188,18 @@ final class Inventory {
     served.choose(manifest.id(), device);
   }
 
-  /** Counts a loaded model as evicted: it is served, and loaded again for the next request. */
+  /** Marks a model as evicted: it stays served, and the next request reloads it. */
   void evict(SignedManifest manifest) {
     loaded.remove(manifest.id());
     try {
       served.evict(manifest.id());
     } catch (IOException e) {
-      LOG.warn("{} is evicted, which could not be written down: {}", manifest, e.getMessage());
+      LOG.warn("{} is evicted, but that state could not be saved: {}", manifest, e.getMessage());
     }
     publish();
   }
 
-  /** Serves a model no more, loaded or evicted; false if it was not served. */
+  /** Stops serving a loaded or evicted model. Returns false if it was not served. */
   boolean retire(SignedManifest manifest) throws IOException {
     boolean was = isServed(manifest);
     loaded.remove(manifest.id());
@@ -209,12 +211,12 @@ final class Inventory {
     return was;
   }
 
-  /** Writes down what may wait for some seconds. */
+  /** Flushes delayed writes. */
   void save() throws IOException {
     served.save();
   }
 
-  /** Makes the current state visible and, where it changed, advertises it. */
+  /** Publishes the current state to readers, and advertises it if it changed. */
   void publish() {
     List<Residency> now = new ArrayList<>();
     List<Digest> evicted = served.evicted();

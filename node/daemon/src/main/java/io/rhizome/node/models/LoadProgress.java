@@ -4,15 +4,14 @@ package io.rhizome.node.models;
 import io.rhizome.store.Digest;
 
 /**
- * How far the loading of a model is.
+ * The progress of a model load.
  *
- * @param stage what is being done
- * @param bytesDone bytes of its files that are here
- * @param bytesTotal bytes of all its files
- * @param bytesFetched while fetching, bytes of them that came from peers since this load began
- * @param peers how many peers are sending
+ * @param bytesDone the bytes of the model's files that are on disk
+ * @param bytesTotal the size of all its files
+ * @param bytesFetched while fetching, the bytes received from peers during this load
+ * @param peers the number of peers that are sending
  * @param manifest the manifest's digest
- * @param version its version counter
+ * @param version the version counter
  */
 public record LoadProgress(
     Stage stage,
@@ -22,13 +21,13 @@ public record LoadProgress(
     int peers,
     Digest manifest,
     long version) {
-  /** The stages, in their order; a model that is here already skips the first. */
+  /** The stages in order. A stored model skips the first. */
   public enum Stage {
-    /** Its files are coming from peers. */
+    /** The files are downloaded from peers. */
     FETCHING,
-    /** Its files are read from end to end and their digests compared. */
+    /** The files are checked against their digests. */
     VERIFYING,
-    /** The engine loads and warms it. */
+    /** The engine loads and warms up the model. */
     LOADING,
     /** Requests are served. */
     READY

@@ -17,18 +17,18 @@ import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A list of models in a file of its own. One thread. */
+/** A set of manifest ids, persisted in a JSON file. Not thread-safe. */
 final class LoadedSet {
   private static final Logger LOG = LoggerFactory.getLogger(LoadedSet.class);
   private static final JsonMapper JSON = new JsonMapper();
 
-  /** A plain list. A later format is an object that says {@code "format":2}. */
+  /** Format 1 is a plain list. A later format is an object with {@code "format":2}. */
   private static final int FORMAT = 1;
 
   private final Path file;
   private SortedSet<Digest> ids;
 
-  /** Reads the file; one that cannot be understood is reported, set aside, and counts as empty. */
+  /** Reads the file. An unparsable file is logged, renamed and treated as empty. */
   LoadedSet(Path file) throws IOException {
     this.file = file;
     this.ids = read(file);
@@ -66,7 +66,7 @@ final class LoadedSet {
     }
   }
 
-  /** Renames a file that cannot be understood, and reports that. */
+  /** Renames an unparsable file and logs a warning. */
   static void setAside(Path file, String consequence, Exception why) throws IOException {
     Path aside = file.resolveSibling(file.getFileName() + ".unread");
     Files.move(file, aside, StandardCopyOption.REPLACE_EXISTING);

@@ -31,8 +31,9 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Manifests as canonical JSON (RFC 8785: keys sorted, no white space, one form for each value), so
- * that a manifest has one digest whoever writes it. Numbers are integers of at most 2^53 - 1.
+ * Encodes manifests as canonical JSON (RFC 8785: keys sorted, no white space, one form for each
+ * value), so that a manifest has one digest whoever writes it. Numbers are integers of at most 2^53
+ * - 1.
  *
  * <pre>
  * {"engine":"pytorch","files":[{"bytes":N,"name":"model.pt","sha256":"..."}],
@@ -45,16 +46,16 @@ import java.util.function.Function;
  * <p>{@code postprocess}, {@code preprocess} and {@code task} are left out where there are none.
  *
  * <p>A manifest with a task has {@code "format":2}, all others are of format 1, which is not
- * written down: so earlier releases say what they lack. A release that adds a field writes the next
- * format into the manifests that have it.
+ * written. Earlier releases can thus report that they are too old. A release that adds a field
+ * writes the next format into the manifests that have it.
  *
- * <p>Pure; any thread.
+ * <p>Stateless and thread-safe.
  */
 public final class ManifestJson {
-  /** Largest manifest, encoded. */
+  /** The maximum size of an encoded manifest. */
   public static final int MAX_BYTES = 256 * 1024;
 
-  /** Beyond it, not every integer is a JSON number of its own (RFC 7493). */
+  /** The largest integer that JSON represents exactly (RFC 7493). */
   static final long MAX_INTEGER = (1L << 53) - 1;
 
   private static final int FORMAT = 2;
@@ -82,7 +83,9 @@ public final class ManifestJson {
 
   private ManifestJson() {}
 
-  /** The canonical JSON; {@link IllegalArgumentException} for what JSON cannot say. */
+  /**
+   * Returns the canonical JSON. Throws {@link IllegalArgumentException} for unrepresentable values.
+   */
   public static byte[] encode(Manifest manifest) {
     StringWriter text = new StringWriter();
     try (JsonGenerator json = WRITER.createGenerator(text)) {
@@ -131,8 +134,8 @@ public final class ManifestJson {
   }
 
   /**
-   * Reads canonical JSON and nothing else; {@link IllegalArgumentException} names the field and
-   * what it should be.
+   * Parses canonical JSON. For other input, throws an {@link IllegalArgumentException} that names
+   * the field and the expected form.
    */
   public static Manifest parse(byte[] canonicalJson) {
     requireSize(canonicalJson);

@@ -26,9 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a model declares, on every node: from this node's own models, else from a node that holds
- * it. A manifest never changes, so those of peers are kept, the latest {@value #MAX_KEPT}. Any
- * thread; does not block.
+ * Finds the manifest of any model in the mesh, locally or at a holder. Manifests are immutable, so
+ * the {@value #MAX_KEPT} most recently used ones from peers are cached. Thread-safe; does not
+ * block.
  */
 public final class ManifestResolver {
   private static final int MAX_KEPT = 256;
@@ -38,7 +38,7 @@ public final class ManifestResolver {
   private final Signers signers;
   private final Supplier<MembershipView> membership;
   private final long timeoutNanos;
-  private final Map<Digest, Manifest> kept =
+  private final Map<Digest, Manifest> cache =
       Collections.synchronizedMap(
           new LinkedHashMap<>(16, 0.75f, true) {
             private static final long serialVersionUID = 1L;
@@ -50,9 +50,9 @@ public final class ManifestResolver {
           });
 
   /**
-   * Manifests of these models and of those that the membership advertises.
+   * Creates the resolver.
    *
-   * @param timeoutNanos how long one holder may take to answer
+   * @param timeoutNanos the timeout for each holder
    */
   public ManifestResolver(
       ReadyModels models,
@@ -68,11 +68,11 @@ public final class ManifestResolver {
   }
 
   /**
-   * The manifest of a model that is served somewhere or, where it is served nowhere, is stored
-   * somewhere: a request may have it loaded. Fails with a {@link ModelException}: {@code
-   * NOT_FOUND}, or {@code UNAVAILABLE} when no holder gave it.
+   * Finds the manifest of a served model, or else of a stored one, which a request may load on
+   * demand. Fails with a {@link ModelException}: {@code NOT_FOUND}, or {@code UNAVAILABLE} if no
+   * holder returns it.
    *
-   * @param version its counter, 0 for the newest
+   * @param version the version counter; 0 for the newest
    */
   public CompletableFuture<Manifest> find(String name, long version) {
     NavigableMap<ModelVersion, List<NodeId>> served = held(name, version, true);
@@ -91,12 +91,12 @@ public final class ManifestResolver {
     }
     Digest id = held.lastKey().manifest();
     Manifest known =
-        models.manifest(id).map(SignedManifest::manifest).orElseGet(() -> kept.get(id));
+        models.manifest(id).map(SignedManifest::manifest).orElseGet(() -> cache.get(id));
     if (known != null) {
       return CompletableFuture.completedFuture(known);
     }
     Wanted wanted = new Wanted(name, held.lastKey());
-    return ask(held.lastEntry().getValue().iterator(), wanted, "nobody was asked");
+    return ask(held.lastEntry().getValue().iterator(), wanted, "no peer holds it");
   }
 
   private record Wanted(String name, ModelVersion version) {
@@ -108,10 +108,10 @@ public final class ManifestResolver {
   }
 
   private CompletableFuture<Manifest> ask(
-      Iterator<NodeId> holders, Wanted wanted, String lastWords) {
+      Iterator<NodeId> holders, Wanted wanted, String lastError) {
     if (!holders.hasNext()) {
       return CompletableFuture.failedFuture(
-          new ModelException(Code.UNAVAILABLE, "no holder gave the manifest: " + lastWords));
+          new ModelException(Code.UNAVAILABLE, "no holder gave the manifest: " + lastError));
     }
     NodeId holder = holders.next();
     return source
@@ -122,19 +122,19 @@ public final class ManifestResolver {
         .exceptionally(error -> Optional.empty())
         .thenCompose(
             answer -> {
-              if (answer.isEmpty() || !isRight(answer.get(), wanted)) {
+              if (answer.isEmpty() || !isValid(answer.get(), wanted)) {
                 return ask(holders, wanted, holder.shortName() + " did not give it");
               }
-              kept.put(answer.get().id(), answer.get().manifest());
+              cache.put(answer.get().id(), answer.get().manifest());
               return CompletableFuture.completedFuture(answer.get().manifest());
             });
   }
 
-  private boolean isRight(SignedManifest manifest, Wanted wanted) {
+  private boolean isValid(SignedManifest manifest, Wanted wanted) {
     return wanted.is(manifest) && manifest.trustedBy(signers);
   }
 
-  /** The versions that nodes serve, or that they store only, with the peers that do. */
+  /** Returns either the served or the merely stored versions, each with the peers that hold it. */
   private NavigableMap<ModelVersion, List<NodeId>> held(String name, long version, boolean served) {
     NavigableMap<ModelVersion, List<NodeId>> found = new TreeMap<>();
     add(found, null, models.resident(), name, version, served);

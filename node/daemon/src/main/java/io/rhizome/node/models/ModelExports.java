@@ -27,7 +27,7 @@ public final class ModelExports {
 
   private final FileModelStore store;
   private final Inventory inventory;
-  private final FileRepair upkeep;
+  private final FileRepair repair;
   private final ModelOperationQueue operations;
   private final TransferCounters transfers;
   private final Signers signers;
@@ -37,14 +37,14 @@ public final class ModelExports {
   ModelExports(
       FileModelStore store,
       Inventory inventory,
-      FileRepair upkeep,
+      FileRepair repair,
       ModelOperationQueue operations,
       TransferCounters transfers,
       Signers signers,
       BooleanSupplier requestsWait) {
     this.store = store;
     this.inventory = inventory;
-    this.upkeep = upkeep;
+    this.repair = repair;
     this.operations = operations;
     this.transfers = transfers;
     this.signers = signers;
@@ -57,9 +57,9 @@ public final class ModelExports {
   }
 
   /**
-   * How a file of a stored, trusted model is cut; for peers. Blocks on disk.
+   * Returns a file's chunk index. Blocks on disk.
    *
-   * @throws NoSuchFileException when no such model has it
+   * @throws NoSuchFileException if no exported model contains the file
    */
   public ChunkIndex index(Digest file) throws IOException {
     requireOffered(file);
@@ -67,11 +67,10 @@ public final class ModelExports {
   }
 
   /**
-   * A chunk of a file of a stored, trusted model, its digest just compared; for peers. Blocks on
-   * disk.
+   * Reads a chunk and verifies its digest. Blocks on disk.
    *
-   * @throws NoSuchFileException when no such model has it
-   * @throws DamagedFileException when other bytes are there
+   * @throws NoSuchFileException if no exported model contains the file
+   * @throws DamagedFileException if the digest does not match
    */
   public ByteBuffer chunk(Digest file, Chunk chunk) throws IOException {
     requireOffered(file);
@@ -80,21 +79,24 @@ public final class ModelExports {
       transfers.addServed(bytes.remaining());
       return bytes;
     } catch (DamagedFileException e) {
-      // Either the peer asks for what never was there, or this disk lost what was.
+      // Either the peer requested a chunk that is not in the index, or the file is damaged.
       if (store.index(file).chunks().contains(chunk) && repairing.add(file)) {
-        LOG.warn("{}: it is read through, and repaired from peers if need be", e.getMessage());
+        LOG.warn(
+            "{}: verifying the file, and repairing it from peers if necessary", e.getMessage());
         var unused =
             operations
                 .submit(
                     "repair of file " + file.shortName(),
-                    () -> upkeep.verify(inventory.all(), file))
+                    () -> repair.verify(inventory.all(), file))
                 .whenComplete((done, failure) -> repairing.remove(file));
       }
       throw e;
     }
   }
 
-  /** Whether a request that came now would wait: then transfers hold back. */
+  /**
+   * Returns whether inference requests are queued here, in which case peers slow their downloads.
+   */
   public boolean requestsWait() {
     return requestsWait.getAsBoolean();
   }

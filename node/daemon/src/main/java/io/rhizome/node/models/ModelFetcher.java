@@ -41,9 +41,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets models from the peers that gossip says have them: the manifest first, checked in full, then
- * each file chunk by chunk from all holders at once. What arrived of a file is kept for another
- * time, whoever the failure is due to, save this disk. Blocks; the models thread only.
+ * Fetches models from the peers that advertise them: first the manifest, which is fully validated,
+ * then each file in chunks from all holders in parallel. A partial file is kept for resuming,
+ * unless the local disk failed. Blocks; runs only on the models thread.
  */
 final class ModelFetcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ModelFetcher.class);
@@ -106,7 +106,7 @@ final class ModelFetcher implements AutoCloseable {
     return versions;
   }
 
-  /** Waits a moment for news of a model that was just pushed elsewhere. Blocks. */
+  /** Waits briefly for gossip to advertise a model that was just pushed to another node. */
   NavigableSet<ModelVersion> awaitAdvertised(String name, long counter) {
     long start = System.nanoTime();
     NavigableSet<ModelVersion> versions = advertised(name, counter);
@@ -131,8 +131,8 @@ final class ModelFetcher implements AutoCloseable {
   }
 
   /**
-   * That version's manifest, from whichever holder gives the right one: its id, name and counter as
-   * advertised, its signature by a trusted key.
+   * Fetches a manifest from any holder. The id, name and counter must match the advertisement, and
+   * the signer must be trusted.
    */
   SignedManifest manifest(String name, ModelVersion wanted) throws ModelException {
     List<String> reasons = new ArrayList<>();
@@ -162,7 +162,7 @@ final class ModelFetcher implements AutoCloseable {
             .formatted(name, wanted.counter(), String.join("; ", reasons)));
   }
 
-  /** Makes sure that all files of a checked manifest are here. */
+  /** Fetches the missing files of a validated manifest. */
   void files(SignedManifest manifest, Consumer<LoadProgress> listener)
       throws ModelException, IOException {
     FetchProgress progress = new FetchProgress(manifest, listener, transfers);
@@ -174,12 +174,12 @@ final class ModelFetcher implements AutoCloseable {
     }
   }
 
-  /** Gets one file of a checked manifest anew. */
+  /** Refetches one file of a validated manifest. */
   void file(SignedManifest manifest, Manifest.File file) throws ModelException, IOException {
     file(manifest, file, new FetchProgress(manifest, progress -> {}, transfers));
   }
 
-  /** Stops what runs beside the models thread. */
+  /** Stops the background sync thread. */
   @Override
   public void close() {
     settling.shutdownNow();
@@ -214,7 +214,7 @@ final class ModelFetcher implements AutoCloseable {
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started),
           senders.stream().map(NodeId::shortName).collect(Collectors.joining(", ")));
     } catch (IOException e) {
-      // What arrived may be what fills the disk. A node that stops keeps it for its next life.
+      // The partial file may have filled the disk. On shutdown it is kept for resuming.
       if (!Thread.currentThread().isInterrupted()) {
         partial.discard();
       }
@@ -222,14 +222,14 @@ final class ModelFetcher implements AutoCloseable {
     }
   }
 
-  /** All that is tried for one file: an index that may be wrong, then the next holder's. */
+  /** Fetches one file. If a chunk index proves wrong, tries the next holder's index. */
   private final class FileAttempts {
     private final SignedManifest manifest;
     private final Manifest.File file;
     private final PartialFile partial;
     private final FetchProgress progress;
     private final List<String> reasons = new ArrayList<>();
-    private final SortedSet<NodeId> liars = new TreeSet<>();
+    private final SortedSet<NodeId> excluded = new TreeSet<>();
     private final List<ChunkIndex> tried = new ArrayList<>();
 
     FileAttempts(
@@ -263,10 +263,10 @@ final class ModelFetcher implements AutoCloseable {
               .formatted(
                   file.name(),
                   manifest,
-                  reasons.isEmpty() ? "nobody in view has it" : String.join("; ", reasons)));
+                  reasons.isEmpty() ? "no usable peer holds it" : String.join("; ", reasons)));
     }
 
-    /** Who sent the file by that index; empty where it did not come or is not the file. */
+    /** Downloads with one index. Returns the senders, or empty on failure or a digest mismatch. */
     private Optional<SortedSet<NodeId>> attempt(ChunkIndex index, @Nullable NodeId origin)
         throws ModelException, IOException {
       tried.add(index);
@@ -283,7 +283,7 @@ final class ModelFetcher implements AutoCloseable {
               here,
               download,
               source,
-              this::honest,
+              this::eligibleHolders,
               requestsWait,
               progress,
               settling);
@@ -296,7 +296,7 @@ final class ModelFetcher implements AutoCloseable {
         LOG.warn("the chunk index {} is wrong: {}", whose, e.getMessage());
         reasons.add("index " + whose + ": " + e.getMessage());
         if (origin != null) {
-          liars.add(origin);
+          excluded.add(origin);
         }
       } catch (ModelException e) {
         if (Thread.currentThread().isInterrupted()) {
@@ -324,8 +324,8 @@ final class ModelFetcher implements AutoCloseable {
       return Optional.empty();
     }
 
-    private List<NodeId> honest() {
-      return holders(manifest.id()).stream().filter(holder -> !liars.contains(holder)).toList();
+    private List<NodeId> eligibleHolders() {
+      return holders(manifest.id()).stream().filter(holder -> !excluded.contains(holder)).toList();
     }
   }
 

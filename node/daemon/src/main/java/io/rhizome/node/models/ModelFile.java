@@ -14,9 +14,8 @@ import java.util.zip.ZipFile;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the files that an engine runs, TorchScript and ONNX, from the others that people have.
- * Looks at the first bytes and at the names in an archive; runs nothing. Blocks on disk; any
- * thread.
+ * Detects whether a file is TorchScript, ONNX or an unsupported format. Inspects the first bytes
+ * and archive entry names, and executes nothing. Thread-safe; blocks on disk.
  */
 public final class ModelFile {
   /** The engine of ONNX files. */
@@ -29,7 +28,7 @@ public final class ModelFile {
 
   private ModelFile() {}
 
-  /** The engine that runs that file; {@code INVALID} says in one line what else it is. */
+  /** Returns the engine for a file. Throws {@code INVALID}, naming the format, if there is none. */
   public static String engineOf(Path file) throws ModelException {
     try {
       byte[] head;
@@ -59,7 +58,7 @@ public final class ModelFile {
         && List.of(0x12, 0x1a, 0x22, 0x28, 0x32, 0x3a, 0x42).contains((int) head[2]);
   }
 
-  /** Null for a TorchScript archive. */
+  /** Describes why the file is unsupported. Returns null for a TorchScript archive. */
   private static @Nullable String objection(Path file, byte[] head) throws IOException {
     String name = file.getFileName() + "";
     if (!new String(head, StandardCharsets.ISO_8859_1).startsWith("PK\u0003\u0004")) {
@@ -87,7 +86,7 @@ public final class ModelFile {
     }
   }
 
-  /** Whether the archive has that file, at its top or in its one root folder. */
+  /** Returns whether the archive contains the file, at the top level or in its root folder. */
   static boolean has(List<String> names, String wanted) {
     return names.stream()
         .anyMatch(

@@ -22,7 +22,7 @@ final class ModelImport {
 
   private final FileModelStore store;
   private final Inventory inventory;
-  private final ModelFetcher fetch;
+  private final ModelFetcher fetcher;
   private final ModelLoader loader;
   private final VerifyingLoader engine;
   private final Signers signers;
@@ -31,14 +31,14 @@ final class ModelImport {
   ModelImport(
       FileModelStore store,
       Inventory inventory,
-      ModelFetcher fetch,
+      ModelFetcher fetcher,
       ModelLoader loader,
       VerifyingLoader engine,
       Signers signers,
       Predicate<String> isEngineModel) {
     this.store = store;
     this.inventory = inventory;
-    this.fetch = fetch;
+    this.fetcher = fetcher;
     this.loader = loader;
     this.engine = engine;
     this.signers = signers;
@@ -83,7 +83,7 @@ final class ModelImport {
       throw new ModelException(Code.INVALID, "push of " + manifest + ": " + e.getMessage(), e);
     } finally {
       if (!kept) {
-        giveUp(manifest);
+        rollBack(manifest);
       }
     }
     return true;
@@ -99,13 +99,16 @@ final class ModelImport {
     }
   }
 
-  /** Leaves nothing of a refused push behind; what cannot be deleted now is at the next start. */
-  private void giveUp(SignedManifest manifest) {
+  /**
+   * Cleans up after a rejected push. Files that cannot be deleted now are deleted at the next
+   * start.
+   */
+  private void rollBack(SignedManifest manifest) {
     try {
       engine.unload(manifest);
       store.discard(manifest);
     } catch (ModelException | IOException e) {
-      LOG.warn("{} was refused and not cleaned away: {}", manifest, e.getMessage());
+      LOG.warn("{} was rejected, and its cleanup failed: {}", manifest, e.getMessage());
     }
   }
 
@@ -129,7 +132,7 @@ final class ModelImport {
       throw new ModelException(
           Code.CONFLICT, "an engine has a model '" + name + "'; push this one under another name");
     }
-    NavigableSet<ModelVersion> known = fetch.advertised(name, 0);
+    NavigableSet<ModelVersion> known = fetcher.advertised(name, 0);
     known.addAll(inventory.numbers(name, 0));
     for (ModelVersion taken : known) {
       if (taken.counter() == manifest.manifest().version()

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads each model on the device that is chosen for it, after making room there. Blocks; the models
- * thread only.
+ * Loads a model on its chosen device, after freeing memory there. Blocks; runs only on the models
+ * thread.
  */
 final class ModelLoader {
   private static final Logger LOG = LoggerFactory.getLogger(ModelLoader.class);
@@ -31,7 +31,7 @@ final class ModelLoader {
     return memory.hasRoomFor(model, engine.place(model, choice).device());
   }
 
-  /** Loads a model. With {@code auto} the CPU runs it if the GPU turns out not to. */
+  /** Loads a model. With {@code auto}, falls back to the CPU if the GPU cannot load it. */
   void load(SignedManifest model, DeviceChoice choice, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     Placement placement = engine.place(model, choice);

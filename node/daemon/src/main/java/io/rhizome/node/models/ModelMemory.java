@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes room in the memory of a device for a model that is to be loaded, by evicting idle ones as
- * {@link Eviction} says. Blocks; the models thread only.
+ * Frees device memory for a load by evicting the idle models that {@link Eviction} selects. Blocks;
+ * runs only on the models thread.
  */
 final class ModelMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ModelMemory.class);
 
   /** The time that a load waits for models in use to become idle. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration IDLE_WAIT = Duration.ofSeconds(5);
 
-  private static final Duration STEP = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final Executor executor;
   private final VerifyingLoader engine;
@@ -37,7 +37,7 @@ final class ModelMemory {
     this.inventory = inventory;
   }
 
-  /** A load of that model took so long. */
+  /** Records the duration of a load. */
   void onLoaded(SignedManifest model, long tookNanos) {
     loadNanos.keySet().removeIf(id -> inventory.get(id).isEmpty());
     loadNanos.put(model.id(), tookNanos);
@@ -49,21 +49,21 @@ final class ModelMemory {
   }
 
   /**
-   * Evicts idle models until there is room. Returns without it if that cannot help, or not soon:
-   * the executor refuses what certainly does not fit.
+   * Evicts idle models until the model fits. Returns normally if eviction cannot free enough memory
+   * in time: the executor rejects models that certainly do not fit.
    */
   void makeRoomFor(SignedManifest model, Device device) throws ModelException, IOException {
-    long giveUpNanos = System.nanoTime() + PATIENCE.toNanos();
+    long giveUpNanos = System.nanoTime() + IDLE_WAIT.toNanos();
     while (!hasRoomFor(model, device)) {
-      Optional<List<Digest>> leaving = plan(model, device, true);
-      if (leaving.isPresent()) {
-        for (Digest id : leaving.get()) {
+      Optional<List<Digest>> victims = plan(model, device, true);
+      if (victims.isPresent()) {
+        for (Digest id : victims.get()) {
           evict(inventory.get(id).orElseThrow());
         }
       } else if (plan(model, device, false).isEmpty() || System.nanoTime() - giveUpNanos > 0) {
         return;
       } else {
-        BoundedWait.sleep(STEP, "loading " + model);
+        BoundedWait.sleep(POLL_INTERVAL, "loading " + model);
       }
     }
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Runs operations one after the other on the models thread; each ends in its future. */
+/** Runs operations sequentially on the models thread and returns their results as futures. */
 final class ModelOperationQueue implements AutoCloseable {
   private static final int CLOSE_SECONDS = 10;
 
@@ -26,7 +26,7 @@ final class ModelOperationQueue implements AutoCloseable {
             work -> new Thread(work, "rhizome-models"));
   }
 
-  /** What an operation does; its failures reach the caller as {@link ModelException}. */
+  /** The body of an operation. Checked failures reach the caller as {@link ModelException}. */
   @FunctionalInterface
   interface Work<T> {
     T run() throws ModelException, IOException;
@@ -38,12 +38,14 @@ final class ModelOperationQueue implements AutoCloseable {
       thread.execute(operation);
     } catch (RejectedExecutionException e) {
       operation.refuse(
-          thread.isShutdown() ? "this node is stopping" : "too many operations wait already");
+          thread.isShutdown()
+              ? "this node is stopping"
+              : "too many operations are queued; retry later");
     }
     return operation.future;
   }
 
-  /** Interrupts what runs, fails what waits. Blocks until the thread is done, 10 s at most. */
+  /** Interrupts the running operation and fails the queued ones. Blocks for at most 10 s. */
   @Override
   public void close() {
     for (Runnable waiting : thread.shutdownNow()) {

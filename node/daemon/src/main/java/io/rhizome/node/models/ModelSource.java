@@ -11,27 +11,27 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Gets models from peers. Nothing that comes back is trusted: the caller checks it.
+ * Fetches model data from peers. Results are untrusted: the caller must verify them.
  *
- * <p>Methods return at once and never throw; a stage fails with an exception whose message tells an
- * operator what happened. Cancelling a stage's future gives up. Stages may end on any thread but an
- * event loop's, so that what depends on them may block.
+ * <p>Methods never block or throw. A stage fails with a message meant for operators, and cancelling
+ * its future cancels the call. Stages never complete on an event loop, so dependent actions may
+ * block.
  */
 public interface ModelSource {
-  /** Asks that peer for the manifest of that id. */
+  /** Fetches a manifest by id. */
   CompletionStage<SignedManifest> manifest(NodeId holder, Digest id);
 
-  /** Asks that peer how a file is cut; fails unless the answer is an index of the file's size. */
+  /** Fetches a file's chunk index. Fails if the index does not match the file's size. */
   CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file);
 
-  /** Asks that peer for one chunk of a file. */
+  /** Fetches one chunk of a file. */
   CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk);
 
   /**
-   * What a peer sent.
+   * A peer's response to a chunk request.
    *
-   * @param bytes meant to be the chunk
-   * @param requestsWait whether requests wait at the peer
+   * @param bytes the unverified chunk
+   * @param requestsWait true if inference requests are queued at the peer
    */
   record Fetched(ByteBuffer bytes, boolean requestsWait) {}
 }

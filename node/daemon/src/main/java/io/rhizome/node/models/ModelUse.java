@@ -2,8 +2,7 @@
 package io.rhizome.node.models;
 
 /**
- * The requests of one model version on this node: those under way, and how many came of late. Any
- * thread.
+ * Counts the active and recent requests of one model version on this node. Thread-safe.
  *
  * <pre>
  * IDLE    begin   IN USE
@@ -13,33 +12,33 @@ package io.rhizome.node.models;
  * </pre>
  */
 public final class ModelUse {
-  /** A request counts for the future half as much after this time. */
-  private static final double HALVING_NANOS = 600e9;
+  /** The half-life of the recent request count. */
+  private static final double HALF_LIFE_NANOS = 600e9;
 
-  private int underWay;
+  private int active;
   private boolean closed;
   private double recent;
   private long lastNanos;
 
-  /** A request is to run; false where the model is being evicted, and must be loaded again. */
+  /** Starts a request. Returns false if the model is being evicted and must be reloaded. */
   public synchronized boolean begin(long nowNanos) {
     if (closed) {
       return false;
     }
     recent = recent(nowNanos) + 1;
     lastNanos = nowNanos;
-    underWay++;
+    active++;
     return true;
   }
 
-  /** A request that began is over. */
+  /** Ends a started request. */
   public synchronized void end() {
-    underWay--;
+    active--;
   }
 
-  /** Lets no further request begin; false, without effect, where one is under way. */
+  /** Blocks new requests. Returns false, without effect, if a request is active. */
   synchronized boolean close() {
-    if (underWay > 0) {
+    if (active > 0) {
       return false;
     }
     closed = true;
@@ -55,15 +54,15 @@ public final class ModelUse {
   }
 
   synchronized boolean isIdle() {
-    return underWay == 0;
+    return active == 0;
   }
 
   synchronized long lastNanos() {
     return lastNanos;
   }
 
-  /** The requests so far, the older the less. */
+  /** Returns the exponentially decayed request count. */
   synchronized double recent(long nowNanos) {
-    return recent * Math.pow(0.5, Math.max(0, nowNanos - lastNanos) / HALVING_NANOS);
+    return recent * Math.pow(0.5, Math.max(0, nowNanos - lastNanos) / HALF_LIFE_NANOS);
   }
 }

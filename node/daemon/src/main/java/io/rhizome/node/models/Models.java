@@ -37,17 +37,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The models of this node: takes them in, gets them from peers, loads and unloads them, and tells
- * the mesh what it holds.
+ * Manages this node's models: imports, fetches, loads, unloads and advertises them.
  *
- * <p>A model reaches the executor only when its manifest's digest is the one asked for, a trusted
- * key signed it, and every file's digest has just been compared. It is advertised READY once it is
- * loaded and warm, STORED while it lies on disk. A newer version that becomes READY leaves the
- * older ones loaded until they are unloaded.
+ * <p>A model reaches the executor only if its manifest has the requested digest, a trusted key
+ * signed it, and every file has just been verified. A model is advertised as READY once it is
+ * loaded and warm, and as STORED while it is only on disk. Loading a newer version does not unload
+ * older ones.
  *
- * <p>Thread rule: any thread. Operations run one at a time on this object's own thread and end in
- * their future, on failure with a {@link ModelException}; {@link #ready} and {@link #resident} read
- * a snapshot without a lock. Does not close the executor.
+ * <p>Thread-safe. Operations run sequentially on the models thread, and their futures fail with a
+ * {@link ModelException}. {@link #ready} and {@link #resident} read a snapshot without locking.
+ * Does not close the executor.
  */
 public final class Models implements ReadyModels, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Models.class);
@@ -55,8 +54,8 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final Ports ports;
   private final FileModelStore store;
   private final Inventory inventory;
-  private final ModelFetcher fetch;
-  private final FileRepair upkeep;
+  private final ModelFetcher fetcher;
+  private final FileRepair repair;
   private final VerifyingLoader engine;
   private final ModelLoader loader;
   private final ModelOperationQueue operations;
@@ -65,14 +64,14 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelExports exports;
 
   /**
-   * What this needs of the node.
+   * The components that model management depends on.
    *
    * @param executor runs models
-   * @param source gets models from peers
-   * @param signers knows whose models may run
-   * @param membership who is there and advertises what
-   * @param advertise told, on the models thread, what this node holds whenever that changes
-   * @param requestsWait whether requests wait for the executor
+   * @param source fetches models from peers
+   * @param signers the keys trusted to sign models
+   * @param membership the members and their advertised models
+   * @param advertise receives this node's models after each change, on the models thread
+   * @param requestsWait true while requests are queued for the executor
    */
   public record Ports(
       Executor executor,
@@ -86,7 +85,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.ports = ports;
     this.store = store;
     this.inventory = inventory;
-    this.fetch =
+    this.fetcher =
         new ModelFetcher(
             config,
             store,
@@ -95,15 +94,16 @@ public final class Models implements ReadyModels, AutoCloseable {
             ports.membership(),
             ports.requestsWait(),
             transfers);
-    this.upkeep = new FileRepair(store, fetch);
+    this.repair = new FileRepair(store, fetcher);
     this.engine = new VerifyingLoader(config, store, ports.executor(), ports.signers());
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
     this.operations = new ModelOperationQueue(config.maxQueuedOperations());
     this.imports =
-        new ModelImport(store, inventory, fetch, loader, engine, ports.signers(), this::isOfEngine);
+        new ModelImport(
+            store, inventory, fetcher, loader, engine, ports.signers(), this::isOfEngine);
     this.exports =
         new ModelExports(
-            store, inventory, upkeep, operations, transfers, ports.signers(), ports.requestsWait());
+            store, inventory, repair, operations, transfers, ports.signers(), ports.requestsWait());
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
@@ -117,46 +117,46 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /**
-   * Loads what was loaded when the node last stopped, as far as there is memory, and advertises. A
-   * model that does not load is reported in the log, and tried again at the next start.
+   * Reloads and advertises the models of the last run, as far as memory allows. A failed load is
+   * logged and retried at the next start.
    *
-   * @return how many were loaded
+   * @return the number of loaded models
    */
   public CompletableFuture<Integer> start() {
     return operations.submit("start", this::reload);
   }
 
   /**
-   * Starts taking in a file of a model that is being pushed.
+   * Opens a writer for one file of a pushed model. This method and the writer block on disk.
    *
-   * @throws ModelException {@code UNTRUSTED}, {@code CONFLICT} or {@code FULL} where {@link
-   *     #importModel} would refuse the manifest whatever its files are; {@code INVALID} where the
-   *     file is not one of its files. Blocks on disk, as the writer does.
+   * @throws ModelException {@code UNTRUSTED}, {@code CONFLICT} or {@code FULL} if {@link
+   *     #importModel} would reject the manifest; {@code INVALID} if the manifest does not list the
+   *     file
    */
   public BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
     return imports.stage(manifest, file);
   }
 
   /**
-   * Accepts a pushed model: its files are committed, it is loaded as a trial, and only then stored,
-   * served and advertised. On failure nothing of it stays.
+   * Imports a pushed model: commits its files, loads it as a trial, and only then stores, serves
+   * and advertises it. A failed import leaves nothing behind.
    *
-   * @param staged one writer, fully written, for each of its files that is to be taken in; they are
-   *     committed or aborted here whatever happens
+   * @param staged a fully written writer for each uploaded file; this method always commits or
+   *     aborts them
    */
   public CompletableFuture<ReadyModel> importModel(
       SignedManifest manifest, List<BlobWriter> staged) {
     CompletableFuture<ReadyModel> accepted =
         operations.submit("push of " + manifest, () -> accept(manifest, staged));
-    // Where the operation never ran, its files are still open.
+    // The writers are still open if the operation never ran.
     return accepted.whenComplete((done, failure) -> ModelImport.abort(staged));
   }
 
   /**
-   * Gets a model from its holders if it is not here, checks, loads and warms it.
+   * Fetches a model if necessary, then verifies, loads and warms it up.
    *
-   * @param version its counter; 0 for the newest that this node or any in view has
-   * @param progress called on any thread, one call at a time; must neither block nor throw
+   * @param version the version counter; 0 for the newest on this node or any usable peer
+   * @param progress called on any thread, never concurrently; must not block or throw
    */
   public CompletableFuture<ReadyModel> load(
       String name, long version, Consumer<LoadProgress> progress) {
@@ -164,17 +164,17 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /**
-   * As above, on a device that is kept until the model is unloaded. {@code STILL_LOADED} if it is
-   * loaded on another.
+   * Loads a model on a device, and remembers the choice until the model is unloaded. Fails with
+   * {@code STILL_LOADED} if the model is loaded on another device.
    *
-   * @param device null for the one that was chosen before, else for the configured one
+   * @param device null for the previous choice, or else the configured default
    */
   public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
     return operations.submit(
         "load of '" + name + "'",
         () -> {
-          SignedManifest manifest = obtain(name, version);
+          SignedManifest manifest = resolveManifest(name, version);
           if (device == null) {
             return fetchAndLoad(manifest, progress);
           }
@@ -213,7 +213,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   /**
    * Stops serving a model; its files stay.
    *
-   * @param version its counter, 0 for all versions
+   * @param version the version counter; 0 for all versions
    * @return how many versions were unloaded
    */
   public CompletableFuture<Integer> unload(String name, long version) {
@@ -222,7 +222,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         () -> {
           int unloaded = 0;
           for (SignedManifest manifest : stored(name, version)) {
-            // First nobody is sent here any more, then what runs may finish.
+            // Stop routing to the model first, then let running requests finish.
             if (inventory.retire(manifest)) {
               engine.unload(manifest);
               unloaded++;
@@ -235,41 +235,40 @@ public final class Models implements ReadyModels, AutoCloseable {
   /**
    * Deletes a model from this node; {@code STILL_LOADED} if any of the versions is loaded.
    *
-   * @param version its counter, 0 for all versions
+   * @param version the version counter; 0 for all versions
    * @return how many versions were removed
    */
   public CompletableFuture<Integer> remove(String name, long version) {
     return operations.submit(
         "removal of '" + name + "'",
         () -> {
-          List<SignedManifest> doomed = stored(name, version);
-          for (SignedManifest manifest : doomed) {
+          List<SignedManifest> toRemove = stored(name, version);
+          for (SignedManifest manifest : toRemove) {
             if (inventory.isServed(manifest)) {
               throw new ModelException(
                   Code.STILL_LOADED, manifest + " is loaded here; unload it first");
             }
           }
-          for (SignedManifest manifest : doomed) {
+          for (SignedManifest manifest : toRemove) {
             inventory.remove(manifest);
           }
-          return doomed.size();
+          return toRemove.size();
         });
   }
 
   /**
-   * Reads stored files through and compares their digests; what is damaged is fetched anew from
-   * peers where they have it.
+   * Verifies stored files against their digests, and refetches damaged ones if peers have them.
    *
    * @param name the model; empty for all
-   * @param version its counter, 0 for all versions
+   * @param version the version counter; 0 for all
    */
   public CompletableFuture<List<FileVerification>> verify(String name, long version) {
     return operations.submit(
         "verification",
-        () -> upkeep.verify(name.isEmpty() ? inventory.all() : stored(name, version)));
+        () -> repair.verify(name.isEmpty() ? inventory.all() : stored(name, version)));
   }
 
-  /** Deletes from the disk what belongs to no model here, or only tells what that would be. */
+  /** Deletes and returns the files that no model references. A dry run only returns them. */
   public CompletableFuture<List<UnreferencedFile>> collectGarbage(boolean dryRun) {
     return operations.submit(
         "garbage collection",
@@ -283,8 +282,8 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /**
-   * The newest stored version of a model, or the one of that counter; {@code NOT_FOUND} where this
-   * node does not hold it. Does not block.
+   * Returns a stored version, or the newest for version 0. Throws {@code NOT_FOUND} if there is
+   * none. Does not block.
    */
   public SignedManifest find(String name, long version) throws ModelException {
     List<SignedManifest> stored = stored(name, version);
@@ -308,7 +307,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     return inventory.resident();
   }
 
-  /** What went between this node and its peers. */
+  /** The counters of model bytes exchanged with peers. */
   public TransferCounters transfers() {
     return transfers;
   }
@@ -328,16 +327,16 @@ public final class Models implements ReadyModels, AutoCloseable {
     return exports.index(file);
   }
 
-  /** Stops; what runs is interrupted and fails, what is loaded stays so in the executor. Blocks. */
+  /** Interrupts and fails pending operations. Loaded models stay in the executor. Blocks. */
   @Override
   public void close() {
-    try (fetch) {
+    try (fetcher) {
       operations.close();
     }
     try {
       inventory.save();
     } catch (IOException e) {
-      LOG.warn("which models are loaded could not be written down: {}", e.getMessage());
+      LOG.warn("cannot save the list of loaded models: {}", e.getMessage());
     }
   }
 
@@ -350,7 +349,9 @@ public final class Models implements ReadyModels, AutoCloseable {
           .ifPresentOrElse(
               manifests::add,
               () ->
-                  LOG.warn("model {} was loaded before but is not here whole; load it again", id));
+                  LOG.warn(
+                      "model {} was loaded before but is missing or incomplete; load it again",
+                      id));
     }
     // Newest first: an older version must not take over while the newer one is still loading.
     manifests.sort(Comparator.comparing(SignedManifest::version).reversed());
@@ -361,7 +362,7 @@ public final class Models implements ReadyModels, AutoCloseable {
           inventory.evict(manifest);
           continue;
         }
-        var unused = loadKept(manifest, inventory.device(manifest), progress -> {});
+        var unused = loadAndServe(manifest, inventory.device(manifest), progress -> {});
         reloaded++;
       } catch (ModelException | IOException e) {
         LOG.warn("{} was loaded before but does not load now", manifest, e);
@@ -373,37 +374,37 @@ public final class Models implements ReadyModels, AutoCloseable {
   private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
     if (!imports.commitAndLoad(manifest, staged)) {
-      return loadKept(manifest, inventory.device(manifest), progress -> {});
+      return loadAndServe(manifest, inventory.device(manifest), progress -> {});
     }
     inventory.serve(manifest);
     return new ReadyModel(manifest.id(), manifest.manifest());
   }
 
-  /** The manifest to load, checked, from here or from a peer. */
-  private SignedManifest obtain(String name, long version) throws ModelException {
+  /** Returns the validated manifest to load, from the local store or a peer. */
+  private SignedManifest resolveManifest(String name, long version) throws ModelException {
     NavigableSet<ModelVersion> known = inventory.numbers(name, version);
     if (known.isEmpty()) {
       refuseEngineModel(name);
-      known.addAll(fetch.awaitAdvertised(name, version));
+      known.addAll(fetcher.awaitAdvertised(name, version));
     } else {
-      known.addAll(fetch.advertised(name, version));
+      known.addAll(fetcher.advertised(name, version));
     }
     if (known.isEmpty()) {
-      throw notFound(name, version, "nobody in view holds it");
+      throw notFound(name, version, "no usable node holds it");
     }
     while (true) {
       ModelVersion newest = known.last();
       try {
         Optional<SignedManifest> here = inventory.get(newest.manifest());
-        return here.isPresent() ? here.get() : fetch.manifest(name, newest);
+        return here.isPresent() ? here.get() : fetcher.manifest(name, newest);
       } catch (ModelException e) {
-        // A peer that advertises nonsense must not keep this node from the newest real version.
-        // One that merely cannot be reached must: the older version is not what was asked for.
+        // Skip an invalid advertisement, so that it cannot hide the newest real version. Fail if
+        // the holder is merely unreachable: the caller did not ask for an older version.
         known.remove(newest);
         if (known.isEmpty() || e.code() == Code.UNAVAILABLE) {
           throw e;
         }
-        LOG.warn("version {} of {} is passed over: {}", newest.counter(), name, e.getMessage());
+        LOG.warn("version {} of {} is skipped: {}", newest.counter(), name, e.getMessage());
       }
     }
   }
@@ -418,19 +419,19 @@ public final class Models implements ReadyModels, AutoCloseable {
       throws ModelException, IOException {
     inventory.requireRoom(manifest);
     if (inventory.get(manifest.id()).isEmpty()) {
-      fetch.files(manifest, progress);
+      fetcher.files(manifest, progress);
       inventory.keep(manifest);
     }
     try {
-      return loadKept(manifest, device, progress);
+      return loadAndServe(manifest, device, progress);
     } catch (DamagedFileException | NoSuchFileException e) {
-      // It has been set aside and reported; peers may still have it whole.
-      fetch.files(manifest, progress);
-      return loadKept(manifest, device, progress);
+      // The store has set the damaged file aside. Peers may have an intact copy.
+      fetcher.files(manifest, progress);
+      return loadAndServe(manifest, device, progress);
     }
   }
 
-  private ReadyModel loadKept(
+  private ReadyModel loadAndServe(
       SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     if (!inventory.isLoaded(manifest)) {

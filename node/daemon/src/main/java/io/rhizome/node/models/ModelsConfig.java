@@ -7,17 +7,17 @@ import io.rhizome.store.swarm.DownloadConfig;
 import java.time.Duration;
 
 /**
- * Bounds on a node's models.
+ * The limits on a node's models.
  *
- * @param maxModels how many versions it keeps, at least 1
- * @param maxFileBytes largest file it takes in
- * @param maxQueuedOperations operations waiting for their turn; more are refused
- * @param gossipDelay how long news of a model just pushed elsewhere may take to get here
- * @param manifestTimeout how long a peer may take to send a manifest
- * @param stallTimeout how long one chunk may take before another holder is asked
- * @param loadTimeout how long the engine may take to load, warm or unload
- * @param maxBytesPerSecond how fast files may come from peers, all together; 0 for no cap
- * @param device the device of models for which none was chosen
+ * @param maxModels the maximum number of stored versions, at least 1
+ * @param maxFileBytes the maximum size of a file
+ * @param maxQueuedOperations the queue length above which operations are rejected
+ * @param gossipDelay the time to wait for gossip to advertise a model pushed to another node
+ * @param manifestTimeout the timeout for fetching a manifest
+ * @param stallTimeout the time after which a chunk is requested from another holder
+ * @param loadTimeout the timeout for loading, warming up or unloading
+ * @param maxBytesPerSecond the limit on the total download rate; 0 for none
+ * @param device the default device
  */
 public record ModelsConfig(
     int maxModels,
@@ -34,9 +34,7 @@ public record ModelsConfig(
   private static final long REST_NANOS = 100_000_000L;
   private static final int MAX_FAILURES = 5;
 
-  /**
-   * 256 versions, files of 16 GiB, 64 operations; 3 s, 10 s, 30 s and 10 min; no cap; any device.
-   */
+  /** The default limits, with an unlimited download rate and automatic device selection. */
   public static final ModelsConfig DEFAULT =
       new ModelsConfig(
           256,
@@ -49,7 +47,7 @@ public record ModelsConfig(
           0,
           DeviceChoice.AUTO);
 
-  /** The same with another cap. */
+  /** Returns a copy with another download rate limit. */
   public ModelsConfig withMaxBytesPerSecond(long cap) {
     return new ModelsConfig(
         maxModels,
@@ -63,7 +61,7 @@ public record ModelsConfig(
         device);
   }
 
-  /** The same with another default device. */
+  /** Returns a copy with another default device. */
   public ModelsConfig withDevice(DeviceChoice other) {
     return new ModelsConfig(
         maxModels,

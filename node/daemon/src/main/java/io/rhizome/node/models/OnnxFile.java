@@ -92,8 +92,8 @@ public final class OnnxFile {
   }
 
   /**
-   * The outputs of the graph. Some exporters declare the one row that they tried where there are as
-   * many as in the inputs: such an output has any number of rows.
+   * The outputs of the graph. Some exporters declare the batch size 1 of their sample input. If all
+   * inputs have a dynamic batch size, such an output is treated as dynamic too.
    */
   public List<TensorSpec> outputs() throws ModelException {
     boolean anyRows = inputs().stream().allMatch(TensorSpec::hasAnyBatch);
@@ -145,7 +145,7 @@ public final class OnnxFile {
     };
   }
 
-  /** Calls the reader for each length-delimited field, and skips what it left and all others. */
+  /** Calls the reader for each length-delimited field. Skips unread bytes and all other fields. */
   private static void fields(CodedInputStream in, Reader reader) throws IOException {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
@@ -196,7 +196,7 @@ public final class OnnxFile {
     }
   }
 
-  /** Notes where a tensor's values lie; returns its name. */
+  /** Records a tensor's external data file, if any, and returns the tensor's name. */
   private String readTensor(CodedInputStream in) throws IOException {
     String[] name = {""};
     fields(
@@ -271,7 +271,7 @@ public final class OnnxFile {
       return dimensions;
     }
 
-    /** The size in field 1; -1 if the dimension has a name or nothing in its place. */
+    /** Reads the size in field 1. Returns -1 for a symbolic or unspecified dimension. */
     private static long dimension(CodedInputStream in) throws IOException {
       long size = -1;
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What is loaded, by name and version; immutable, so that requests read it without a lock. */
+/** The loaded models by name and version. Immutable, so that requests read it without a lock. */
 final class ReadyIndex {
   static final ReadyIndex EMPTY = new ReadyIndex(List.of());
 

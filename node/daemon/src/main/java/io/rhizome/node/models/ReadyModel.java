@@ -5,9 +5,8 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 
 /**
- * A model version that is loaded and warm here.
+ * A model version that is loaded and warm on this node.
  *
- * @param id the manifest's digest, its name to the executor
- * @param manifest what it declares
+ * @param id the manifest's digest, which identifies the model to the executor
  */
 public record ReadyModel(Digest id, Manifest manifest) {}

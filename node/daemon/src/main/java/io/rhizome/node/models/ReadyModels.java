@@ -8,33 +8,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What the request path may ask of this node's models: no waiting, any thread. */
+/** The request path's view of this node's models. Thread-safe; does not block. */
 public interface ReadyModels {
   /**
    * The loaded version that serves a request.
    *
-   * @param version its counter, 0 for the newest that is loaded
+   * @param version the version counter; 0 for the newest that is loaded
    */
   Optional<ReadyModel> ready(String name, long version);
 
   /**
-   * Loads a version that this node has on disk, unless it is loaded; only what turns out damaged is
-   * fetched. Idle models are evicted if it needs their memory. Fails with a {@link ModelException}.
-   * Does not block.
+   * Loads a stored version if necessary. Fetches only damaged files, and evicts idle models if
+   * memory is short. Fails with a {@link ModelException}. Does not block.
    *
-   * <p>A {@linkplain #use use} of the version has begun then, so that it is not evicted before the
-   * requests that wait for it have begun. The caller ends that use.
+   * <p>On success, one {@linkplain #use use} of the version is open, so that it cannot be evicted
+   * before the waiting requests start. The caller must end that use.
    *
-   * @param version its counter
+   * @param version the version counter
    */
   CompletableFuture<ReadyModel> loadStored(String name, long version);
 
-  /** The requests of a version; each begins and ends there. */
+  /** Returns a version's usage tracker, in which every request must record its start and end. */
   ModelUse use(Digest id);
 
   /** The manifest of that id, if it is stored here and its signer is trusted now. */
   Optional<SignedManifest> manifest(Digest id);
 
-  /** What this node holds, by name, oldest version first. */
+  /** Returns this node's models, sorted by name and then oldest version first. */
   List<Residency> resident();
 }

@@ -12,12 +12,11 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * The models that this node serves, kept in files so that it serves them again after a restart:
- * {@code loaded.json}, which releases before eviction read too, and {@code evicted.json}. The
- * devices that users chose for them are in {@code devices.json}.
+ * Persists the served models across restarts, in {@code loaded.json}, which releases without
+ * eviction also read, and {@code evicted.json}. Device choices are in {@code devices.json}.
  *
- * <p>What is served is written at once. Evictions and the loads that follow them may be many, so
- * which of both a model is may be written ten seconds late. One thread.
+ * <p>Additions and removals are written immediately. Evictions and reloads can be frequent, so they
+ * may be written ten seconds late. Not thread-safe.
  */
 final class ServedSet {
   private static final long DELAY_NANOS = 10_000_000_000L;
@@ -83,7 +82,7 @@ final class ServedSet {
     }
   }
 
-  /** Writes what is not written yet. A crash between two files loses no model. */
+  /** Flushes pending changes, in an order that loses no model in a crash between two files. */
   void save() throws IOException {
     SortedSet<Digest> either = new TreeSet<>(evicted);
     either.addAll(loaded.stream().filter(evictedFile.ids()::contains).toList());

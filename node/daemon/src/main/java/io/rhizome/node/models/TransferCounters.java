@@ -3,17 +3,17 @@ package io.rhizome.node.models;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Bytes of models that went from node to node since the start. Any thread. */
+/** Counts the model bytes exchanged with peers since node start. Thread-safe. */
 public final class TransferCounters {
   private final LongAdder fetched = new LongAdder();
   private final LongAdder served = new LongAdder();
 
-  /** So many bytes came from a peer, and were the right ones. */
+  /** Counts verified bytes received from a peer. */
   void addFetched(long bytes) {
     fetched.add(bytes);
   }
 
-  /** So many bytes were read for a peer. */
+  /** Counts bytes read for a peer. */
   void addServed(long bytes) {
     served.add(bytes);
   }

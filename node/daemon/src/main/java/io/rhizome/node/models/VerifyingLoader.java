@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one gate to the executor: nothing is loaded but what a trusted key signed and whose files
- * were verified just before. Blocks; the models thread only.
+ * The only class that loads models into the executor. Verifies the signature and all files
+ * immediately before each load. Blocks; runs only on the models thread.
  */
 final class VerifyingLoader {
   private static final Logger LOG = LoggerFactory.getLogger(VerifyingLoader.class);
@@ -71,7 +71,7 @@ final class VerifyingLoader {
     } catch (ExecutionException e) {
       throw failure(what, BoundedWait.cause(e));
     } catch (ModelException e) {
-      // It may yet finish loading, and nobody would know.
+      // The load may still finish, which would leave an untracked model in memory.
       executor
           .unload(manifest.id())
           .whenComplete((done, failure) -> LOG.info("{} took too long and was dropped", manifest));

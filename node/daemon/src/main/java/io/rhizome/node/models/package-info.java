@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The models of one node: how they come in, are checked, kept, loaded and given up.
+ * Imports, verifies, stores, loads and evicts the models of one node.
  *
- * <p>Start reading at {@link io.rhizome.node.models.Models}, the driver; {@code Fetch} gets a model
- * from its holders through the port {@link io.rhizome.node.models.ModelSource}. {@link
- * io.rhizome.node.models.ManifestJson}, {@link io.rhizome.node.models.ModelFile} and {@link
- * io.rhizome.node.models.OnnxFile} stand alone and serve the command line as well. Knows no gRPC.
+ * <p>Start reading at {@link io.rhizome.node.models.Models}. {@code ModelImport} accepts pushes,
+ * {@code ModelFetcher} downloads from holders through the port {@link
+ * io.rhizome.node.models.ModelSource}, and {@link io.rhizome.node.models.ModelExports} serves the
+ * downloads of peers. {@link io.rhizome.node.models.ManifestJson}, {@link
+ * io.rhizome.node.models.ModelFile} and {@link io.rhizome.node.models.OnnxFile} are standalone and
+ * also used by the CLI. This package does not depend on gRPC.
  */
 @NullMarked
 package io.rhizome.node.models;

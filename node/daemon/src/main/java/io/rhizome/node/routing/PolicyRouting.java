@@ -32,12 +32,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Routing by policy's resources of kind {@code Route} and {@code Site}.
+ * Implements routing from the policy's {@code Route} and {@code Site} resources.
  *
- * <p>All rules of all routes that are for a request hold together; of the routers, the most
- * particular route's. A router lives as long as its route says the same of it, so that what it has
- * learnt outlives other changes. A route whose router this node does not have is routed by the
- * default, and a warning says so: its rules hold all the same. Any thread; does not block.
+ * <p>The rules of all matching routes apply together, and the most specific route selects the
+ * router. A router keeps its state until its own configuration changes. If this node lacks a
+ * route's router, it logs a warning and uses the default router with the route's rules.
+ * Thread-safe; does not block.
  */
 public final class PolicyRouting implements Routing {
   private static final Logger log = LoggerFactory.getLogger(PolicyRouting.class);
@@ -54,7 +54,7 @@ public final class PolicyRouting implements Routing {
   /** A route with its router, if it names one. */
   private record Routed(Route route, Router router, boolean own) {}
 
-  /** A site: where it is, and by the others' names what links to them cost. */
+  /** A site's location and its link prices by destination site. */
   private record Site(Place place, SortedMap<String, Double> prices) {}
 
   private record Rules(
@@ -74,24 +74,24 @@ public final class PolicyRouting implements Routing {
   }
 
   /**
-   * By that policy, from now on.
+   * Creates a routing that watches the policy store.
    *
-   * @param timeOfDay UTC
+   * @param timeOfDay the current time in UTC
    */
   public static PolicyRouting over(
       PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
     PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
-    var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::take);
+    var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::applyPolicy);
     return routing;
   }
 
-  private void take(PolicySnapshot policy) {
+  private void applyPolicy(PolicySnapshot policy) {
     List<Routed> routes = new ArrayList<>();
     for (Resource resource : policy.list(ROUTE).values()) {
       routes.add(routed(route(resource)));
     }
     routes.sort(
-        Comparator.comparingInt((Routed routed) -> routed.route().particularity())
+        Comparator.comparingInt((Routed routed) -> routed.route().specificity())
             .reversed()
             .thenComparing(routed -> routed.route().name()));
     SortedMap<String, Site> sites = new TreeMap<>();
@@ -106,7 +106,10 @@ public final class PolicyRouting implements Routing {
     return Stream.concat(Stream.of(first), others.stream()).toList();
   }
 
-  /** Reads a route. An unreadable one keeps its last meaning, or refuses all requests. */
+  /**
+   * Parses a route. An unparsable route keeps its previous definition, or else rejects its
+   * requests.
+   */
   private Route route(Resource resource) {
     String name = resource.key().name();
     JsonNode spec = spec(resource);
@@ -118,7 +121,7 @@ public final class PolicyRouting implements Routing {
       log.warn(
           "Route/{} cannot be read by this release; {}: {}",
           name,
-          last.isPresent() ? "what it said before holds" : "its requests are refused",
+          last.isPresent() ? "its previous definition stays in effect" : "its requests are refused",
           e.toString());
       return last.orElseGet(() -> Route.unread(name, spec));
     }
@@ -219,7 +222,7 @@ public final class PolicyRouting implements Routing {
     return all;
   }
 
-  /** By its admission record's site; what policy does not say of that, the record's labels do. */
+  /** Uses the member's {@code Site} resource, or its admission labels if there is none. */
   @Override
   public Place place(Member member, Member from) {
     Place place = place(member);

@@ -19,34 +19,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * One resource of kind {@code Route}.
+ * A parsed {@code Route} resource.
  *
- * @param name the resource's own
- * @param models the names that it is for: those that clients ask for, and models' own
- * @param particularity the more, the more particular: one for tenants before one for all, a longer
- *     name first
- * @param tenants whose requests it is for; empty for everybody's
- * @param router who chooses
- * @param rules where requests may run and pass, while they may
- * @param windows when they may; empty for always
- * @param limits how long they take and how often they are tried
+ * @param name the resource name
+ * @param models matches requested names and the models' own names
+ * @param specificity the precedence: routes with tenants rank highest, then longer patterns
+ * @param tenants the tenants that the route applies to; empty for all
+ * @param rules restricts the nodes that may run or relay requests
+ * @param windows the times at which requests are allowed; empty for always
+ * @param limits the timeout and retry limits
  */
 record Route(
     String name,
     Pattern models,
-    int particularity,
+    int specificity,
     List<String> tenants,
     RouterSpec router,
     RouteRules rules,
     List<TimeWindow> windows,
     RouteLimits limits) {
 
-  /** Reads what follows the schema; any exception says that another release wrote it otherwise. */
+  /** Parses a schema-validated spec. An exception means that another release wrote it. */
   static Route of(String name, JsonNode spec) {
     String models = spec.path("models").asText();
     List<String> tenants = texts(spec.path("tenants"));
     if (spec.has("maxPolicyAge")) {
-      Duration unused = duration(spec.path("maxPolicyAge")); // Followed elsewhere, refused here.
+      Duration unused = duration(spec.path("maxPolicyAge")); // Only validated here.
     }
     List<TimeWindow> windows = new ArrayList<>();
     for (JsonNode window : spec.path("timeWindows")) {
@@ -57,7 +55,7 @@ record Route(
     return new Route(
         name,
         Glob.compile(models),
-        particularity(models, tenants),
+        specificity(models, tenants),
         tenants,
         RouterSpec.of(spec),
         rules(spec),
@@ -72,14 +70,14 @@ record Route(
                 : Integer.MAX_VALUE));
   }
 
-  /** A route that cannot be read here, so it refuses the requests that it is for. */
+  /** Creates a substitute for an unparsable route, which rejects all matching requests. */
   static Route unread(String name, JsonNode spec) {
     String models = spec.path("models").isTextual() ? spec.path("models").asText() : "*";
     List<String> tenants = texts(spec.path("tenants"));
     return new Route(
         name,
         Glob.compile(models),
-        particularity(models, tenants),
+        specificity(models, tenants),
         tenants,
         new RouterSpec("", Collections.emptySortedMap()),
         RouteRules.NONE.closedFor("this release cannot read Route/" + name + ", a newer one can"),
@@ -87,7 +85,7 @@ record Route(
         RouteLimits.NONE);
   }
 
-  private static int particularity(String models, List<String> tenants) {
+  private static int specificity(String models, List<String> tenants) {
     int named = models.replace("*", "").length();
     return (tenants.isEmpty() ? 0 : 1 << 10) + 2 * named + (models.contains("*") ? 0 : 1);
   }

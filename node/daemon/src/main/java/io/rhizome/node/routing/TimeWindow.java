@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.time.LocalTime;
 
 /**
- * A part of every day, UTC, which may go past midnight.
+ * A daily time window in UTC, which may span midnight.
  *
- * @param start its first moment
- * @param length how long it lasts; a day or more is always
+ * @param start inclusive
+ * @param length a day or more means always
  */
 record TimeWindow(LocalTime start, Duration length) {
   private static final Duration DAY = Duration.ofDays(1);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Policy on routing: reads the resources of kind {@code Route} and {@code Site} and gives {@code
- * serving} what it asks of them. Depends on {@code node/policy} and the scheduler. Start with
- * {@link io.rhizome.node.routing.PolicyRouting}.
+ * Reads the policy's {@code Route} and {@code Site} resources, and supplies routers and rules to
+ * {@code serving}. Depends on {@code node/policy} and the scheduler. Start reading at {@link
+ * io.rhizome.node.routing.PolicyRouting}.
  */
 @NullMarked
 package io.rhizome.node.routing;

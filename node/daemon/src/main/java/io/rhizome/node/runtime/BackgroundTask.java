@@ -5,7 +5,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** A task that blocks. Other threads run it, never twice at once. Any thread may start it. */
+/** Runs a blocking task on an executor, never concurrently with itself. Thread-safe. */
 public final class BackgroundTask {
   private final Executor blocking;
   private final Runnable task;
@@ -17,8 +17,8 @@ public final class BackgroundTask {
   }
 
   /**
-   * Starts a run. Does nothing if the last run has not ended or no thread takes it, so it is to be
-   * called now and then. Does not block.
+   * Starts a run without blocking. Does nothing if a run is pending or the executor rejects it, so
+   * call this periodically.
    */
   public void start() {
     if (!started.compareAndSet(false, true)) {

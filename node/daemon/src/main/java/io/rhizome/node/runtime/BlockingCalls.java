@@ -17,28 +17,27 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps calls that touch files, or wait, off the event loops: they run on threads of their own,
- * everything else stays where its bytes arrived. One that waits there for the other end waits for
- * itself, as it is that thread that sends.
+ * Moves blocking gRPC calls to worker threads. All other calls stay on their event loop. A handler
+ * that blocks on an event loop until its peer reads would deadlock: that loop also sends.
  *
- * <p>Jobs have threads apart, since one slow site or client may hold theirs for minutes. Calls
- * between nodes of a site have others again: a submission holds a job's thread while it waits for
- * them, and two nodes would wait for each other.
+ * <p>Job calls have their own pool, because a slow site or client can hold a thread for minutes.
+ * Calls within a site have a third pool: a submission holds a job thread while it waits for them,
+ * so two nodes with a shared pool could deadlock.
  */
 public final class BlockingCalls implements ServerCallExecutorSupplier {
   private final SortedMap<String, Executor> byService = new TreeMap<>();
 
-  /** All blocking calls run on these threads. */
+  /** Runs all blocking calls on one pool. */
   public BlockingCalls(Executor threads) {
     this(threads, threads, threads);
   }
 
   /**
-   * Blocking calls run on these threads.
+   * Runs blocking calls on separate pools.
    *
-   * @param threads for calls about models and nodes
-   * @param jobThreads for calls of clients and other sites about jobs
-   * @param siteThreads for those between nodes of a site; none of them waits for a call
+   * @param threads for model and node calls
+   * @param jobThreads for job calls from clients and other sites
+   * @param siteThreads for calls within a site, which never wait for another call
    */
   public BlockingCalls(Executor threads, Executor jobThreads, Executor siteThreads) {
     byService.put(AdminServiceGrpc.SERVICE_NAME, threads);
@@ -52,7 +51,7 @@ public final class BlockingCalls implements ServerCallExecutorSupplier {
   @Override
   public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-    // By its part a node is known to be there: that is told at once, whatever the disk does.
+    // GetPart is the liveness check, so it must not queue behind a slow disk.
     return isGetPart(method) ? null : byService.get(String.valueOf(method.getServiceName()));
   }
 

@@ -7,7 +7,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Threads for calls that wait for a disk or a peer: few, with a bounded queue, gone when idle. */
+/** Creates small thread pools for blocking work. The queue is bounded and idle threads exit. */
 public final class BlockingThreads {
   private static final int THREADS = 8;
   private static final int QUEUE = 4_096;

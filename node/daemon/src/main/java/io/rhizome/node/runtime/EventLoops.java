@@ -29,9 +29,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The event loops that all of this node's connections share, clients' and peers' alike: so a
- * request can leave on the loop it came in on, and no thread has to wake another. Each has a beat,
- * {@value #BEAT_NANOS} ns apart: how late that is tells how far the loop is behind with its work.
+ * The event loops shared by all client and peer connections. A request is forwarded on the loop
+ * that received it, without a thread handoff. Each loop runs a heartbeat every {@value #BEAT_NANOS}
+ * ns, whose delay measures the loop's lag.
  */
 public final class EventLoops implements AutoCloseable {
   private static final long QUIET_MILLIS = 0;
@@ -50,7 +50,7 @@ public final class EventLoops implements AutoCloseable {
   private final IoHandlerFactory io =
       epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
 
-  /** Starts {@code threads} loops, on epoll where there is one. */
+  /** Starts {@code threads} loops, on epoll if it is available. */
   public EventLoops(int threads) {
     group =
         new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("rhizome-io", true), io);
@@ -63,18 +63,18 @@ public final class EventLoops implements AutoCloseable {
     }
   }
 
-  /** Sets when the next beat of that loop is due. */
+  /** Schedules a loop's next heartbeat. */
   private void beat(int loop) {
     beats.set(loop, System.nanoTime() + BEAT_NANOS);
     var unused = loops.get(loop).schedule(() -> beat(loop), BEAT_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  /** All of them. */
+  /** The group of all loops. */
   public EventLoopGroup group() {
     return group;
   }
 
-  /** The loop that the calling thread is, else one in turn. */
+  /** Returns the calling thread's loop, or the next in round-robin order for other threads. */
   public EventLoop current() {
     for (EventLoop loop : loops) {
       if (loop.inEventLoop()) {
@@ -84,7 +84,7 @@ public final class EventLoops implements AutoCloseable {
     return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
   }
 
-  /** Timers of the loop that the calling thread is, else of one in turn. */
+  /** Returns timers that run on the {@linkplain #current current} loop. */
   public Timers timers() {
     EventLoop loop = current();
     return new Timers() {
@@ -101,7 +101,7 @@ public final class EventLoops implements AutoCloseable {
     };
   }
 
-  /** Runs something again and again until these loops close; it must not block nor throw. */
+  /** Runs a task periodically until the loops close. The task must not block or throw. */
   public void every(Duration period, Runnable task) {
     var unused =
         loops
@@ -109,7 +109,7 @@ public final class EventLoops implements AutoCloseable {
             .scheduleWithFixedDelay(task, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** A loop to accept connections with, for a server that will stop it; it then stops at once. */
+  /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
   public EventLoopGroup acceptor(String name) {
     return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), io) {
       @Override
@@ -119,17 +119,20 @@ public final class EventLoops implements AutoCloseable {
     };
   }
 
-  /** A new listening socket that these loops drive, not yet bound. */
+  /** Creates an unbound server channel for these loops. */
   public ServerChannel newServerChannel() {
     return epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
   }
 
-  /** The kind of connecting socket that these loops drive. */
+  /** Returns the client channel type for these loops. */
   public Class<? extends SocketChannel> clientChannel() {
     return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
-  /** Options by which a connection ends within two minutes after its peer is gone; epoll's only. */
+  /**
+   * Returns options that close a connection within two minutes of losing its peer; empty without
+   * epoll.
+   */
   public Map<ChannelOption<Integer>, Integer> keepAliveOptions() {
     return epoll
         ? Map.of(

@@ -8,17 +8,17 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Directories that only the node's user may enter: clients' data and models lie in them. */
+/** Creates directories for client data and models, which only the node's user can access. */
 public final class PrivateDirectory {
   private static final String OWNER_ONLY = "rwx------";
 
   private PrivateDirectory() {}
 
-  /** Makes it where it is absent, and closes it to others. */
+  /** Creates the directory if necessary and restricts it to its owner. */
   public static void create(Path directory) throws IOException {
     Files.createDirectories(directory);
     Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(OWNER_ONLY);
-    // A disk that became read-only refuses even what changes nothing.
+    // A read-only file system rejects even a chmod that changes nothing.
     if (!Files.getPosixFilePermissions(directory).equals(wanted)) {
       Files.setPosixFilePermissions(directory, wanted);
     }

@@ -13,7 +13,7 @@ public final class ProcessMemory {
 
   private ProcessMemory() {}
 
-  /** Resident set size in bytes; 0 where the system does not tell. */
+  /** Returns the resident set size, or 0 if the system does not report it. */
   public static long rssBytes() {
     try {
       for (String line : Files.readAllLines(STATUS)) {

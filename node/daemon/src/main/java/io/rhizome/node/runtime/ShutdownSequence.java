@@ -6,7 +6,7 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What has been started and has to be stopped, last first. Not thread-safe. */
+/** Closes components in reverse order of their start. Not thread-safe. */
 public final class ShutdownSequence implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ShutdownSequence.class);
 
@@ -17,7 +17,7 @@ public final class ShutdownSequence implements AutoCloseable {
     return part;
   }
 
-  /** Stops everything, whatever fails on the way. */
+  /** Closes all components, even if some of them fail. */
   @Override
   public void close() {
     while (!started.isEmpty()) {

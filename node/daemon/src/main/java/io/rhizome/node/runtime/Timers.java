@@ -3,17 +3,17 @@ package io.rhizome.node.runtime;
 
 import io.rhizome.node.executor.Executor.Cancellable;
 
-/** Runs something once, later; and tells how late that is now. */
+/** Schedules one-shot tasks and reports the scheduler's lag. */
 @FunctionalInterface
 public interface Timers {
   /**
    * Runs {@code task} after {@code delayNanos}.
    *
-   * @return forgets it, unless it ran already
+   * @return a handle that cancels the task if it has not run yet
    */
   Cancellable schedule(Runnable task, long delayNanos);
 
-  /** How far whoever runs the tasks is behind with its work, in nanoseconds; 0 where not known. */
+  /** Returns the current lag of the thread that runs the tasks; 0 if unknown. */
   default long lagNanos() {
     return 0;
   }

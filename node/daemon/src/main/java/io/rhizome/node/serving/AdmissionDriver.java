@@ -9,24 +9,23 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Drives {@link Admission}: every request that is to run on this node's executor passes here,
- * whether a client or a peer sent it. Any thread; what it calls back runs outside its lock, on the
- * thread that made it possible.
+ * Drives {@link Admission} for every request that runs on the local executor, from clients and
+ * peers alike. Thread-safe. Callbacks run outside the lock, on the thread that triggered them.
  */
 public final class AdmissionDriver {
-  /** What waits before the executor. */
+  /** A request that waits for the executor. */
   interface Run {
     /**
-     * Gives this to the executor, and tells {@link AdmissionDriver#ended} when it ends.
+     * Submits the request to the executor. Must call {@link AdmissionDriver#ended} when it ends.
      *
-     * @param call all that are to share one call of the model, this one first; each ends on its own
+     * @param call the requests batched into one model call, this one first; each ends separately
      */
     void run(List<Run> call);
 
-    /** There is no room for it. */
+    /** Called if the request is rejected as overloaded. */
     void refused(String why, long retryNanos);
 
-    /** Its deadline passed while it waited. */
+    /** Called if the deadline passes in the queue. */
     void expired();
   }
 
@@ -34,7 +33,7 @@ public final class AdmissionDriver {
   private final Admission<Run> admission;
 
   /**
-   * A gate before an idle executor.
+   * Creates a driver for an idle executor.
    *
    * @param clock nanoseconds, on the scale of the tickets' deadlines
    */
@@ -43,57 +42,56 @@ public final class AdmissionDriver {
     this.admission = new Admission<>(config);
   }
 
-  /** A request is to run here: its {@link Run} hears what becomes of it, at once or later. */
+  /** Submits a request. The ticket's {@link Run} receives the decision, immediately or later. */
   void offer(Ticket<Run> ticket) {
     Admission.Change<Run> change;
     synchronized (admission) {
       change = admission.offer(clock.getAsLong(), ticket);
     }
-    follow(change);
+    notifyRuns(change);
   }
 
   /**
-   * A request that was run ended.
+   * Records the end of an admitted request.
    *
-   * @param ranNanos how long it ran; -1 where it did not get to run
+   * @param ranNanos the execution time; -1 if execution never started
    */
   void ended(Ticket<Run> ticket, long ranNanos) {
     Admission.Change<Run> change;
     synchronized (admission) {
       change = admission.onEnd(clock.getAsLong(), ticket, ranNanos);
     }
-    follow(change);
+    notifyRuns(change);
   }
 
-  /** Whether it still waited; then it does no more, and hears nothing. */
+  /** Removes a queued request without a callback. Returns false if it was not queued. */
   boolean cancel(Ticket<Run> ticket) {
     synchronized (admission) {
       return admission.cancel(ticket);
     }
   }
 
-  /** How busy this node is. */
   Load load(long nowNanos) {
     synchronized (admission) {
       return admission.load(nowNanos);
     }
   }
 
-  /** Whether requests wait for their turn. */
+  /** Returns whether any request is queued. */
   public boolean requestsWait() {
     synchronized (admission) {
       return admission.waiting() > 0;
     }
   }
 
-  private static List<Run> works(Ticket<Run> first) {
+  private static List<Run> batchOf(Ticket<Run> first) {
     List<Ticket<Run>> call = first.call();
     return call.size() == 1 ? List.of(first.work()) : call.stream().map(Ticket::work).toList();
   }
 
-  private static void follow(Admission.Change<Run> change) {
+  private static void notifyRuns(Admission.Change<Run> change) {
     change.refused().forEach(out -> out.ticket().work().refused(out.why(), out.retryNanos()));
     change.expired().forEach(ticket -> ticket.work().expired());
-    change.run().forEach(first -> first.work().run(works(first)));
+    change.run().forEach(first -> first.work().run(batchOf(first)));
   }
 }

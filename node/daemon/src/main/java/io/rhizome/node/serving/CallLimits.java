@@ -15,19 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/**
- * Ends calls whose client does not finish its request in time, and those that {@linkplain
- * CallMemory give way} to others.
- */
+/** Ends calls whose request does not arrive in time, and calls that {@link CallMemory} evicts. */
 public final class CallLimits implements ServerInterceptor {
   private final Supplier<Timers> timers;
   private final ToLongFunction<MethodDescriptor<?, ?>> arrivalNanos;
 
   /**
-   * Limits for calls.
+   * Creates the interceptor.
    *
-   * @param arrivalNanos the time in which a request must be here whole, by its method; asked within
-   *     the call's context; 0 for no limit
+   * @param arrivalNanos the time limit for receiving a whole request, by method; 0 for no limit;
+   *     evaluated in the call's context
    */
   public CallLimits(Supplier<Timers> timers, ToLongFunction<MethodDescriptor<?, ?>> arrivalNanos) {
     this.timers = timers;
@@ -49,16 +46,16 @@ public final class CallLimits implements ServerInterceptor {
     long nanos = arrivalNanos.applyAsLong(call.getMethodDescriptor());
     Cancellable timer =
         nanos == 0 ? () -> {} : timers.get().schedule(() -> endable.end(tooLate(nanos)), nanos);
-    return new Arrivals<>(next.startCall(endable, headers), memory, timer);
+    return new ArrivalListener<>(next.startCall(endable, headers), memory, timer);
   }
 
   private static Status tooLate(long nanos) {
     return Status.DEADLINE_EXCEEDED.withDescription(
-        "the request was not here whole after %d s"
+        "the request was not fully received after %d s"
             .formatted(TimeUnit.NANOSECONDS.toSeconds(nanos)));
   }
 
-  /** A call that may be ended beside its handler, whose later words then count for nothing. */
+  /** A call that can be closed from outside its handler. Later output of the handler is ignored. */
   static final class EndableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private boolean answering;
     private boolean closed;
@@ -72,15 +69,15 @@ public final class CallLimits implements ServerInterceptor {
     }
 
     /**
-     * Leaves it to gRPC to end the call with that status, and ignores the handler from now on: a
-     * second answer would end the whole connection.
+     * Lets gRPC end the call with the status, and ignores the handler from now on: a second
+     * response would close the whole connection.
      *
-     * <p>After an answer from here gRPC would reset the stream, and then answer each frame that the
-     * client still sends with another reset. It ends connections with too many of them.
+     * <p>If this class responded itself, gRPC would reset the stream and answer each further client
+     * frame with another reset. Too many resets make gRPC close the connection.
      */
     synchronized void leaveToGrpc(Status status) {
       if (answering) {
-        // After the head of an answer, gRPC does not send a status of its own.
+        // Once the response headers are sent, gRPC does not send a status of its own.
         end(status);
       }
       closed = true;
@@ -110,12 +107,12 @@ public final class CallLimits implements ServerInterceptor {
     }
   }
 
-  /** Sees how far a request has come. */
-  private static final class Arrivals<Q> extends SimpleForwardingServerCallListener<Q> {
+  /** Tracks the arrival of the request's messages. */
+  private static final class ArrivalListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final CallMemory.Call memory;
     private final Cancellable timer;
 
-    Arrivals(ServerCall.Listener<Q> handler, CallMemory.Call memory, Cancellable timer) {
+    ArrivalListener(ServerCall.Listener<Q> handler, CallMemory.Call memory, Cancellable timer) {
       super(handler);
       this.memory = memory;
       this.timer = timer;

@@ -16,18 +16,17 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the memory that calls of a gRPC server take, from their first byte to the end of the call.
- * A message that is too large, or finds no room, ends its call as {@code RESOURCE_EXHAUSTED} while
- * it arrives.
+ * Accounts for the memory of a gRPC server's calls, from the first byte to the end of each call. A
+ * message that exceeds its size limit or the memory budget fails with {@code RESOURCE_EXHAUSTED}
+ * while it arrives.
  */
 public final class CallMemory extends ServerStreamTracer.Factory {
   /** The limit of methods whose messages are not counted. */
   public static final int UNCOUNTED = Integer.MAX_VALUE;
 
   /**
-   * A message lies in the buffers that its bytes were read into until it is here whole. Each buffer
-   * has room for one HTTP/2 frame: it would stay for the sake of one of several, though the calls
-   * of the others were refused.
+   * The size of a read buffer: one HTTP/2 frame. A message retains its read buffers until it is
+   * complete, so a larger buffer would also retain the frames of rejected calls.
    */
   private static final int READ_BYTES = 16 << 10;
 
@@ -40,16 +39,16 @@ public final class CallMemory extends ServerStreamTracer.Factory {
   private final ToIntFunction<String> maxBytes;
 
   /**
-   * Counts calls there.
+   * Creates a tracer factory that charges calls to {@code inFlight}.
    *
-   * @param maxBytes of a message, by the full name of its method
+   * @param maxBytes the message size limit, by full method name
    */
   public CallMemory(InFlightBytes inFlight, ToIntFunction<String> maxBytes) {
     this.inFlight = inFlight;
     this.maxBytes = maxBytes;
   }
 
-  /** Counts the calls of the server that this builds. */
+  /** Installs the accounting on a server. */
   public void countCallsOf(NettyServerBuilder server) {
     server
         .addStreamTracerFactory(this)
@@ -59,8 +58,8 @@ public final class CallMemory extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    int most = maxBytes.applyAsInt(method);
-    return most == UNCOUNTED ? new ServerStreamTracer() {} : new Call(method, most);
+    int limitBytes = maxBytes.applyAsInt(method);
+    return limitBytes == UNCOUNTED ? new ServerStreamTracer() {} : new Call(method, limitBytes);
   }
 
   /** The memory of the call that this thread serves; unbounded if the call is not counted. */
@@ -69,7 +68,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     return call == null ? UNBOUNDED.hold() : call.hold;
   }
 
-  /** The call that the calling thread serves; null if nobody counts it. */
+  /** Returns the call that this thread serves, or null if it is not counted. */
   static @Nullable Call current() {
     return CALL.get();
   }
@@ -77,21 +76,21 @@ public final class CallMemory extends ServerStreamTracer.Factory {
   /** The memory of one call. */
   final class Call extends ServerStreamTracer {
     private final String method;
-    private final int most;
-    private final InFlightBytes.Hold hold = inFlight.receiving(this::giveWay);
+    private final int limitBytes;
+    private final InFlightBytes.Hold hold = inFlight.receiving(this::onEvicted);
 
-    /** Sizes of the messages of a stream that were not taken yet; null if there is one message. */
-    private volatile @Nullable Queue<Long> untaken;
+    /** The sizes of a stream's unconsumed messages; null if the client sends only one message. */
+    private volatile @Nullable Queue<Long> unconsumed;
 
     private @Nullable EndableCall<?, ?> call;
     private boolean endedByGrpc;
-    private volatile boolean packed;
+    private volatile boolean compressed;
     private long message;
-    private long unpacked;
+    private long decompressedBytes;
 
-    private Call(String method, int most) {
+    private Call(String method, int limitBytes) {
       this.method = method;
-      this.most = most;
+      this.limitBytes = limitBytes;
     }
 
     @Override
@@ -99,26 +98,26 @@ public final class CallMemory extends ServerStreamTracer.Factory {
       return context.withValue(CALL, this);
     }
 
-    /** Given back when the call ends. */
+    /** The call's reservation, which is released when the call ends. */
     InFlightBytes.Hold memory() {
       return hold;
     }
 
     /**
-     * Names the call that ends if it has to give way.
+     * Registers the call to close on eviction.
      *
-     * @param stream whether its client may send several messages
-     * @return false if gRPC has ended the call already
+     * @param stream true if the client may send several messages
+     * @return false if gRPC has already ended the call
      */
     synchronized boolean begin(boolean stream, EndableCall<?, ?> call) {
-      this.untaken = stream ? new ConcurrentLinkedQueue<>() : null;
+      this.unconsumed = stream ? new ConcurrentLinkedQueue<>() : null;
       this.call = call;
       return !endedByGrpc;
     }
 
-    /** The next message of a stream was taken. */
+    /** Releases the memory of the stream message that the handler just consumed. */
     void taken() {
-      Queue<Long> sizes = untaken;
+      Queue<Long> sizes = unconsumed;
       Long size = sizes == null ? null : sizes.poll();
       if (size != null) {
         hold.shrink(size);
@@ -126,7 +125,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
       }
     }
 
-    private void giveWay() {
+    private void onEvicted() {
       end(exhausted(hold.refusal()));
     }
 
@@ -143,7 +142,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     @Override
     public void inboundWireSize(long bytes) {
       message += bytes;
-      String refusal = take(message, bytes);
+      String refusal = reserve(message, bytes);
       if (refusal != null) {
         throw refuseArriving(exhausted(refusal));
       }
@@ -152,22 +151,22 @@ public final class CallMemory extends ServerStreamTracer.Factory {
 
     @Override
     public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
-      packed = plainBytes < 0;
-      Queue<Long> sizes = untaken;
+      compressed = plainBytes < 0;
+      Queue<Long> sizes = unconsumed;
       if (sizes != null) {
         sizes.add(message);
       }
       message = 0;
-      unpacked = 0;
+      decompressedBytes = 0;
     }
 
     @Override
     public void inboundUncompressedSize(long bytes) {
-      if (packed) {
-        unpacked += bytes;
-        String refusal = take(unpacked, bytes);
+      if (compressed) {
+        decompressedBytes += bytes;
+        String refusal = reserve(decompressedBytes, bytes);
         if (refusal != null) {
-          // The handler unpacks the message: gRPC would tell the client of an unknown error.
+          // The handler decompresses the message, so gRPC would report an unknown error.
           Status status = exhausted(refusal);
           end(status);
           throw status.asRuntimeException();
@@ -175,10 +174,10 @@ public final class CallMemory extends ServerStreamTracer.Factory {
       }
     }
 
-    /** Takes memory for a message of that size so far; returns the reason if there is none. */
-    private @Nullable String take(long size, long more) {
-      if (size > most) {
-        return "a message of " + method + " has " + most + " bytes at most";
+    /** Reserves more memory for a message. Returns the reason for a failure, or null on success. */
+    private @Nullable String reserve(long size, long more) {
+      if (size > limitBytes) {
+        return "a message of " + method + " has " + limitBytes + " bytes at most";
       }
       return hold.grow(more) ? null : hold.refusal();
     }

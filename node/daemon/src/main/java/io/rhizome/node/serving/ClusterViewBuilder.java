@@ -21,11 +21,11 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * Makes the {@link ClusterView}s that routers see out of membership, residency, what requests have
- * taught about peers, and this node's own load.
+ * Builds the routers' {@link ClusterView}s from membership, model residency, peer statistics and
+ * this node's load.
  *
- * <p>Who holds what is looked up at most once in {@value #MAX_AGE_NANOS} ns, and only for models
- * that are asked for; a node's load is looked at when it is a candidate. Any thread.
+ * <p>The holder index is refreshed at most once in {@value #MAX_AGE_NANOS} ns, and only for
+ * requested models. A node's load is read only if the node is a candidate. Thread-safe.
  */
 public final class ClusterViewBuilder {
   private static final long MAX_AGE_NANOS = 2_000_000;
@@ -38,11 +38,11 @@ public final class ClusterViewBuilder {
   private volatile Index latest;
 
   /**
-   * A view over these sources, first made at {@code nowNanos}.
+   * Creates the builder and its first index.
    *
-   * @param resident the models that this node holds
-   * @param ownLoad how busy this node is at that moment
-   * @param routing what policy says of requests and places
+   * @param resident this node's models
+   * @param ownLoad this node's load at a given time
+   * @param routing supplies route rules and node locations
    */
   public ClusterViewBuilder(
       Supplier<MembershipView> membership,
@@ -61,19 +61,19 @@ public final class ClusterViewBuilder {
     this.latest = new Index(members, resident.get(), nowNanos);
   }
 
-  /** The mesh as of now, with the load that nodes have of what they run themselves. */
+  /** Returns the current view, with the load of the nodes' own executors. */
   public ClusterView current(long nowNanos) {
     return current(nowNanos, peers, ownLoad);
   }
 
-  /** The mesh as of now, with the load that requests of a {@link LoadDomain} meet. */
-  ClusterView current(long nowNanos, Peers taught, LongFunction<Load> here) {
+  /** Returns the current view, with the load of one {@link LoadDomain}. */
+  ClusterView current(long nowNanos, Peers peerStats, LongFunction<Load> here) {
     Index index = latest;
     if (nowNanos - index.checkedNanos > MAX_AGE_NANOS) {
       index = renewed(index, nowNanos);
       latest = index;
     }
-    return new Moment(index, nowNanos, taught, here);
+    return new Snapshot(index, nowNanos, peerStats, here);
   }
 
   private Index renewed(Index index, long nowNanos) {
@@ -90,7 +90,7 @@ public final class ClusterViewBuilder {
     return new Index(members, own, nowNanos);
   }
 
-  /** Whether any member, usable or not, was ever seen to hold that model; version 0 for any. */
+  /** Returns whether any member, usable or not, advertises the model. Version 0 matches any. */
   boolean isKnown(String model, long version) {
     for (Member member : membership.get().members().values()) {
       for (Residency held : member.state().models()) {
@@ -102,13 +102,13 @@ public final class ClusterViewBuilder {
     return false;
   }
 
-  /** Whether that is a peer in view. */
+  /** Returns whether the id belongs to a member other than this node. */
   boolean isMember(NodeId id) {
     MembershipView members = membership.get();
     return !id.equals(members.self()) && members.members().containsKey(id);
   }
 
-  /** The name that people gave a node, else the start of its id. */
+  /** Returns a node's name, or its short id if it has none. */
   public String nameOf(NodeId id) {
     return membership
         .get()
@@ -117,7 +117,7 @@ public final class ClusterViewBuilder {
         .orElseGet(id::shortName);
   }
 
-  /** Who holds what: one for each membership and residency. */
+  /** The holders of each model, for one membership version and one list of local models. */
   private static final class Index {
     final MembershipView members;
     final List<Residency> own;
@@ -135,7 +135,7 @@ public final class ClusterViewBuilder {
       return known != null ? known : find(model);
     }
 
-    /** A model that nobody holds is not kept: clients can make up as many names as they like. */
+    /** Models without holders are not cached, because clients can send any number of names. */
     private Holders find(String model) {
       HoldersBuilder found = new HoldersBuilder(model);
       for (Member member : members.members().values()) {
@@ -155,16 +155,16 @@ public final class ClusterViewBuilder {
   }
 
   /** The view at one moment. */
-  private final class Moment implements ClusterView {
+  private final class Snapshot implements ClusterView {
     private final Index index;
     private final long nowNanos;
-    private final Peers taught;
+    private final Peers peerStats;
     private final LongFunction<Load> here;
 
-    Moment(Index index, long nowNanos, Peers taught, LongFunction<Load> here) {
+    Snapshot(Index index, long nowNanos, Peers peerStats, LongFunction<Load> here) {
       this.index = index;
       this.nowNanos = nowNanos;
-      this.taught = taught;
+      this.peerStats = peerStats;
       this.here = here;
     }
 
@@ -197,7 +197,7 @@ public final class ClusterViewBuilder {
 
     private NodeView peer(Member member) {
       boolean suspect = member.status() == Member.Status.SUSPECT;
-      return taught.learnt(
+      return peerStats.learnt(
           nowNanos,
           NodeView.unheard(
               member.id(), suspect, member.reachability(), member.rttNanos(), place(member)));
@@ -210,7 +210,7 @@ public final class ClusterViewBuilder {
 
     @Override
     public long retryNanos(NodeId holder, Request request) {
-      return taught.retryNanos(nowNanos, holder, request);
+      return peerStats.retryNanos(nowNanos, holder, request);
     }
 
     private Place place(Member member) {

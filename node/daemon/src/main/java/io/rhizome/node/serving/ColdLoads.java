@@ -17,23 +17,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads what requests wait for: each model version once, however many wait, in the order in which
- * they were first asked for, and not again soon after that failed. A load goes on when nobody waits
- * for it any more.
+ * Loads model versions on demand, in the order of their first requests. All requests for a version
+ * share one load, which continues even if they stop waiting. A failed load is retried only after a
+ * backoff.
  *
- * <p>Any thread. Waiters are told outside the lock, on the thread that brought the news.
+ * <p>Thread-safe. Waiters are called outside the lock, on the thread that triggered the event.
  */
 final class ColdLoads {
-  /** How many may wait for one load. */
+  /** The maximum number of requests that wait for one load. */
   static final int MAX_WAITING = 1_024;
 
-  /** How long a model is left alone after it could not be loaded. */
+  /** The backoff after a failed load. */
   static final long REST_NANOS = 5_000_000_000L;
 
-  /** Loads that the models thread has at once: one that runs, and the next. */
+  /** The maximum number of loads submitted to the models thread: one running and one queued. */
   private static final int MAX_UNDER_WAY = 2;
 
-  /** The share of the newest load in the mean time of a load. */
+  /** The weight of the latest sample in the moving average of load times. */
   private static final double WEIGHT = 0.2;
 
   private static final Logger log = LoggerFactory.getLogger(ColdLoads.class);
@@ -44,10 +44,10 @@ final class ColdLoads {
   private int underWay;
   private double meanNanos;
 
-  /** The time when the models thread turned to the load that runs. */
-  private long turnNanos;
+  /** The start time of the running load. */
+  private long startedNanos;
 
-  /** What waits for a load: one of these is called once, unless it leaves before. */
+  /** Receives exactly one callback for a load, unless it is removed first. */
   interface Waiter {
     void loaded();
 
@@ -56,7 +56,7 @@ final class ColdLoads {
 
   private record Key(String model, long version) {}
 
-  /** A load that waits, is under way, or failed a moment ago; guarded by the lock. */
+  /** A queued, running or recently failed load. Guarded by the lock. */
   private static final class Load {
     private final Set<Waiter> waiting = new LinkedHashSet<>();
     private boolean begun;
@@ -68,27 +68,21 @@ final class ColdLoads {
       failedNanos = nowNanos;
     }
 
-    boolean isOver(long nowNanos) {
+    boolean isBackoffOver(long nowNanos) {
       return failure != null && nowNanos - failedNanos >= REST_NANOS;
     }
   }
 
-  /**
-   * Loads of these models.
-   *
-   * @param clock nanoseconds
-   */
   ColdLoads(ReadyModels models, LongSupplier clock) {
     this.models = models;
     this.clock = clock;
   }
 
   /**
-   * Tells that one when this version is loaded here. The load waits for its turn, unless it is
-   * under way. Where it is not expected to end in time, the waiter fails at once, and the load goes
-   * on.
+   * Queues a load if necessary, and notifies the waiter when the version is loaded. If the load is
+   * not expected to finish in time, the waiter fails immediately and the load continues.
    *
-   * @param latestNanos when the waiter stops waiting
+   * @param latestNanos the waiter's deadline
    */
   void await(String model, long version, long latestNanos, Waiter waiter) {
     Key key = new Key(model, version);
@@ -96,7 +90,7 @@ final class ColdLoads {
     ServingError refusal = null;
     synchronized (loads) {
       long now = clock.getAsLong();
-      loads.values().removeIf(old -> old.isOver(now));
+      loads.values().removeIf(old -> old.isBackoffOver(now));
       ready = !loads.containsKey(key) && models.ready(model, version).isPresent();
       if (!ready) {
         Load load = loads.computeIfAbsent(key, first -> new Load());
@@ -114,24 +108,25 @@ final class ColdLoads {
     beginNext();
   }
 
-  /** Why one more may not wait for that load; null where it may. */
+  /** Returns the reason why a request cannot wait for the load, or null if it can. */
   private @Nullable ServingError refusal(long nowNanos, Key key, Load load, long latestNanos) {
     if (load.failure != null) {
       long ago = nowNanos - load.failedNanos;
       String when = TimeUnit.NANOSECONDS.toMillis(ago) + " ms ago";
       return new ServingError(
           ErrorCode.UNAVAILABLE,
-          "could not load it " + when + ": " + load.failure,
+          "could not load the model " + when + ": " + load.failure,
           REST_NANOS - ago);
     }
     if (load.waiting.size() >= MAX_WAITING) {
       return new ServingError(
-          ErrorCode.OVERLOADED, MAX_WAITING + " requests wait for it to be loaded");
+          ErrorCode.OVERLOADED,
+          MAX_WAITING + " requests are already waiting for the model to load");
     }
     return nowNanos + leftNanos(nowNanos, key) > latestNanos ? late(nowNanos, key) : null;
   }
 
-  /** The error of a request for which that load takes too long: how far it is. */
+  /** Returns the error for a request that cannot wait any longer, with the load's progress. */
   ServingError late(String model, long version) {
     synchronized (loads) {
       return late(clock.getAsLong(), new Key(model, version));
@@ -142,12 +137,14 @@ final class ColdLoads {
     int ahead = ahead(key);
     long left = leftNanos(nowNanos, key);
     String before =
-        ahead == 0 ? "it is being loaded" : "it is to be loaded after %d others".formatted(ahead);
+        ahead == 0
+            ? "the model is being loaded"
+            : "the model will be loaded after %d others".formatted(ahead);
     String message = "%s, which takes about %d ms more".formatted(before, left / 1_000_000);
     return new ServingError(ErrorCode.UNAVAILABLE, message, Math.max(1, left));
   }
 
-  /** Counts the loads that come before that one. */
+  /** Counts the loads ahead of the given one. */
   private int ahead(Key key) {
     int ahead = 0;
     for (Map.Entry<Key, Load> other : loads.entrySet()) {
@@ -159,16 +156,14 @@ final class ColdLoads {
     return ahead;
   }
 
-  /**
-   * Estimates the time until that load ends, by the mean of those before it; 0 if there is none.
-   */
+  /** Estimates the time until a load ends from the mean load time; 0 before the first sample. */
   private long leftNanos(long nowNanos, Key key) {
-    long running = underWay == 0 ? 0 : nowNanos - turnNanos;
+    long running = underWay == 0 ? 0 : nowNanos - startedNanos;
     double left = (ahead(key) + 1) * meanNanos - Math.min((double) running, meanNanos);
     return Math.round(left);
   }
 
-  /** That one does not wait any more; it may be told a last time meanwhile. */
+  /** Removes a waiter. A concurrent callback may still reach it. */
   void leave(String model, long version, Waiter waiter) {
     synchronized (loads) {
       Load load = loads.get(new Key(model, version));
@@ -178,7 +173,7 @@ final class ColdLoads {
     }
   }
 
-  /** Begins the loads whose turn it is. */
+  /** Starts queued loads up to the limit. */
   private void beginNext() {
     Map.Entry<Key, Load> load = next();
     while (load != null) {
@@ -187,13 +182,13 @@ final class ColdLoads {
     }
   }
 
-  /** Counts the next load as begun; null if none waits, or enough are under way. */
+  /** Marks the next load as started. Returns null if none is queued or the limit is reached. */
   private Map.@Nullable Entry<Key, Load> next() {
     synchronized (loads) {
       for (Map.Entry<Key, Load> load : loads.entrySet()) {
         if (underWay < MAX_UNDER_WAY && !load.getValue().begun) {
           load.getValue().begun = true;
-          turnNanos = underWay == 0 ? clock.getAsLong() : turnNanos;
+          startedNanos = underWay == 0 ? clock.getAsLong() : startedNanos;
           underWay++;
           return load;
         }
@@ -220,19 +215,19 @@ final class ColdLoads {
       underWay--;
       if (why == null) {
         loads.remove(key);
-        long took = now - turnNanos;
+        long took = now - startedNanos;
         meanNanos = meanNanos == 0 ? took : meanNanos + WEIGHT * (took - meanNanos);
       } else {
         load.fail(now, why);
       }
-      turnNanos = now;
+      startedNanos = now;
     }
     if (why == null) {
       waiting.forEach(Waiter::loaded);
     } else {
       log.warn("could not load '{}' version {}: {}", key.model(), key.version(), why);
       ServingError error =
-          new ServingError(ErrorCode.UNAVAILABLE, "could not load it: " + why, REST_NANOS);
+          new ServingError(ErrorCode.UNAVAILABLE, "could not load the model: " + why, REST_NANOS);
       waiting.forEach(waiter -> waiter.failed(error));
     }
     if (loaded != null) {

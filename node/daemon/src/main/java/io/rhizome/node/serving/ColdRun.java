@@ -7,19 +7,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An attempt on this node's own executor that first waits until its model is loaded. If that takes
- * too long, it fails just before the deadline, so that the client is told when to come back.
+ * A local attempt that first waits for its model to load. If the load takes too long, the attempt
+ * fails just before the deadline, so that the client receives a retry time.
  *
- * <p>It is begun and cancelled in the exchange's context; news of the load is brought there.
+ * <p>All state is confined to the synchronization context of the {@link RequestExecution}.
  */
 final class ColdRun implements ColdLoads.Waiter, Cancellable {
-  /** The part of the time to the deadline that is kept to answer in, and the most of it. */
+  /** A tenth of the remaining time, up to a maximum, is reserved for sending the error. */
   private static final int PART_TO_ANSWER = 10;
 
   private static final long MAX_TO_ANSWER_NANOS = 500_000_000L;
 
   private final ColdLoads loads;
-  private final InboundRequest arrival;
+  private final InboundRequest inbound;
   private final long version;
   private final Executor context;
   private final Supplier<@Nullable Cancellable> run;
@@ -30,22 +30,23 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private boolean ended;
 
   /**
-   * An attempt that does not wait yet.
+   * Creates an attempt; {@link #begin} starts it.
    *
-   * @param version the version that is to be loaded
-   * @param context runs one thing at a time
-   * @param run begins it once that is loaded, and tells the end; null where it is not loaded
-   * @param end hears where it cannot be loaded in time
+   * @param version the version to load
+   * @param context runs one task at a time
+   * @param run starts the run, which reports its own outcome; returns null if the model is not
+   *     loaded
+   * @param end receives the error if the model cannot be loaded in time
    */
   ColdRun(
       ColdLoads loads,
-      InboundRequest arrival,
+      InboundRequest inbound,
       long version,
       Executor context,
       Supplier<@Nullable Cancellable> run,
       LocalRun.End end) {
     this.loads = loads;
-    this.arrival = arrival;
+    this.inbound = inbound;
     this.version = version;
     this.context = context;
     this.run = run;
@@ -53,24 +54,24 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   }
 
   void begin(long nowNanos) {
-    long left = arrival.deadlineNanos() - nowNanos;
+    long left = inbound.deadlineNanos() - nowNanos;
     latestNanos =
-        arrival.deadlineNanos() - Math.min(MAX_TO_ANSWER_NANOS, Math.max(0, left / PART_TO_ANSWER));
+        inbound.deadlineNanos() - Math.min(MAX_TO_ANSWER_NANOS, Math.max(0, left / PART_TO_ANSWER));
     timer =
-        arrival
+        inbound
             .timers()
-            .schedule(() -> context.execute(this::giveUp), Math.max(0, latestNanos - nowNanos));
+            .schedule(() -> context.execute(this::onTimeout), Math.max(0, latestNanos - nowNanos));
     await();
   }
 
   private void await() {
-    loads.await(arrival.request().model(), version, latestNanos, this);
+    loads.await(inbound.request().model(), version, latestNanos, this);
   }
 
-  private void giveUp() {
+  private void onTimeout() {
     if (!ended && running == null) {
       leave();
-      end.failed(loads.late(arrival.request().model(), version));
+      end.failed(loads.late(inbound.request().model(), version));
     }
   }
 
@@ -114,7 +115,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private void leave() {
     ended = true;
     stopTimer();
-    loads.leave(arrival.request().model(), version, this);
+    loads.leave(inbound.request().model(), version, this);
   }
 
   private void stopTimer() {

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/** One counter for each kind. Any thread; allocates nothing. */
+/** Keeps one counter per enum constant. Thread-safe; counting does not allocate. */
 final class CountByKind<E extends Enum<E>> {
   private final Map<E, LongAdder> counts;
 
@@ -31,7 +31,7 @@ final class CountByKind<E extends Enum<E>> {
     return of(kind).sum();
   }
 
-  /** Of all kinds together. */
+  /** Returns the total of all kinds. */
   long sum() {
     return counts.values().stream().mapToLong(LongAdder::sum).sum();
   }

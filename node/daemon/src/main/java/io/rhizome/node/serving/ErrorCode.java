@@ -10,43 +10,37 @@ import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Failure;
 
-/**
- * Every way in which a request can fail, with what clients and peers are told: the one table of
- * errors.
- */
+/** All request failures, each with its gRPC status, HTTP status and outcome for peers. */
 public enum ErrorCode {
-  /** Malformed, or of the wrong shape or datatype. */
+  /** The request is malformed, or has the wrong shape or datatype. */
   INVALID(Status.Code.INVALID_ARGUMENT, 400, Outcome.FINAL, false),
-  /** The engines that were asked cannot take such a request; another one may. */
+  /** The engines that were tried do not support the request; another engine may. */
   UNSUITABLE(Status.Code.FAILED_PRECONDITION, 400, Outcome.REFUSED, false),
-  /** The caller has to say who it is. */
+  /** The caller did not authenticate. */
   UNAUTHENTICATED(Status.Code.UNAUTHENTICATED, 401, Outcome.FINAL, false),
-  /** Not for this caller. */
+  /** The caller lacks permission. */
   FORBIDDEN(Status.Code.PERMISSION_DENIED, 403, Outcome.FINAL, false),
-  /**
-   * No such model or version in the mesh. A peer asked by mistake says so, and another may know
-   * better.
-   */
+  /** The model or version is not in the mesh. If a peer reports this, another peer may be tried. */
   UNKNOWN_MODEL(Status.Code.NOT_FOUND, 404, Outcome.REFUSED, false),
   /** No job has that id, or none that this caller may see. */
   UNKNOWN_JOB(Status.Code.NOT_FOUND, 404, Outcome.FINAL, false),
   /** Another job has that id. */
   CONFLICT(Status.Code.ALREADY_EXISTS, 409, Outcome.FINAL, false),
-  /** Request or response larger than a node takes. Trying again will not help. */
+  /** The request or response exceeds a node's size limit. Retrying does not help. */
   TOO_LARGE(Status.Code.RESOURCE_EXHAUSTED, 413, Outcome.FINAL, false),
-  /** No room now. */
+  /** No capacity is available now. */
   OVERLOADED(Status.Code.RESOURCE_EXHAUSTED, 429, Outcome.OVERLOADED, true),
-  /** Not enough memory, or no place, to load a model. */
+  /** The node lacks the memory or storage to load a model. */
   NO_ROOM(Status.Code.RESOURCE_EXHAUSTED, 507, Outcome.FINAL, false),
   /** The model ran and failed on this input. */
   MODEL_FAILED(Status.Code.INTERNAL, 500, Outcome.FINAL, false),
-  /** Nobody reachable could serve it. */
+  /** No reachable node could serve the request. */
   UNAVAILABLE(Status.Code.UNAVAILABLE, 503, Outcome.REFUSED, true),
-  /** It may have run at a node that was lost: whether it may run again is for the client to say. */
+  /** The request may have run on a node that was lost. The client decides whether to retry. */
   MAY_HAVE_RUN(Status.Code.UNKNOWN, 502, Outcome.BROKEN, false),
   /** The deadline passed. */
   DEADLINE_EXCEEDED(Status.Code.DEADLINE_EXCEEDED, 504, Outcome.EXPIRED, false),
-  /** The caller gave up. */
+  /** The caller cancelled the request. */
   CANCELLED(Status.Code.CANCELLED, 499, Outcome.CANCELLED, false),
   /** A defect of this node. */
   INTERNAL(Status.Code.INTERNAL, 500, Outcome.FINAL, false);
@@ -73,12 +67,12 @@ public enum ErrorCode {
     return http;
   }
 
-  /** What a peer that forwarded the request is told. */
+  /** The outcome reported to a peer that forwarded the request. */
   public Outcome outcome() {
     return outcome;
   }
 
-  /** Whether the same request may succeed a little later. */
+  /** Returns whether the same request may succeed a little later. */
   public boolean retryLater() {
     return retryLater;
   }
@@ -104,7 +98,7 @@ public enum ErrorCode {
     };
   }
 
-  /** What it means to a client that an operation on a model failed. */
+  /** Maps the failure of a model operation. */
   public static ErrorCode of(ModelException.Code code) {
     return switch (code) {
       case NOT_FOUND -> UNKNOWN_MODEL;
@@ -116,7 +110,7 @@ public enum ErrorCode {
     };
   }
 
-  /** What it means to a client that jobs were not done as it asked. */
+  /** Maps the failure of a job operation. */
   public static ErrorCode of(JobException.Code code) {
     return switch (code) {
       case NOT_FOUND -> UNKNOWN_JOB;
@@ -129,7 +123,7 @@ public enum ErrorCode {
     };
   }
 
-  /** What it means to a client that it is not let through. */
+  /** Maps an access denial. */
   public static ErrorCode of(AccessException.Reason reason) {
     return switch (reason) {
       case NO_KEY -> UNAUTHENTICATED;
@@ -152,7 +146,7 @@ public enum ErrorCode {
     };
   }
 
-  /** What a peer's words mean; peers send only the rows of this table. */
+  /** Maps a peer's outcome and status. Peers send only the combinations that this enum defines. */
   public static ErrorCode ofPeer(Outcome outcome, Status.Code status) {
     return switch (outcome) {
       case OVERLOADED -> OVERLOADED;

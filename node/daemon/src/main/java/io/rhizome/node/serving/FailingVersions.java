@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Model versions that failed requests which another version then answered. After {@value #IN_A_ROW}
- * in a row a version gets only one in {@value #RETRY_EVERY} of the requests that name none, until
- * it answers one. Bounded; any thread.
+ * Tracks model versions that failed requests which another version then answered. After {@value
+ * #IN_A_ROW} consecutive failures, a version receives only one in {@value #RETRY_EVERY} unversioned
+ * requests until it succeeds again. Bounded and thread-safe.
  */
 final class FailingVersions {
   static final int IN_A_ROW = 3;
@@ -32,7 +32,7 @@ final class FailingVersions {
     }
   }
 
-  /** Leaves out the versions that fail now, unless all do; counts as one request. */
+  /** Removes the failing versions, unless all are failing. Each call counts as one request. */
   List<Long> without(String model, List<Long> versions) {
     if (failures.isEmpty() || versions.size() < 2) {
       return versions;
@@ -42,7 +42,7 @@ final class FailingVersions {
     return left.isEmpty() ? versions : left;
   }
 
-  /** Counts the skipped requests above the failures, so that every so many is let through. */
+  /** Adds skipped requests to the failure count, so that a trial request passes periodically. */
   private boolean isSkipped(ModelKey version) {
     Integer count =
         failures.computeIfPresent(version, (key, old) -> old < IN_A_ROW ? old : old + 1);

@@ -15,23 +15,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one attempt to a peer. May lose it, may not answer for ever; never duplicates it. Does not
- * block.
+ * Sends attempts to peers. An attempt may be lost or never complete, but is never duplicated. Does
+ * not block.
  */
 public interface Forwarder {
   /**
-   * Sends the request, with {@code trace} if there is one; exactly one method of {@code result} is
-   * called, unless it never answers.
+   * Sends a request. Calls exactly one method of {@code result} if the attempt completes.
    *
-   * @return gives the attempt up: the peer is told, and {@code result} may hear of it
+   * @return a handle that cancels the attempt at the peer; {@code result} may still be called
    */
   Cancellable forward(
       NodeId to, HopMetadata hop, byte[] message, @Nullable TraceContext trace, Result result);
 
   /**
-   * Sends a request whose answer is a stream: {@code result} hears of it as it comes.
+   * Sends a request and streams the response to {@code result}.
    *
-   * @return asks for chunks of the answer, and gives the attempt up
+   * @return a handle that requests response chunks or cancels the attempt
    */
   EngineCall stream(
       NodeId to,
@@ -40,15 +39,15 @@ public interface Forwarder {
       @Nullable TraceContext trace,
       StreamResult result);
 
-  /** The end of an attempt that was answered by one message. */
+  /** Receives the outcome of a unary attempt. */
   interface Result extends Failures {
     /** The peer answered. */
     void onAnswer(InputStream response, @Nullable HopReport report);
   }
 
   /**
-   * The answer to a streamed request: the head first, then chunks as often as the sender asked for
-   * them, then the end. Calls come one at a time.
+   * Receives a streamed response: the head, at most as many chunks as were requested, then the end.
+   * Calls are never concurrent.
    */
   interface StreamResult extends Failures {
     /** An engine began to answer; see {@link StreamReply#onHead}. */
@@ -61,37 +60,35 @@ public interface Forwarder {
     void onCompleted(@Nullable HopReport report);
   }
 
-  /** The end of an attempt that was not answered, or not to the end. */
+  /** Receives the failure of an attempt, before or during the response. */
   interface Failures {
-    /** The peer refused or failed; its own words. */
+    /** The peer rejected or failed the request with this error. */
     void onFailure(ServingError error, @Nullable HopReport report);
 
     /**
-     * The connection could not be made or broke.
+     * The connection could not be established, or broke.
      *
-     * @param sent whether any of the request may have reached the peer: then nobody knows whether
-     *     it ran
+     * @param sent true if the request may have reached the peer, and so may have run
      */
     void onBroken(String why, boolean sent);
   }
 
   /**
-   * Asks a peer how busy it is; exactly one method of {@code answer} is called, within a second or
-   * so.
+   * Probes a peer's load. Calls {@code onLoad} or {@code onSilence} within about a second.
    *
-   * @param router the name of this node's router that wants to know; empty for none
+   * @param router the name of the router that requests the probe; empty for none
    */
   void ask(NodeId peer, String model, String router, LoadAnswer answer);
 
-  /** What came of the question. */
+  /** Receives the result of a load probe. */
   interface LoadAnswer {
     /** The peer has these GPUs. Called before {@link #onLoad} if no model was named. */
     default void onGpus(List<Gpu> gpus) {}
 
-    /** The peer said it, and its router of that name that, if anything. */
-    void onLoad(Load load, HopReport.@Nullable Word word);
+    /** Receives the peer's load and the payload of its router, if any. */
+    void onLoad(Load load, HopReport.@Nullable Word payload);
 
-    /** It did not. */
+    /** The peer did not respond. */
     void onSilence(String why);
   }
 }

@@ -10,17 +10,17 @@ import java.io.UncheckedIOException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Ends a raw gRPC call with an answer, if there is memory for it, or an error. */
+/** Ends a raw gRPC call with a response or an error. The response must fit the memory budget. */
 public final class GrpcReply implements Reply {
   private final ServerCall<byte[], InputStream> call;
   private final Function<@Nullable ServingError, Metadata> trailers;
   private final InFlightBytes.Hold memory = CallMemory.hold();
 
   /**
-   * A reply to this call, which the calling thread serves. Its request is handed over: whoever has
-   * it counts it from now on.
+   * Creates the reply to the call that this thread serves. Releases the request's memory, which the
+   * request's new owner must account for.
    *
-   * @param trailers what goes with the end: of an error, or of an answer for null
+   * @param trailers builds the trailers from the error, which is null on success
    */
   public GrpcReply(
       ServerCall<byte[], InputStream> call, Function<@Nullable ServingError, Metadata> trailers) {

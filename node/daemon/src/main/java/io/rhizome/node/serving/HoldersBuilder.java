@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Collects who holds one model, in order of ids. */
+/** Collects the holders of one model. Nodes must be added in id order. */
 final class HoldersBuilder {
   private final String model;
   private final SortedMap<Long, List<NodeId>> ready = new TreeMap<>();
@@ -20,7 +20,6 @@ final class HoldersBuilder {
     this.model = model;
   }
 
-  /** The next node, and what it holds. */
   void add(NodeId node, List<Residency> models) {
     for (Residency held : models) {
       if (held.model().equals(model)) {

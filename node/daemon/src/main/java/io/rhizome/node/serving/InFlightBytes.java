@@ -14,15 +14,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the memory that requests, their answers and uploads take together. An eighth of it is for
- * small ones only. Any thread; does not block.
+ * The shared memory budget for requests, responses and uploads. An eighth is reserved for small
+ * messages. Thread-safe; does not block.
  *
- * <p>If there is no room, those give way whose client stands still, and then the youngest of the
- * requests that have not arrived whole. So a request that is here whole, and the oldest of the
- * others, get on, however many clients begin one.
+ * <p>If the budget is exhausted, stalled clients are evicted first, then the newest partly received
+ * requests. Complete requests and the oldest partial one therefore make progress, however many
+ * clients are sending.
  */
 public final class InFlightBytes {
-  /** A client that sends less than {@link #PROGRESS_BYTES} in this time stands still. */
+  /** A client is stalled if it sends less than {@link #PROGRESS_BYTES} in this time. */
   private static final long STALL_NANOS = 2_000_000_000L;
 
   private static final long PROGRESS_BYTES = 64 << 10;
@@ -30,8 +30,8 @@ public final class InFlightBytes {
   private static final long SMALL_BYTES = 64 << 10;
   private static final long SHARE_OF_SMALL = 8;
 
-  /** The time that a client gets for each byte of an answer, beside that: 1 MB/s. */
-  private static final long NANOS_A_BYTE = 1_000;
+  /** The additional time that a client gets to read each response byte: 1 MB/s. */
+  private static final long NANOS_PER_BYTE = 1_000;
 
   private static final String FULL = "requests in flight hold all";
 
@@ -42,24 +42,24 @@ public final class InFlightBytes {
   private final AtomicLong arrivals = new AtomicLong();
 
   /** Holds that can be evicted; small ones are left out. */
-  private final Set<Hold> yielding = ConcurrentHashMap.newKeySet();
+  private final Set<Hold> evictable = ConcurrentHashMap.newKeySet();
 
-  /** Holds that wait for room, in the order of their turns. */
-  private final Queue<Hold> line = new ConcurrentLinkedQueue<>();
+  /** Holds that wait for memory, in FIFO order. */
+  private final Queue<Hold> waitQueue = new ConcurrentLinkedQueue<>();
 
   /**
-   * Room for so many bytes.
+   * Creates a budget of {@code limit} bytes.
    *
-   * @param clock such as {@link System#nanoTime()}
+   * @param clock monotonic time in nanoseconds
    */
   public InFlightBytes(long limit, LongSupplier clock) {
     this(limit, clock, InFlightBytes::areBuffersScarce);
   }
 
   /**
-   * A budget of so many bytes.
+   * Creates a budget of {@code limit} bytes.
    *
-   * @param scarce whether connections have so little memory left that nobody gets more room
+   * @param scarce true while connection buffers are so scarce that all reservations must fail
    */
   InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce) {
     this.limit = limit;
@@ -68,8 +68,8 @@ public final class InFlightBytes {
   }
 
   /**
-   * The buffers of connections may take more than the bytes that are counted here: those of small
-   * HTTP/2 frames many times as much, and those of an answer stay until its client has read it.
+   * Connection buffers can use more memory than is counted here. Small HTTP/2 frames take many
+   * times their size, and response buffers stay allocated until the client has read them.
    */
   private static boolean areBuffersScarce() {
     return PlatformDependent.usedDirectMemory() > PlatformDependent.maxDirectMemory() / 4 * 3;
@@ -85,26 +85,26 @@ public final class InFlightBytes {
     return text != null && text.startsWith(FULL);
   }
 
-  /** Room for a request that is here whole; none yet. It never gives way. */
+  /** Returns an empty reservation for a fully received request, which is never evicted. */
   public Hold hold() {
     return new Hold(0, null);
   }
 
   /**
-   * Room for what a client still sends; none yet.
+   * Returns an empty reservation for data that a client is still sending.
    *
-   * @param giveUp ends it, if it has to give way; called once at most, on any thread
+   * @param onEvicted aborts the transfer on eviction; called at most once, on any thread
    */
-  public Hold receiving(Runnable giveUp) {
-    return new Hold(arrivals.incrementAndGet(), giveUp);
+  public Hold receiving(Runnable onEvicted) {
+    return new Hold(arrivals.incrementAndGet(), onEvicted);
   }
 
-  /** Room for what is sent to a client; none yet. It gives way only if the client stands still. */
-  public Hold sending(Runnable giveUp) {
-    return new Hold(0, giveUp);
+  /** Returns an empty reservation for a response, which is evicted only if the client stalls. */
+  public Hold sending(Runnable onEvicted) {
+    return new Hold(0, onEvicted);
   }
 
-  /** Takes room beside what the asker has; who is alone always finds room. */
+  /** Reserves {@code bytes} in addition to {@code own}. Always succeeds for the only holder. */
   private boolean tryGrow(long own, long bytes) {
     long most = own + bytes <= SMALL_BYTES ? limit : limit - limit / SHARE_OF_SMALL;
     long before = held.getAndAdd(bytes);
@@ -115,37 +115,39 @@ public final class InFlightBytes {
     return true;
   }
 
-  private Optional<Hold> victim(Hold asker) {
+  private Optional<Hold> victim(Hold requester) {
     long now = clock.getAsLong();
-    return yielding.stream()
-        .filter(hold -> hold != asker)
-        .filter(hold -> hold.isStalled(now) || hold.number > asker.number)
+    return evictable.stream()
+        .filter(hold -> hold != requester)
+        .filter(hold -> hold.isStalled(now) || hold.number > requester.number)
         .max(Comparator.comparing((Hold hold) -> hold.isStalled(now)).thenComparing(h -> h.number));
   }
 
-  /** The room that one request, answer or upload has. Any thread. */
+  /** The memory reserved for one request, response or upload. Thread-safe. */
   public final class Hold {
     private static final long CLOSED = -1;
 
     private final AtomicLong bytes = new AtomicLong();
 
-    /** The order of arrival; 0 for what is here whole. */
+    /** The arrival order; 0 once the request is fully received. */
     private volatile long number;
 
-    private final @Nullable Runnable giveUp;
+    private final @Nullable Runnable onEvicted;
     private volatile boolean waiting;
     private volatile long stalledNanos;
     private long moved;
 
-    private Hold(long number, @Nullable Runnable giveUp) {
+    private Hold(long number, @Nullable Runnable onEvicted) {
       this.number = number;
-      this.giveUp = giveUp;
+      this.onEvicted = onEvicted;
       if (number != 0) {
         awaitClient(0);
       }
     }
 
-    /** Takes more; false if there is no more, and then this keeps what it has. */
+    /**
+     * Reserves more bytes. Returns false, leaving the reservation unchanged, if they do not fit.
+     */
     public boolean grow(long more) {
       if (scarce.getAsBoolean()) {
         return false;
@@ -163,37 +165,37 @@ public final class InFlightBytes {
         held.addAndGet(-more);
         return false;
       }
-      if (giveUp != null && before <= SMALL_BYTES && before + more > SMALL_BYTES) {
-        yielding.add(this);
+      if (onEvicted != null && before <= SMALL_BYTES && before + more > SMALL_BYTES) {
+        evictable.add(this);
       }
       return true;
     }
 
-    /** The same for one that can wait: false if it is not its turn, and then it asks again soon. */
+    /** Like {@link #grow}, but in FIFO order. After false, the caller must retry soon. */
     public boolean growInTurn(long more) {
-      if (!line.contains(this)) {
-        line.add(this);
+      if (!waitQueue.contains(this)) {
+        waitQueue.add(this);
       }
-      boolean grown = line.peek() == this && grow(more);
+      boolean grown = waitQueue.peek() == this && grow(more);
       if (grown || bytes.get() == CLOSED) {
-        line.remove(this);
+        waitQueue.remove(this);
       }
       return grown;
     }
 
-    /** The message for a client whose request found no room. */
+    /** The error message for a failed reservation. */
     public String refusal() {
       return FULL + " of the " + limit + " bytes that this node gives them";
     }
 
-    /** Gives some of it back. */
+    /** Releases part of the reservation. */
     public void shrink(long less) {
       if (bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : have - less) != CLOSED) {
         held.addAndGet(-less);
       }
     }
 
-    /** The client sent so many bytes. One thread at a time. */
+    /** Records bytes received from the client. Must not be called concurrently. */
     public void received(long count) {
       moved += count;
       if (moved >= PROGRESS_BYTES) {
@@ -202,36 +204,36 @@ public final class InFlightBytes {
       }
     }
 
-    /** From now on it waits for the client, to take so many bytes. */
+    /** Restarts the stall timer, with extra time for the client to read {@code count} bytes. */
     public void awaitClient(long count) {
-      stalledNanos = clock.getAsLong() + STALL_NANOS + NANOS_A_BYTE * count;
+      stalledNanos = clock.getAsLong() + STALL_NANOS + NANOS_PER_BYTE * count;
       waiting = true;
     }
 
-    /** The client took what it was sent. */
+    /** Stops the stall timer after the client has read all data. */
     public void taken() {
       waiting = false;
     }
 
-    /** The request is here whole, and the next move is not the client's. */
+    /** Marks the request as fully received and stops the stall timer. */
     public void arrived() {
       number = 0;
       waiting = false;
     }
 
-    /** Gives all of it back, and takes no more. Idempotent. */
+    /** Releases all bytes and rejects further growth. Idempotent. */
     public void close() {
       long had = bytes.getAndSet(CLOSED);
       if (had != CLOSED) {
         held.addAndGet(-had);
       }
-      yielding.remove(this);
-      line.remove(this);
+      evictable.remove(this);
+      waitQueue.remove(this);
     }
 
-    /** Gives all of it back. Idempotent. */
+    /** Releases all bytes. Idempotent. */
     public void release() {
-      yielding.remove(this);
+      evictable.remove(this);
       long had = bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : 0);
       if (had != CLOSED) {
         held.addAndGet(-had);
@@ -245,8 +247,8 @@ public final class InFlightBytes {
     private void evict() {
       boolean open = bytes.get() != CLOSED;
       close();
-      if (open && giveUp != null) {
-        giveUp.run();
+      if (open && onEvicted != null) {
+        onEvicted.run();
       }
     }
   }

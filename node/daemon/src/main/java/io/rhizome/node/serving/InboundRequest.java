@@ -6,14 +6,14 @@ import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as it came through one of the doors.
+ * A unary request from a client, a job or a peer.
  *
- * @param message the encoded {@code ModelInferRequest}; nobody writes to it
- * @param request what routing may know of it
- * @param deadlineNanos when it must have ended, on the {@link System#nanoTime()} scale
- * @param timers where its deadline is kept: those of the connection it came on
- * @param caller the caller's span; null where it told none, or nobody asks
- * @param others the versions that may answer it where the request's cannot
+ * @param message the encoded {@code ModelInferRequest}; must not be modified
+ * @param request the attributes used for routing
+ * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
+ * @param timers the timers of the request's connection
+ * @param caller the caller's trace context; null if there is none or tracing is off
+ * @param others the fallback versions
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
 public record InboundRequest(
@@ -23,7 +23,7 @@ public record InboundRequest(
     Timers timers,
     @Nullable TraceContext caller,
     OtherVersions others) {
-  /** A request that only its own version may answer. */
+  /** Creates a request without fallback versions. */
   public InboundRequest(
       byte[] message,
       Request request,

@@ -7,14 +7,14 @@ import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for an engine's model as it came through one of the doors. Its answer is a stream.
+ * A request for an engine's model, from a client or a peer. The response is streamed.
  *
- * @param message the request that the engine gets
- * @param request the data that routing may use
- * @param deadlineNanos the time by which the whole answer must be here, on the {@link
- *     System#nanoTime()} scale; {@link Long#MAX_VALUE} for no such limit
- * @param timers the timers of the connection on which it came
- * @param caller the caller's span; null if it sent none
+ * @param message the request for the engine
+ * @param request the attributes used for routing
+ * @param deadlineNanos the deadline for the whole response, on the {@link System#nanoTime()} scale;
+ *     {@link Long#MAX_VALUE} for none
+ * @param timers the timers of the request's connection
+ * @param caller the caller's trace context; null if there is none
  */
 public record InboundStream(
     EngineRequest message,

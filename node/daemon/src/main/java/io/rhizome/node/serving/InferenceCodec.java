@@ -19,8 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Between the Open Inference Protocol's messages and tensors: the only place where a request is
- * parsed in full, on the node that runs it.
+ * Converts between Open Inference Protocol messages and tensors. A request is fully parsed only
+ * here, on the node that runs it.
  */
 final class InferenceCodec {
   /** The parameter by which clients of Triton ask for classes in place of an output. */
@@ -35,8 +35,8 @@ final class InferenceCodec {
   record Decoded(String id, List<Tensor> inputs, List<String> outputs) {}
 
   /**
-   * Parses a request; raw contents stay where they lie in {@code message}. Whether the tensors fit
-   * the model is the executor's to check.
+   * Parses a request without copying raw contents. The executor checks the tensors against the
+   * model.
    */
   static Decoded decode(byte[] message) throws MalformedException {
     ModelInferRequest request;
@@ -76,13 +76,13 @@ final class InferenceCodec {
     return new Decoded(request.getId(), inputs, outputs);
   }
 
-  /** Refuses Triton's classification extension, whose clients would take scores for classes. */
+  /** Rejects Triton's classification extension, whose clients would misread scores as classes. */
   private static void requireNoClasses(InferRequestedOutputTensor output)
       throws MalformedException {
     InferParameter classes = output.getParametersMap().get(CLASSES);
     if (classes != null && !classes.equals(NO_CLASSES)) {
       throw new MalformedException(
-          "output '%s': the parameter %s (class_count) is not taken; push the model with --postprocess 'softmax topk(K)', which adds the output '%s'"
+          "output '%s': the parameter %s (class_count) is not supported; push the model with --postprocess 'softmax topk(K)', which adds the output '%s'"
               .formatted(output.getName(), CLASSES, Manifest.CLASSIFICATION));
     }
   }
@@ -102,7 +102,7 @@ final class InferenceCodec {
     }
   }
 
-  /** A response with raw contents, and who served it by which path as parameters. */
+  /** Builds a response with raw contents. Parameters name the serving node and the path. */
   static ModelInferResponse encode(
       Manifest manifest, String id, List<Tensor> outputs, String servedBy, String path) {
     ModelInferResponse.Builder response =

@@ -4,7 +4,9 @@ package io.rhizome.node.serving;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts durations by fixed buckets, half a millisecond to 30 s. Any thread; allocates nothing. */
+/**
+ * Counts durations by fixed buckets, half a millisecond to 30 s. Thread-safe; allocates nothing.
+ */
 public final class LatencyHistogram {
   private static final long[] UPPER_MICROS = {
     500,
@@ -43,7 +45,7 @@ public final class LatencyHistogram {
     sumNanos.add(nanos);
   }
 
-  /** How many buckets there are; the last has no upper bound. */
+  /** The number of buckets. The last bucket has no upper bound. */
   public int buckets() {
     return counts.length;
   }
@@ -53,12 +55,12 @@ public final class LatencyHistogram {
     return bucket < UPPER_MICROS.length ? UPPER_MICROS[bucket] / 1e6 : Double.POSITIVE_INFINITY;
   }
 
-  /** How many durations fell into that bucket alone. */
+  /** The count of one bucket, not cumulative. */
   public long count(int bucket) {
     return counts[bucket].sum();
   }
 
-  /** All durations together, in nanoseconds. */
+  /** The sum of all durations. */
   public long sumNanos() {
     return sumNanos.sum();
   }

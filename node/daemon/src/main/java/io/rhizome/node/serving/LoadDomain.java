@@ -7,17 +7,17 @@ import io.rhizome.scheduler.Peers;
 import java.util.function.LongFunction;
 
 /**
- * The requests that compete for the same capacity: those that nodes run themselves, or those that
- * engines answer for one model. The load that they meet at peers says nothing of other requests.
+ * A group of requests that compete for the same capacity: all requests for the nodes' own
+ * executors, or the requests for one engine model. Load is tracked separately for each domain.
  *
- * @param peers the knowledge of peers that these requests brought
- * @param questions ask peers for the load that these requests meet
- * @param ownLoad the load that they meet at this node
+ * @param peers the peer statistics collected from this domain's requests
+ * @param probes probes the peers' load in this domain
+ * @param ownLoad this node's load in this domain
  */
 record LoadDomain(
-    ClusterViewBuilder all, Peers peers, LoadProbes questions, LongFunction<Load> ownLoad) {
-  /** The mesh at that moment, with the load that these requests meet. */
+    ClusterViewBuilder views, Peers peers, LoadProbes probes, LongFunction<Load> ownLoad) {
+  /** Returns the cluster view with this domain's load. */
   ClusterView view(long nowNanos) {
-    return all.current(nowNanos, peers, ownLoad);
+    return views.current(nowNanos, peers, ownLoad);
   }
 }

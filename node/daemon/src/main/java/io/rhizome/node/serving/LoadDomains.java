@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
-/** Knows the {@link LoadDomain} of each model. Any thread. */
+/** Maps each model to its {@link LoadDomain}. Thread-safe. */
 final class LoadDomains {
   private final LoadDomain nodes;
   private final Function<String, LoadDomain> engines;
@@ -19,10 +19,10 @@ final class LoadDomains {
   private long seenVersion = -1;
 
   /**
-   * Domains.
+   * Creates the mapping.
    *
-   * @param nodes the domain of what nodes run themselves
-   * @param engines makes the domain of a model that engines answer for
+   * @param nodes the domain of the nodes' own executors
+   * @param engines creates the domain of an engine model
    */
   LoadDomains(LoadDomain nodes, Function<String, LoadDomain> engines) {
     this.nodes = nodes;
@@ -40,7 +40,7 @@ final class LoadDomains {
   }
 
   /**
-   * Follows the membership, and asks peers; called a few times a second, by one thread at a time.
+   * Applies membership changes and sends due probes. Call a few times a second, never concurrently.
    */
   void tick(MembershipView members) {
     if (members.version() != seenVersion) {
@@ -50,8 +50,8 @@ final class LoadDomains {
       models.forEach(model -> byModel.computeIfAbsent(model, engines));
       byModel.values().forEach(domain -> domain.peers().retain(members.members().keySet()));
     }
-    nodes.questions().tick();
-    byModel.values().forEach(domain -> domain.questions().tick());
+    nodes.probes().tick();
+    byModel.values().forEach(domain -> domain.probes().tick());
   }
 
   private static Set<String> modelsOfEngines(MembershipView members) {

@@ -12,55 +12,55 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks peers how busy they are, and tells gossip of those that cannot be reached. Any thread. */
+/** Probes the load of peers and reports unreachable peers to gossip. Thread-safe. */
 final class LoadProbes {
   private static final Logger log = LoggerFactory.getLogger(LoadProbes.class);
 
   private final String model;
   private final Peers peers;
-  private final RouterPayloads words;
+  private final RouterPayloads payloads;
   private final ClusterViewBuilder view;
   private final Forwarder forwarder;
   private final Consumer<NodeId> doubt;
   private final LongSupplier clock;
 
   /**
-   * Questions of this node's.
+   * Creates the probes of one load domain.
    *
-   * @param model the model of an engine, if they are about engines; else empty
-   * @param doubt hears of peers that cannot be reached; any thread
+   * @param model the domain's engine model; empty for the executor domain
+   * @param doubt called, on any thread, with each peer that could not be reached
    */
   LoadProbes(
       String model,
       Peers peers,
-      RouterPayloads words,
+      RouterPayloads payloads,
       ClusterViewBuilder view,
       Forwarder forwarder,
       Consumer<NodeId> doubt,
       LongSupplier clock) {
     this.model = model;
     this.peers = peers;
-    this.words = words;
+    this.payloads = payloads;
     this.view = view;
     this.forwarder = forwarder;
     this.doubt = doubt;
     this.clock = clock;
   }
 
-  /** An attempt there failed: see {@link Peers#onFailure}. */
+  /** Records a failed attempt at a peer; see {@link Peers#onFailure}. */
   void failed(NodeId peer, boolean connection) {
     if (peers.onFailure(clock.getAsLong(), peer, connection)) {
-      log.info("leaving out {} until it answers again", view.nameOf(peer));
+      log.info("ejecting {} until it responds again", view.nameOf(peer));
     }
     doubt.accept(peer);
   }
 
-  /** Asks these with that model in mind, for that router, unless they were asked just now. */
+  /** Probes peers on behalf of a router, except those that were probed recently. */
   void ask(List<NodeId> wanted, String model, String router) {
     peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> ask(peer, model, router));
   }
 
-  /** Asks those left out whether they are well again; a few times a second. */
+  /** Probes ejected peers to detect their recovery. Call a few times a second. */
   void tick() {
     peers.onTick(clock.getAsLong()).forEach(peer -> ask(peer, model, ""));
   }
@@ -73,16 +73,16 @@ final class LoadProbes {
         router,
         new Forwarder.LoadAnswer() {
           @Override
-          public void onLoad(Load load, HopReport.@Nullable Word word) {
+          public void onLoad(Load load, HopReport.@Nullable Word payload) {
             peers.onLoad(clock.getAsLong(), askedAt, peer, model, load);
-            if (word != null) {
-              words.heard(peer, model, RouterPayloads.read(word));
+            if (payload != null) {
+              payloads.heard(peer, model, RouterPayloads.read(payload));
             }
           }
 
           @Override
           public void onSilence(String why) {
-            log.debug("{} did not say how busy it is: {}", view.nameOf(peer), why);
+            log.debug("{} did not answer the load probe: {}", view.nameOf(peer), why);
             boolean unused = peers.onFailure(clock.getAsLong(), peer, false);
           }
         });

@@ -11,19 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Asks many peers at once how busy they are, for people to see. Any thread; does not block. */
+/** Probes the load of many peers in parallel, for display. Thread-safe; does not block. */
 public final class LoadSurvey {
   /** Peers beyond this many are not asked. */
   static final int MAX_PEERS = 256;
 
   private final Forwarder forwarder;
 
-  /** A survey over these connections. */
   public LoadSurvey(Forwarder forwarder) {
     this.forwarder = forwarder;
   }
 
-  /** The loads of those that answer; complete within a second or so. */
+  /** Returns the loads of the peers that respond. Completes within about a second. */
   public CompletableFuture<Map<NodeId, NodeLoad>> ask(List<NodeId> peers) {
     Map<NodeId, NodeLoad> loads = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(
@@ -49,7 +48,7 @@ public final class LoadSurvey {
           }
 
           @Override
-          public void onLoad(Load load, HopReport.@Nullable Word word) {
+          public void onLoad(Load load, HopReport.@Nullable Word payload) {
             loads.put(peer, new NodeLoad(load, gpus));
             answered.complete(null);
           }

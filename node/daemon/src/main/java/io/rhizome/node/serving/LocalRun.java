@@ -22,16 +22,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt on this node's own executor: through the gate, run, and encoded.
+ * An attempt on the local executor: decodes the request, waits for admission, runs the model and
+ * encodes the response.
  *
- * <p>Exactly one method of its {@link End} is called, unless it is cancelled: then one may be. Any
- * thread.
+ * <p>Calls exactly one method of its {@link End}, or at most one after cancellation. Thread-safe.
  */
 final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancellable {
   private static final Marshaller<ModelInferResponse> RESPONSES =
       ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
 
-  /** How it ended. */
+  /** Receives the outcome of the attempt. */
   interface End {
     void answered(InputStream response);
 
@@ -53,7 +53,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   private LocalRun(
       ServingContext node,
-      InboundRequest arrival,
+      InboundRequest inbound,
       ReadyModel model,
       ModelUse use,
       InferenceCodec.Decoded decoded,
@@ -65,17 +65,17 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     this.use = use;
     this.decoded = decoded;
     this.inference =
-        new Inference(model.id(), decoded.inputs(), decoded.outputs(), arrival.deadlineNanos());
+        new Inference(model.id(), decoded.inputs(), decoded.outputs(), inbound.deadlineNanos());
     this.path = path;
     this.timing = timing;
     this.end = end;
-    Request request = arrival.request();
+    Request request = inbound.request();
     this.ticket =
         new Ticket<>(
             request.model(),
             request.client().tenant(),
             request.priority(),
-            arrival.deadlineNanos(),
+            inbound.deadlineNanos(),
             node.executor()
                 .batch(inference)
                 .map(batch -> new Batch(batch.kind(), batch.rows(), batch.mostRows()))
@@ -84,19 +84,19 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   }
 
   /**
-   * Begins an attempt.
+   * Starts an attempt.
    *
-   * @param path who passed it, for the answer to tell
-   * @return null, and nothing is told, where that version is not loaded here
+   * @param path the nodes that the request visited, for the response
+   * @return null, without any callback, if the version is not loaded
    */
   static @Nullable Cancellable begin(
       ServingContext node,
-      InboundRequest arrival,
+      InboundRequest inbound,
       long version,
       String path,
       Tracing.@Nullable Span span,
       End end) {
-    Optional<ReadyModel> model = node.models().ready(arrival.request().model(), version);
+    Optional<ReadyModel> model = node.models().ready(inbound.request().model(), version);
     if (model.isEmpty()) {
       return null;
     }
@@ -110,7 +110,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
             node.counters().model(manifest.name(), manifest.version()), node.clock(), span);
     InferenceCodec.Decoded decoded;
     try {
-      decoded = InferenceCodec.decode(arrival.message());
+      decoded = InferenceCodec.decode(inbound.message());
     } catch (MalformedException e) {
       ServingError error = new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage()));
       use.end();
@@ -118,7 +118,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       end.failed(error);
       return () -> {};
     }
-    LocalRun run = new LocalRun(node, arrival, model.get(), use, decoded, path, timing, end);
+    LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
     timing.queued();
     node.admission().offer(run.ticket);
     return run;
@@ -157,13 +157,13 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void expired() {
-    fail(new ServingError(ErrorCode.DEADLINE_EXCEEDED, "the deadline passed while it waited"));
+    fail(new ServingError(ErrorCode.DEADLINE_EXCEEDED, "the deadline passed in the queue"));
   }
 
   @Override
   public void cancel() {
     if (node.admission().cancel(ticket)) {
-      fail(new ServingError(ErrorCode.CANCELLED, "cancelled while it waited"));
+      fail(new ServingError(ErrorCode.CANCELLED, "cancelled in the queue"));
       return;
     }
     Cancellable started;
@@ -184,7 +184,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   @Override
   public void onResponse(List<Tensor> outputs) {
     timing.ran();
-    // ModelInfer is unary: of a stream of responses, the last one is the answer.
+    // ModelInfer is unary, so only the last response is kept.
     response =
         RESPONSES.stream(
             InferenceCodec.encode(

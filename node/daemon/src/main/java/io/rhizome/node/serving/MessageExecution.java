@@ -17,25 +17,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves one request whose answer is one message. */
+/** Executes a unary request, with fallback to other model versions. */
 final class MessageExecution extends RequestExecution implements Cancellable {
   private static final Logger log = LoggerFactory.getLogger(MessageExecution.class);
 
   private final VersionFallback versions;
   private final Function<InboundRequest, Dispatch> redispatch;
   private final Reply reply;
-  private InboundRequest arrival;
+  private InboundRequest inbound;
 
   MessageExecution(
       ServingContext node,
-      InboundRequest arrival,
+      InboundRequest inbound,
       Runnable release,
       Dispatch dispatch,
       Function<InboundRequest, Dispatch> redispatch,
       Reply reply) {
-    super(node, arrival.request(), arrival.timers(), arrival.caller(), release, dispatch);
-    this.arrival = arrival;
-    this.versions = new VersionFallback(arrival.others());
+    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
+    this.inbound = inbound;
+    this.versions = new VersionFallback(inbound.others());
     this.redispatch = redispatch;
     this.reply = reply;
   }
@@ -53,11 +53,11 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   @Override
   public void onFailed(DispatchError failure) {
     ServingError error = errorOf(failure);
-    InboundRequest next = versions.next(arrival, error);
+    InboundRequest next = versions.next(inbound, error);
     if (next == null) {
       end(versions.error(error));
     } else {
-      arrival = next;
+      inbound = next;
       restart(next.request(), redispatch.apply(next));
     }
   }
@@ -105,12 +105,12 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     @Override
     protected void begin() {
       Supplier<@Nullable Cancellable> run =
-          () -> LocalRun.begin(node, arrival, step.version(), path(), span, this);
+          () -> LocalRun.begin(node, inbound, step.version(), path(), span, this);
       Cancellable begun = run.get();
       if (begun != null) {
         running = begun;
-      } else if (step.cold() || isServed(arrival.request().model(), step.version())) {
-        ColdRun cold = new ColdRun(node.coldLoads(), arrival, step.version(), context, run, this);
+      } else if (step.cold() || isServed(inbound.request().model(), step.version())) {
+        ColdRun cold = new ColdRun(node.coldLoads(), inbound, step.version(), context, run, this);
         running = cold;
         cold.begin(node.clock().getAsLong());
       } else {
@@ -142,7 +142,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      return node.forwarder().forward(to, hop, arrival.message(), trace, this);
+      return node.forwarder().forward(to, hop, inbound.message(), trace, this);
     }
 
     @Override

@@ -4,14 +4,14 @@ package io.rhizome.node.serving;
 import io.rhizome.node.access.AccessException;
 import java.util.List;
 
-/** Says whether policy, as this node has it, lets a request pass. Any thread; does not block. */
+/** Authorizes requests against this node's copy of the policy. Thread-safe; does not block. */
 @FunctionalInterface
 public interface ModelAccess {
   /**
-   * Returns where a tenant may use a model now.
+   * Throws unless the tenant may use the model now.
    *
-   * @param tenant empty for nobody's
-   * @param names those by which policy may mean the model: the one that was asked for comes first
+   * @param tenant empty for anonymous requests
+   * @param names all names by which policy may refer to the model, the requested name first
    */
   void requireModel(String tenant, List<String> names) throws AccessException;
 }

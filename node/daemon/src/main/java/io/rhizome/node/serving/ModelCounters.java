@@ -6,15 +6,15 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * What this node's own executor did for one version of a model since the node started, in the parts
- * that Triton's statistics have. Any thread.
+ * The local executor's statistics for one model version since node start, in Triton's categories.
+ * Thread-safe.
  */
 public final class ModelCounters {
-  /** Why an executor did not answer, in Triton's words. */
+  /** The failure reasons that Triton defines. */
   public enum Reason {
-    /** No room. */
+    /** The node was overloaded. */
     REJECTED,
-    /** The caller gave up. */
+    /** The caller cancelled the request. */
     CANCELED,
     /** The model failed. */
     BACKEND,
@@ -65,22 +65,22 @@ public final class ModelCounters {
     pending.add(change);
   }
 
-  /** Requests answered. Each is one inference and one execution: nothing is batched yet. */
+  /** The number of successful requests. Each counts as one inference and one execution. */
   public long succeeded() {
     return succeeded.sum();
   }
 
-  /** Requests not answered, for that reason. */
+  /** The number of requests that failed for the given reason. */
   public long failed(Reason reason) {
     return failed.sum(reason);
   }
 
-  /** Requests not answered, for whatever reason. */
+  /** The number of failed requests. */
   public long failed() {
     return failed.sum();
   }
 
-  /** Time of the requests not answered, in nanoseconds. */
+  /** The total duration of failed requests. */
   public long failedNanos() {
     return failedNanos.sum();
   }
@@ -90,32 +90,32 @@ public final class ModelCounters {
     return Math.max(0, pending.sum());
   }
 
-  /** When the last request ended, milliseconds since 1970; 0 for never. */
+  /** The end of the last request in epoch milliseconds; 0 if there was none. */
   public long lastMillis() {
     return lastMillis.get();
   }
 
-  /** Time of the requests answered, from their turn to the encoded answer, in nanoseconds. */
+  /** The total duration of successful requests: the sum of the four phases below. */
   public long requestNanos() {
     return inputNanos() + queueNanos() + inferNanos() + outputNanos();
   }
 
-  /** Of that: reading inputs from the message. */
+  /** The time spent decoding inputs. */
   public long inputNanos() {
     return inputNanos.sum();
   }
 
-  /** Of that: waiting for a worker. */
+  /** The time spent waiting for a worker. */
   public long queueNanos() {
     return queueNanos.sum();
   }
 
-  /** Of that: running the model. */
+  /** The time spent running the model. */
   public long inferNanos() {
     return inferNanos.sum();
   }
 
-  /** Of that: encoding the answer. */
+  /** The time spent encoding responses. */
   public long outputNanos() {
     return outputNanos.sum();
   }

@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What clients call models, by policy's resources of kind {@code Model}: a name stands for some
- * versions of a model, and requests that name no version are split among those of them that are
- * loaded. The entry node decides; beyond it a request has the model's own name and one version. The
- * name that the client asked for goes with it, for other rules of policy may mean either.
+ * Resolves model names by the policy's {@code Model} resources. A name maps to some versions of a
+ * model, and unversioned requests are split among the loaded ones. Only the entry node resolves
+ * names. A forwarded request carries the model's own name and one version, and also the requested
+ * name, because other policy rules may refer to either.
  *
- * <p>A request that names no version may go to another one where the first does not answer it, see
- * {@link #others}. Any thread; does not block.
+ * <p>An unversioned request may fall back to another version; see {@link #others}. Thread-safe;
+ * does not block.
  */
 public final class ModelNames {
   private static final Logger log = LoggerFactory.getLogger(ModelNames.class);
@@ -52,11 +52,11 @@ public final class ModelNames {
   }
 
   /**
-   * What to run.
+   * A resolved model and version.
    *
    * @param model the model's own name
-   * @param version 0 for the current one, see {@link Holders}
-   * @param alias the name that was asked for, where it is another; else empty
+   * @param version 0 for the current version; see {@link Holders}
+   * @param alias the requested name if it differs from {@code model}, else empty
    */
   public record Target(String model, long version, String alias) {
     /** A target that was requested by the model's own name. */
@@ -69,16 +69,13 @@ public final class ModelNames {
       return entering(0).names();
     }
 
-    /** The request for it, of that many bytes, that enters the mesh here. */
+    /** Creates the request for this target at its entry node. */
     public Request entering(long bytes) {
       return Request.entering(model, version, bytes).withAlias(alias);
     }
   }
 
-  /**
-   * A name that policy gives: percents are by version, and empty where the current version gets
-   * all.
-   */
+  /** A name defined by policy. Without {@code percents}, the current version gets all traffic. */
   private record Name(String model, SortedSet<Long> versions, SortedMap<Long, Integer> percents) {
     boolean mayAnswer(long version) {
       return percents.isEmpty()
@@ -88,17 +85,17 @@ public final class ModelNames {
   }
 
   /**
-   * By that policy, from now on.
+   * Creates a resolver that watches the policy store.
    *
-   * @param holders knows which usable nodes hold a model
+   * @param holders returns the usable holders of a model
    */
   public static ModelNames over(PolicyStore store, Function<String, Holders> holders) {
     ModelNames names = new ModelNames(holders);
-    var unused = PolicyWatcher.ofKinds(store, KIND::equals, names::take);
+    var unused = PolicyWatcher.ofKinds(store, KIND::equals, names::applyPolicy);
     return names;
   }
 
-  private void take(PolicySnapshot policy) {
+  private void applyPolicy(PolicySnapshot policy) {
     SortedMap<String, Name> next = new TreeMap<>();
     for (Resource resource : policy.list(KIND).values()) {
       try {
@@ -123,23 +120,23 @@ public final class ModelNames {
   }
 
   /**
-   * What that name and version mean for one request; itself where policy does not say. Empty where
-   * the name stands for other versions.
+   * Resolves the name and version of one request. A name that policy does not define resolves to
+   * itself. Returns empty if the name does not include the version.
    *
-   * @param version 0 where the client leaves it open
-   * @param random picks one of the versions that traffic is split among
+   * @param version 0 if the client specified none
+   * @param random picks a version in a traffic split
    */
   public Optional<Target> resolve(String model, long version, RandomGenerator random) {
     Name name = names.get(model);
     if (name == null || name.versions().isEmpty()) {
-      return Optional.of(new Target(model, version == 0 ? open(model) : version));
+      return Optional.of(new Target(model, version == 0 ? defaultVersion(model) : version));
     }
     if (version != 0) {
       return name.versions().contains(version)
           ? Optional.of(target(model, name, version))
           : Optional.empty();
     }
-    return Optional.of(target(model, name, picked(name, random)));
+    return Optional.of(target(model, name, pickVersion(name, random)));
   }
 
   /** All names that policy gives to models. */
@@ -147,8 +144,11 @@ public final class ModelNames {
     return new TreeSet<>(names.keySet());
   }
 
-  /** Leaves the version to the router, unless the current one fails. */
-  private long open(String model) {
+  /**
+   * Returns 0, which lets the router choose the version, unless a version must be skipped as
+   * failing.
+   */
+  private long defaultVersion(String model) {
     if (failing.isEmpty()) {
       return 0;
     }
@@ -158,10 +158,10 @@ public final class ModelNames {
   }
 
   /**
-   * Resolves the name in an operation on models, such as a load: to the versions of another model
-   * that policy gives the name to, else to the model of that name. Never empty.
+   * Resolves a name for a model operation, such as a load. An alias resolves to its versions, any
+   * other name to itself. Never empty.
    *
-   * @param version 0 for all that the name stands for
+   * @param version 0 for all versions of the name
    */
   public List<Target> operands(String model, long version) {
     Name name = names.get(model);
@@ -176,10 +176,10 @@ public final class ModelNames {
   }
 
   /**
-   * The versions of another model that policy gives the name to, for an operation on stored files.
-   * Empty if some node holds a model of that name: such files are never taken for others.
+   * Resolves an alias for an operation on stored files. Returns an empty list if any node holds a
+   * model of that name, so that the operation cannot affect the wrong model's files.
    *
-   * @param version 0 for all that the name stands for
+   * @param version 0 for all versions of the name
    */
   public List<Target> aliased(String model, long version) {
     Name name = names.get(model);
@@ -196,10 +196,10 @@ public final class ModelNames {
   }
 
   /**
-   * The versions that may answer a request instead of the one that it was {@link #resolve}d to:
-   * those that are served and that policy lets the name stand for.
+   * Returns the fallback versions of a resolved request: the other served versions that policy
+   * allows for the name.
    *
-   * @param version as the client asked; where it named one, no other will do
+   * @param version the requested version; only 0 allows fallback
    */
   public OtherVersions others(String model, long version, Target first) {
     if (version != 0) {
@@ -230,8 +230,8 @@ public final class ModelNames {
   }
 
   /**
-   * The version to describe to a client of that name, whose requests may be split among more; 0
-   * only where none is served.
+   * Returns the version whose metadata clients see, even if traffic is split among several. The
+   * version is 0 only if none is served.
    */
   public Target described(String model, long version) {
     Target target = current(model, version);
@@ -243,7 +243,7 @@ public final class ModelNames {
             .orElse(target);
   }
 
-  /** Resolves a name to the current one of the versions that it stands for. */
+  /** Resolves a name to its current version, unless a version is given. */
   public Target current(String model, long version) {
     Name name = names.get(model);
     return name == null || name.versions().isEmpty()
@@ -263,7 +263,7 @@ public final class ModelNames {
    * Picks one of the versions that traffic is split among, else the current one. The share of a
    * version that is not available goes to the others, in proportion.
    */
-  private long picked(Name name, RandomGenerator random) {
+  private long pickVersion(Name name, RandomGenerator random) {
     if (name.percents().isEmpty()) {
       return current(name);
     }
@@ -284,8 +284,8 @@ public final class ModelNames {
   }
 
   /**
-   * The same request for that model and version. Of a protobuf field that comes twice the last
-   * counts, so the two are written behind the message, whose tensors nobody has to look at.
+   * Returns a copy of the request with another model and version. Appends the two fields without
+   * parsing the tensors: in protobuf, the last occurrence of a field wins.
    */
   public static byte[] renamed(byte[] message, Target target) {
     String version = Long.toString(target.version());
@@ -301,7 +301,7 @@ public final class ModelNames {
       out.writeString(ModelInferRequest.MODEL_VERSION_FIELD_NUMBER, version);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("an array has room for what was counted", e);
+      throw new UncheckedIOException("the computed message size is too small", e);
     }
     return renamed;
   }

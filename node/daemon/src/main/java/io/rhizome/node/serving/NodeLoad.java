@@ -5,5 +5,5 @@ import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.scheduler.Load;
 import java.util.List;
 
-/** The load of a node by its own account, with that of its GPUs, for people to see. */
+/** A node's self-reported load and GPU usage, for display. */
 public record NodeLoad(Load load, List<Gpu> gpus) {}

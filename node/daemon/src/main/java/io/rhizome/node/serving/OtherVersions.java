@@ -5,7 +5,7 @@ import java.util.List;
 
 /** The versions of a model that may answer a request instead of the one chosen first. */
 public interface OtherVersions {
-  /** None, as the client or a peer named the version. */
+  /** No fallback, for requests that specify a version. */
   OtherVersions NONE =
       new OtherVersions() {
         @Override

@@ -4,12 +4,11 @@ package io.rhizome.node.serving;
 import io.rhizome.node.access.Access.Permit;
 import java.io.InputStream;
 
-/** Gives a request's permit back when it ends. */
+/** Releases a request's permit before it passes on the reply. */
 public final class PermittedReply implements Reply {
   private final Reply reply;
   private final Permit permit;
 
-  /** Ends the permit, and then that reply. */
   public PermittedReply(Reply reply, Permit permit) {
     this.reply = reply;
     this.permit = permit;

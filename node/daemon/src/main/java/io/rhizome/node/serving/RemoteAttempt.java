@@ -12,11 +12,14 @@ import io.rhizome.scheduler.Step;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** An attempt at a peer, which says itself how it ends. */
+/**
+ * An attempt that forwards the request to a peer. Builds the hop metadata, traces the hop and
+ * reports failures. Subclasses send the request and handle the response.
+ */
 abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   private final RequestExecution execution;
   private final Step.Forward step;
-  private Tracing.@Nullable Span below;
+  private Tracing.@Nullable Span hopSpan;
   private Cancellable sent = () -> {};
 
   RemoteAttempt(RequestExecution execution, Step.Forward step) {
@@ -46,8 +49,8 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
             onward.alias());
     node.counters().addHop();
     Tracing.Span parent = execution.span;
-    below = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
-    sent = send(step.to(), hop, below == null ? null : below.context());
+    hopSpan = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
+    sent = send(step.to(), hop, hopSpan == null ? null : hopSpan.context());
   }
 
   @Override
@@ -55,11 +58,11 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     sent.cancel();
   }
 
-  /** Ends the span of this attempt, which the peer answered. */
+  /** Ends the attempt's span after a successful response. */
   final void traceAnswer(@Nullable HopReport report) {
-    if (below != null) {
-      traceReport(below, report);
-      below.end();
+    if (hopSpan != null) {
+      traceReport(hopSpan, report);
+      hopSpan.end();
     }
   }
 
@@ -71,17 +74,17 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
 
   @Override
   public final void onFailure(ServingError error, @Nullable HopReport report) {
-    if (below != null) {
-      traceReport(below, report);
-      below.fail(error);
+    if (hopSpan != null) {
+      traceReport(hopSpan, report);
+      hopSpan.fail(error);
     }
     execution.context.execute(() -> execution.onFailure(this, error, report));
   }
 
   @Override
   public final void onBroken(String why, boolean sent) {
-    if (below != null) {
-      below.fail(why);
+    if (hopSpan != null) {
+      hopSpan.fail(why);
     }
     Failure.Kind kind = sent ? Failure.Kind.BROKEN : Failure.Kind.REFUSED;
     execution.context.execute(() -> execution.driver().onBroken(this, new Failure(kind, why)));

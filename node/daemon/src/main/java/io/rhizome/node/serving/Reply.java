@@ -3,14 +3,11 @@ package io.rhizome.node.serving;
 
 import java.io.InputStream;
 
-/**
- * Where a request's end is told; exactly one of the two, once. Called from any thread, never
- * concurrently.
- */
+/** Receives the outcome of a request. Exactly one method is called, once, on any thread. */
 public interface Reply {
-  /** An encoded {@code ModelInferResponse}, to be consumed and closed by the callee. */
+  /** Receives an encoded {@code ModelInferResponse}. The callee must consume and close it. */
   void answer(InputStream response);
 
-  /** No answer. */
+  /** Receives the error of a failed request. */
   void fail(ServingError error);
 }

@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** How requests went at this node since it started. Any thread. */
+/** The request statistics of this node since it started. Thread-safe. */
 public final class RequestCounters {
   /** Models beyond this many are counted together, as {@link #OTHERS}. */
   static final int MAX_MODELS = 1_000;
 
-  /** Stands for every model that found no place of its own. */
+  /** The shared key of all models beyond the limit. */
   static final ModelKey OTHERS = new ModelKey("(others)", 0);
 
   private final LongSupplier wallMillis;
@@ -31,12 +31,7 @@ public final class RequestCounters {
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
 
-  /**
-   * One version of a model.
-   *
-   * @param model its name
-   * @param version its version counter
-   */
+  /** Identifies a model version by name and version counter. */
   public record ModelKey(String model, long version) implements Comparable<ModelKey> {
     @Override
     public int compareTo(ModelKey other) {
@@ -46,10 +41,10 @@ public final class RequestCounters {
   }
 
   /**
-   * Nothing counted yet.
+   * Creates zeroed counters.
    *
-   * @param wallMillis milliseconds since 1970
-   * @param ejections how often a peer was left out
+   * @param wallMillis the time in epoch milliseconds
+   * @param ejections the number of peer ejections
    */
   RequestCounters(LongSupplier wallMillis, LongSupplier ejections) {
     this.wallMillis = wallMillis;
@@ -80,7 +75,7 @@ public final class RequestCounters {
     (here ? rejectedHere : rejectedByPeers).increment(kind);
   }
 
-  /** The counters of a model that is loaded here; never ask for a name that a client made up. */
+  /** Returns the counters of a loaded model. Never pass an unvalidated name from a client. */
   ModelCounters model(String name, long version) {
     ModelKey key = new ModelKey(name, version);
     ModelCounters known = models.get(key);
@@ -121,17 +116,17 @@ public final class RequestCounters {
     return hops.sum();
   }
 
-  /** How often a peer was left out because attempts there failed. */
+  /** The number of times that a peer was ejected after failed attempts. */
   public long ejections() {
     return ejections.getAsLong();
   }
 
-  /** From arrival to end, hops included, of requests that clients sent here. */
+  /** The latency of requests from clients, including forwarding. */
   public LatencyHistogram fromClients() {
     return fromClients;
   }
 
-  /** From arrival to end, further hops included, of requests that peers forwarded here. */
+  /** The latency of requests from peers, including further forwarding. */
   public LatencyHistogram fromPeers() {
     return fromPeers;
   }
@@ -141,17 +136,17 @@ public final class RequestCounters {
     return tokens;
   }
 
-  /** Attempts that this node's own executor did not answer, by why. */
+  /** The number of local attempts that failed in the given way. */
   public long rejectedHere(Failure.Kind kind) {
     return rejectedHere.sum(kind);
   }
 
-  /** Attempts that peers did not answer, by why. */
+  /** The number of remote attempts that failed in the given way. */
   public long rejectedByPeers(Failure.Kind kind) {
     return rejectedByPeers.sum(kind);
   }
 
-  /** What this node's own executor did, by model: a copy, of live counters. */
+  /** The local executor's counters by model. The map is a copy; the counters are live. */
   public SortedMap<ModelKey, ModelCounters> models() {
     return new TreeMap<>(models);
   }

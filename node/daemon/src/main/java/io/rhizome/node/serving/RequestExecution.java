@@ -25,11 +25,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Serves one request: a {@link DispatchDriver} tries it here or at peers, and the client hears of
- * the end once. Subclasses say what an attempt is, and what the client gets.
+ * Executes one request. A {@link DispatchDriver} starts local and remote attempts, and the client
+ * receives exactly one outcome. Subclasses implement the attempts and the reply.
  *
- * <p>All state is touched in the {@link SynchronizationContext} only, one task at a time, on
- * whichever thread brought the news.
+ * <p>All state is confined to the {@link SynchronizationContext}, which runs one task at a time on
+ * the threads that deliver events.
  */
 abstract class RequestExecution implements DispatchDriver.Port {
   private static final Logger log = LoggerFactory.getLogger(RequestExecution.class);
@@ -47,8 +47,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private @Nullable ServingError finalError;
   private int rejections;
 
-  /** The number of rejections as unsuitable, and the last of them. */
-  private int objections;
+  /** The number of attempts rejected as {@link ErrorCode#UNSUITABLE}. */
+  private int unsuitableCount;
 
   private @Nullable ServingError unsuitable;
   private long retryNanos = Long.MAX_VALUE;
@@ -77,25 +77,25 @@ abstract class RequestExecution implements DispatchDriver.Port {
     this.span = tracing == null ? null : tracing.arrived(request, caller);
   }
 
-  /** Makes an attempt at this node. */
+  /** Creates a local attempt. */
   abstract Attempt newAttempt(Step.RunHere step);
 
-  /** Makes an attempt at a peer. */
+  /** Creates a remote attempt. */
   abstract RemoteAttempt newAttempt(Step.Forward step);
 
-  /** Tells the client that there is no answer, or no more of it. */
+  /** Sends the error to the client, possibly after part of a streamed response. */
   abstract void fail(ServingError error);
 
   void start() {
     context.execute(driver::start);
   }
 
-  /** Ends the request of a client that went away. */
+  /** Cancels the request on behalf of the client. */
   public void cancel() {
     context.execute(() -> end(new ServingError(ErrorCode.CANCELLED, "cancelled by the caller")));
   }
 
-  /** Begins anew with another request, after the one before failed. */
+  /** Restarts with a replacement request after the previous one failed. */
   final void restart(Request next, Dispatch dispatch) {
     request = next;
     finalError = null;
@@ -111,12 +111,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
     return driver;
   }
 
-  final boolean hasEnded() {
-    return ended;
-  }
-
   private void onDefect(Throwable error) {
-    logged(() -> log.error("request for model '{}' met a defect", request.model(), error));
+    withTraceId(
+        () ->
+            log.error(
+                "request for model '{}' failed with an internal error", request.model(), error));
     context.execute(() -> end(new ServingError(ErrorCode.INTERNAL, "internal error")));
   }
 
@@ -127,7 +126,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   @Override
   public final void ask(Step.Ask step) {
-    domain.questions().ask(step.nodes(), request.model(), step.router());
+    domain.probes().ask(step.nodes(), request.model(), step.router());
   }
 
   @Override
@@ -141,7 +140,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (!connection) {
       node.counters().addRejection(false, Failure.Kind.SILENT);
     }
-    domain.questions().failed(peer, connection);
+    domain.probes().failed(peer, connection);
   }
 
   @Override
@@ -172,7 +171,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     return newAttempt(step);
   }
 
-  /** Counts an attempt that is about to begin, and attaches to the trace why it goes there. */
+  /** Records the routing decision in the trace, and counts retries. */
   private void onAttempt(int number) {
     explain();
     if (number > 1) {
@@ -197,19 +196,20 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     ErrorCode code = ErrorCode.of(error.kind());
     ServingError objection = unsuitable;
-    if (objection != null && objections == rejections && code.outcome() == Outcome.REFUSED) {
+    if (objection != null && unsuitableCount == rejections && code.outcome() == Outcome.REFUSED) {
       return objection;
     }
-    // A model that the mesh has heard of is out of reach, not unknown.
+    // A model that any member advertises is unavailable, not unknown.
     if (code == ErrorCode.UNKNOWN_MODEL
         && node.view().isKnown(request.model(), request.version())) {
       code = ErrorCode.UNAVAILABLE;
     }
-    // The entry, which knows whether it may run twice, must not take it for one that did not run.
+    // The attempt may have executed. Report that, or the entry node would retry a request that is
+    // not idempotent.
     if (!request.isEntering() && error.mayHaveRun() && code.outcome() == Outcome.REFUSED) {
       return new ServingError(ErrorCode.MAY_HAVE_RUN, error.message());
     }
-    // Another node may be allowed what this node's policy forbids: the entry goes on.
+    // Policy may allow the request on another node, so the entry node should retry.
     if (code == ErrorCode.FORBIDDEN && !request.isEntering()) {
       code = ErrorCode.UNAVAILABLE;
     }
@@ -220,7 +220,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     return new ServingError(code, error.message(), retry);
   }
 
-  /** An attempt failed; {@code report} is what the peer says of itself, if one does. */
+  /** Handles a failed attempt. {@code report} is null unless a peer sent one. */
   final void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
     if (driver.isPending(attempt)) {
       if (error.code().failure() == Failure.Kind.FINAL) {
@@ -228,7 +228,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
       }
       if (error.code() == ErrorCode.UNSUITABLE) {
         unsuitable = error;
-        objections++;
+        unsuitableCount++;
       }
       if (error.retryNanos() > 0) {
         retryNanos = Math.min(retryNanos, error.retryNanos());
@@ -237,10 +237,11 @@ abstract class RequestExecution implements DispatchDriver.Port {
     driver.onFailure(
         attempt,
         new Failure(error.code().failure(), error.message()),
-        read(report, error.retryNanos()));
+        toDriverReport(report, error.retryNanos()));
   }
 
-  private static DispatchDriver.@Nullable Report read(@Nullable HopReport report, long retryNanos) {
+  private static DispatchDriver.@Nullable Report toDriverReport(
+      @Nullable HopReport report, long retryNanos) {
     if (report == null) {
       return null;
     }
@@ -260,13 +261,13 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   /**
-   * The request was answered, to the end, if anybody waits for that attempt.
+   * Handles the complete response of an attempt.
    *
-   * @return whether somebody does: then the client is to be told
+   * @return true if the response must go to the client, false if the attempt was abandoned
    */
   final boolean onAnswer(Attempt attempt, @Nullable HopReport report) {
-    // First what it lets go, so that the client's next request finds it gone.
-    if (!driver.onAnswer(attempt, read(report, 0))) {
+    // Release resources before replying, so that the client's next request finds them free.
+    if (!driver.onAnswer(attempt, toDriverReport(report, 0))) {
       return false;
     }
     finish();
@@ -284,7 +285,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     driver.end();
     finish();
     node.counters().addFailed(error.code());
-    logged(
+    withTraceId(
         () ->
             log.debug(
                 "request for model '{}' failed: {}: {}",
@@ -303,8 +304,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
     node.counters().addEnded(request.isEntering(), node.clock().getAsLong() - startedNanos);
   }
 
-  /** Logs with the trace's id beside the line, if the request is traced. */
-  private void logged(Runnable line) {
+  /** Adds the trace id to a log statement, if the request is traced. */
+  private void withTraceId(Runnable line) {
     if (span == null) {
       line.run();
       return;
@@ -317,7 +318,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
   }
 
-  /** The nodes on the way, separated by commas: their names, or ids where a name has a comma. */
+  /** Joins the names of the visited nodes with commas. A name with a comma becomes a short id. */
   final String path() {
     return Stream.concat(request.path().visited().stream(), Stream.of(node.self()))
         .map(

@@ -2,19 +2,18 @@
 package io.rhizome.node.serving;
 
 /**
- * How long a request may take and how often it may be tried.
+ * The timeout and retry limits of a request.
  *
- * @param repeatable whether it may run twice, as when its first node was lost
- * @param timeoutNanos the most that it may take, whatever the client grants; {@link Long#MAX_VALUE}
- *     for no bound
- * @param maxAttempts the most attempts from its entry node, at least 1; {@link Integer#MAX_VALUE}
- *     for no bound of its own
+ * @param repeatable true if the request is idempotent and may run again after a node is lost
+ * @param timeoutNanos caps the client's deadline; {@link Long#MAX_VALUE} for no cap
+ * @param maxAttempts caps the entry node's attempts, at least 1; {@link Integer#MAX_VALUE} for no
+ *     cap
  */
 public record RouteLimits(boolean repeatable, long timeoutNanos, int maxAttempts) {
-  /** Only what the node itself sets. */
+  /** No limits beyond the node's own. */
   public static final RouteLimits NONE = new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE);
 
-  /** Both these limits and those. */
+  /** Combines two sets of limits, keeping the stricter of each. */
   public RouteLimits and(RouteLimits other) {
     return new RouteLimits(
         repeatable && other.repeatable,

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node's routers say beside its load, and hear from peers'. A router that fails at it
- * costs a line in the log, and never the request that it was about. Any thread.
+ * Exchanges the payloads that routers attach to load reports. A router's exception is logged and
+ * never fails the request. Thread-safe.
  */
 final class RouterPayloads {
   private static final Logger log = LoggerFactory.getLogger(RouterPayloads.class);
@@ -24,7 +24,7 @@ final class RouterPayloads {
   private final Routing routing;
   private final Peers peers;
   private final LongSupplier clock;
-  private final AtomicBoolean complained = new AtomicBoolean();
+  private final AtomicBoolean logged = new AtomicBoolean();
 
   RouterPayloads(NodeId self, Routing routing, Peers peers, LongSupplier clock) {
     this.self = self;
@@ -33,50 +33,50 @@ final class RouterPayloads {
     this.clock = clock;
   }
 
-  /** What the router of that name says of that model, the first that says anything; or null. */
+  /** Returns the first payload that a router of this name has for the model, or null. */
   HopReport.@Nullable Word of(String router, String model) {
     if (router.isEmpty()) {
       return null;
     }
-    for (Router one : routing.routers()) {
-      HopReport.Word word = one.name().equals(router) ? say(one, model) : null;
-      if (word != null) {
-        return word;
+    for (Router candidate : routing.routers()) {
+      HopReport.Word payload = candidate.name().equals(router) ? say(candidate, model) : null;
+      if (payload != null) {
+        return payload;
       }
     }
     return null;
   }
 
-  /** Asks a router for its word on a model; null if it has none. */
+  /** Returns a router's payload for the model, or null if it has none. */
   HopReport.@Nullable Word say(Router router, String model) {
     try {
-      RouterWord word = RouterWord.of(router, clock.getAsLong(), model, self);
-      return word == null
+      RouterWord payload = RouterWord.of(router, clock.getAsLong(), model, self);
+      return payload == null
           ? null
-          : new HopReport.Word(word.router(), ByteString.copyFrom(word.bytes()));
+          : new HopReport.Word(payload.router(), ByteString.copyFrom(payload.bytes()));
     } catch (RuntimeException e) {
-      complain(router.name(), "cannot say what it wants to", e);
+      logOnce(router.name(), "failed to create its payload", e);
       return null;
     }
   }
 
-  static RouterWord read(HopReport.Word word) {
-    return new RouterWord(word.router(), word.bytes().toByteArray());
+  static RouterWord read(HopReport.Word payload) {
+    return new RouterWord(payload.router(), payload.bytes().toByteArray());
   }
 
-  /** A peer's router said that, with that model in mind. */
-  void heard(NodeId peer, String model, RouterWord word) {
+  /** Delivers a peer's payload to the local routers. */
+  void heard(NodeId peer, String model, RouterWord payload) {
     try {
-      peers.onWord(clock.getAsLong(), peer, model, word);
+      peers.onWord(clock.getAsLong(), peer, model, payload);
     } catch (RuntimeException e) {
-      complain(word.router(), "fails at what " + peer.shortName() + " says", e);
+      logOnce(payload.router(), "failed on a payload from " + peer.shortName(), e);
     }
   }
 
-  /** Once: it would be said with every request. */
-  private void complain(String router, String what, RuntimeException defect) {
-    if (complained.compareAndSet(false, true)) {
-      log.error("router {} {}; no more is said of such defects", router, what, defect);
+  /** Logs only the first failure, because it would repeat with every request. */
+  private void logOnce(String router, String what, RuntimeException defect) {
+    if (logged.compareAndSet(false, true)) {
+      log.error("router {} {}; further payload errors are not logged", router, what, defect);
     }
   }
 }

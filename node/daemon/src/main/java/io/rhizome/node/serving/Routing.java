@@ -8,26 +8,26 @@ import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import java.util.List;
 
-/** What policy says of routing, as of now. Any thread; does not block. */
+/** The current routing policy. Thread-safe; does not block. */
 public interface Routing {
-  /** Who chooses for that request. */
+  /** Returns the router for a request that runs on a node's executor. */
   Router router(Request request);
 
-  /** Returns the router that chooses for a request that engines are to answer. */
+  /** Returns the router for a request that runs on an engine. */
   Router engineRouter(Request request);
 
-  /** All routers that choose for any request: what one node says of its load concerns them all. */
+  /** Returns all routers for executor requests. Each of them receives every load report. */
   List<Router> routers();
 
-  /** Returns all routers that choose for requests that engines are to answer. */
+  /** Returns all routers for engine requests. */
   List<Router> engineRouters();
 
-  /** Where that request may run and pass. */
+  /** Returns the rules that restrict which nodes may run or relay the request. */
   RouteRules rules(Request request);
 
-  /** How long that request may take and how often it may be tried. */
+  /** Returns the request's timeout and retry limits. */
   RouteLimits limits(Request request);
 
-  /** Where that member stands, and what bytes from that other one's site to it cost. */
+  /** Returns a member's location, with the price of traffic from the site of {@code from}. */
   Place place(Member member, Member from);
 }

@@ -5,12 +5,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Times one run on this node's executor, part by part, and tells the model's counters and the span
- * how it ended. Begins when it is made; from then on one thread at a time.
+ * Times the phases of a local run and records them in the model's counters and the trace. Timing
+ * starts at construction. Not thread-safe.
  *
  * <pre>
  * READING -- queued --> WAITING -- started --> RUNNING -- ran --> WRITING -- answered --> ended
- * any of them -- failed --> ended
+ * any state -- failed --> ended
  * </pre>
  */
 final class RunTimer {
@@ -23,10 +23,10 @@ final class RunTimer {
   private long ranNanos;
   private boolean waiting;
 
-  RunTimer(ModelCounters counters, LongSupplier clock, Tracing.@Nullable Span above) {
+  RunTimer(ModelCounters counters, LongSupplier clock, Tracing.@Nullable Span parent) {
     this.counters = counters;
     this.clock = clock;
-    this.span = above == null ? null : above.run();
+    this.span = parent == null ? null : parent.run();
     this.begunNanos = clock.getAsLong();
   }
 
@@ -37,19 +37,19 @@ final class RunTimer {
     counters.addPending(1);
   }
 
-  /** A worker took it. */
+  /** A worker started the request. */
   void started() {
     startedNanos = clock.getAsLong();
     waiting = false;
     counters.addPending(-1);
   }
 
-  /** The model gave its outputs. */
+  /** The model produced its outputs. */
   void ran() {
     ranNanos = clock.getAsLong();
   }
 
-  /** How long the model ran, in nanoseconds; -1 where it did not get to. */
+  /** Returns the model's execution time, or -1 if it never started. */
   long ranNanos() {
     if (startedNanos == 0) {
       return -1;

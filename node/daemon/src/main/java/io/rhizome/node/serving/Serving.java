@@ -41,33 +41,38 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves requests, whichever door they came through: asks the router, runs here or forwards, tries
- * elsewhere when that fails, and ends every request by its deadline. Does not block; any thread.
+ * The entry point for all inference requests, from clients, jobs and peers.
+ *
+ * <p>{@link #serve} and {@link #stream} check access, shed load, reserve memory and apply the
+ * route's limits. A {@link RequestExecution} then asks the router for a node, runs the request
+ * locally or forwards it, and retries on failure. Every request ends by its deadline.
+ *
+ * <p>Thread-safe; does not block.
  */
 public final class Serving {
   private static final long MAX_RETRY_NANOS = 1_000_000_000L;
 
-  /** Fewer requests than this are not what keeps a node from its work. */
-  private static final int MANY = 64;
+  /** The number of active requests from which event loop lag causes load shedding. */
+  private static final int MIN_ACTIVE_FOR_SHEDDING = 64;
 
   /** The number of streams that may wait until an engine begins to answer. */
   private static final int MAX_WAITING_STREAMS = 1_024;
 
-  /** The memory that a stream takes beside its request, for chunks on their way. */
+  /** The memory reserved for a stream's chunks in transit, in addition to its request. */
   private static final int STREAM_BYTES = 32 << 10;
 
   private final NodeId self;
   private final ClusterViewBuilder view;
-  private final RouterPayloads words;
+  private final RouterPayloads payloads;
   private final LoadDomains domains;
-  private final AdmissionDriver gate;
+  private final AdmissionDriver admission;
   private final ReadyModels models;
   private final Executor executor;
   private final Forwarder forwarder;
   private final AttachedEngines engines;
   private final InFlightBytes inFlightBytes;
   private final RequestCounters counters;
-  private final AtomicInteger underWay = new AtomicInteger();
+  private final AtomicInteger activeRequests = new AtomicInteger();
   private final AtomicInteger waitingStreams = new AtomicInteger();
   private final LongSupplier clock;
   private final @Nullable Tracing tracing;
@@ -80,17 +85,15 @@ public final class Serving {
   private volatile boolean paused;
 
   /**
-   * What serving stands on.
+   * The components that serving depends on.
    *
-   * @param self this node
-   * @param membership the mesh as gossip knows it
-   * @param models what this node holds
-   * @param executor what runs them
-   * @param forwarder how requests reach peers
-   * @param doubt hears of peers that cannot be reached; any thread
-   * @param engines the engines beside this node
-   * @param streamIdleTimeout the time after which a stream ends if nothing moves on it
-   * @param tracing null for none
+   * @param membership the current gossip membership
+   * @param models this node's models
+   * @param forwarder sends requests to peers
+   * @param doubt called, on any thread, with each peer that could not be reached
+   * @param engines the engines attached to this node
+   * @param streamIdleTimeout the time without progress after which a stream ends
+   * @param tracing null if tracing is off
    */
   public record Parts(
       NodeId self,
@@ -104,64 +107,69 @@ public final class Serving {
       @Nullable Tracing tracing) {}
 
   /**
-   * Serving on these parts.
+   * Creates the request path.
    *
-   * @param access which requests policy lets pass
-   * @param routing who chooses, and by which rules
-   * @param gate before the executor
-   * @param inFlightBytes the memory that requests take; those beyond are refused as overload
+   * @param access authorizes each request
+   * @param routing supplies routers and route rules
+   * @param admission admission control for the local executor
+   * @param inFlightBytes the memory budget; requests that exceed it are rejected as overloaded
    * @param clock nanoseconds, on the scale of the deadlines given to {@link #serve}
-   * @param random gives the calling thread's own source of randomness
+   * @param random supplies the calling thread's random generator
    */
   public Serving(
-      Parts parts,
+      Parts dependencies,
       ModelAccess access,
       Routing routing,
-      AdmissionDriver gate,
+      AdmissionDriver admission,
       InFlightBytes inFlightBytes,
       LongSupplier clock,
       Supplier<RandomGenerator> random) {
-    this.self = parts.self();
-    this.models = parts.models();
-    this.executor = parts.executor();
-    this.forwarder = parts.forwarder();
-    this.engines = parts.engines();
-    this.tracing = parts.tracing();
+    this.self = dependencies.self();
+    this.models = dependencies.models();
+    this.executor = dependencies.executor();
+    this.forwarder = dependencies.forwarder();
+    this.engines = dependencies.engines();
+    this.tracing = dependencies.tracing();
     this.access = access;
     this.routing = routing;
     this.clock = clock;
     this.random = random;
     this.inFlightBytes = inFlightBytes;
-    this.gate = gate;
+    this.admission = admission;
     Peers peers = new Peers(routing::routers);
     this.view =
         new ClusterViewBuilder(
-            parts.membership(), this::resident, gate::load, routing, peers, clock.getAsLong());
-    this.words = new RouterPayloads(self, routing, peers, clock);
-    this.membership = parts.membership();
+            dependencies.membership(),
+            this::resident,
+            admission::load,
+            routing,
+            peers,
+            clock.getAsLong());
+    this.payloads = new RouterPayloads(self, routing, peers, clock);
+    this.membership = dependencies.membership();
     this.domains =
         new LoadDomains(
-            domain("", peers, gate::load, parts.doubt()),
+            domain("", peers, admission::load, dependencies.doubt()),
             model ->
                 domain(
                     model,
                     new Peers(routing::engineRouters),
-                    now -> engines.load(model),
-                    parts.doubt()));
+                    nowNanos -> engines.load(model),
+                    dependencies.doubt()));
     this.counters = new RequestCounters(System::currentTimeMillis, peers::ejections);
     this.context =
         new ServingContext(
             self,
             view,
             domains,
-            words,
-            gate,
+            payloads,
+            admission,
             models,
             new ColdLoads(models, clock),
             executor,
             engines,
             forwarder,
-            parts.streamIdleTimeout().toNanos(),
+            dependencies.streamIdleTimeout().toNanos(),
             counters,
             clock,
             tracing);
@@ -169,52 +177,53 @@ public final class Serving {
 
   private LoadDomain domain(
       String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> doubt) {
-    LoadProbes questions = new LoadProbes(model, known, words, view, forwarder, doubt, clock);
-    return new LoadDomain(view, known, questions, ownLoad);
+    LoadProbes probes = new LoadProbes(model, known, payloads, view, forwarder, doubt, clock);
+    return new LoadDomain(view, known, probes, ownLoad);
   }
 
   /**
-   * Starts serving one request; {@code reply} hears exactly once how it ended.
+   * Starts serving a request. Calls {@code reply} exactly once with the outcome.
    *
-   * @return gives the request up, for a client that went away
+   * @return a handle that cancels the request
    */
-  public Cancellable serve(InboundRequest arrival, Reply reply) {
+  public Cancellable serve(InboundRequest inbound, Reply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     ServingError refusal =
-        refusal(arrival.request(), arrival.timers(), hold, arrival.message().length);
+        admit(inbound.request(), inbound.timers(), hold, inbound.message().length);
     if (refusal != null) {
       counters.addFailed(refusal.code());
       reply.fail(refusal);
       return () -> {};
     }
-    RouteLimits limits = limits(arrival.request());
-    InboundRequest bound =
+    RouteLimits limits = limits(inbound.request());
+    InboundRequest limited =
         new InboundRequest(
-            arrival.message(),
-            bound(arrival.request(), limits),
-            bound(arrival.deadlineNanos(), limits),
-            arrival.timers(),
-            arrival.caller(),
-            arrival.others());
-    Dispatch dispatch = dispatch(bound.request(), bound.deadlineNanos(), limits);
-    underWay.incrementAndGet();
+            inbound.message(),
+            applyLimits(inbound.request(), limits),
+            applyLimits(inbound.deadlineNanos(), limits),
+            inbound.timers(),
+            inbound.caller(),
+            inbound.others());
+    Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
+    activeRequests.incrementAndGet();
     MessageExecution execution =
-        new MessageExecution(context, bound, () -> release(hold), dispatch, this::dispatch, reply);
+        new MessageExecution(
+            context, limited, () -> release(hold), dispatch, this::dispatch, reply);
     execution.start();
     return execution;
   }
 
   /**
-   * Starts serving a request for an engine's model; {@code reply} hears how it goes.
+   * Starts serving a request for an engine's model, and streams the response to {@code reply}.
    *
-   * @return asks for chunks of the answer, and cancels the request for a client that went away
+   * @return a handle that requests response chunks or cancels the request
    */
-  public EngineCall stream(InboundStream arrival, StreamReply reply) {
+  public EngineCall stream(InboundStream inbound, StreamReply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
-    int bytes = arrival.message().body().length + STREAM_BYTES;
+    int bytes = inbound.message().body().length + STREAM_BYTES;
     ServingError refusal =
         waitingStreams.get() < MAX_WAITING_STREAMS
-            ? refusal(arrival.request(), arrival.timers(), hold, bytes)
+            ? admit(inbound.request(), inbound.timers(), hold, bytes)
             : new ServingError(
                 ErrorCode.OVERLOADED, MAX_WAITING_STREAMS + " requests wait for engines already");
     if (refusal != null) {
@@ -222,25 +231,25 @@ public final class Serving {
       reply.fail(refusal);
       return EngineCall.NONE;
     }
-    RouteLimits limits = limits(arrival.request());
-    InboundStream bound =
+    RouteLimits limits = limits(inbound.request());
+    InboundStream limited =
         new InboundStream(
-            arrival.message(),
-            bound(arrival.request(), limits),
-            bound(arrival.deadlineNanos(), limits),
-            arrival.timers(),
-            arrival.caller());
-    Dispatch dispatch = dispatch(bound.request(), bound.deadlineNanos(), limits);
-    underWay.incrementAndGet();
+            inbound.message(),
+            applyLimits(inbound.request(), limits),
+            applyLimits(inbound.deadlineNanos(), limits),
+            inbound.timers(),
+            inbound.caller());
+    Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
+    activeRequests.incrementAndGet();
     waitingStreams.incrementAndGet();
     StreamExecution execution =
         new StreamExecution(
             context,
-            bound,
+            limited,
             () -> release(hold),
             waitingStreams::decrementAndGet,
             dispatch,
-            () -> objectionToEngines(bound.request()),
+            () -> objectionToEngines(limited.request()),
             reply);
     execution.start();
     return execution;
@@ -248,11 +257,11 @@ public final class Serving {
 
   private void release(InFlightBytes.Hold hold) {
     hold.release();
-    underWay.decrementAndGet();
+    activeRequests.decrementAndGet();
   }
 
-  /** Takes the memory for a request. Returns why it cannot be served now; null if it can. */
-  private @Nullable ServingError refusal(
+  /** Checks access and overload, then reserves memory. Returns the error, or null on success. */
+  private @Nullable ServingError admit(
       Request request, Timers timers, InFlightBytes.Hold hold, int bytes) {
     try {
       access.requireModel(request.client().tenant(), request.names());
@@ -260,16 +269,16 @@ public final class Serving {
       return ServingError.of(e);
     }
     long lag = request.isEntering() ? timers.lagNanos() : 0;
-    if (underWay.get() >= MANY && lag > longestLagNanos(request.priority())) {
+    if (activeRequests.get() >= MIN_ACTIVE_FOR_SHEDDING && lag > maxLagNanos(request.priority())) {
       String why = "this node is " + lag / 1_000_000 + " ms behind with its work";
       return new ServingError(ErrorCode.OVERLOADED, why, Math.min(MAX_RETRY_NANOS, 2 * lag));
     }
     return hold.grow(bytes) ? null : new ServingError(ErrorCode.OVERLOADED, hold.refusal());
   }
 
-  /** Routes a request anew, for another version. */
-  private Dispatch dispatch(InboundRequest arrival) {
-    return dispatch(arrival.request(), arrival.deadlineNanos(), routing.limits(arrival.request()));
+  /** Creates the dispatch for a request that falls back to another model version. */
+  private Dispatch dispatch(InboundRequest inbound) {
+    return dispatch(inbound.request(), inbound.deadlineNanos(), routing.limits(inbound.request()));
   }
 
   private Dispatch dispatch(Request request, long deadlineNanos, RouteLimits limits) {
@@ -289,11 +298,11 @@ public final class Serving {
   }
 
   /**
-   * A node that has many requests and is further behind with its connections' work takes no more of
-   * that class from clients: what it took it would pass on too late, and get further behind (H.
-   * Zhou et al., "Overload Control for Scaling WeChat Microservices", SoCC 2018).
+   * Returns the event loop lag above which a busy node rejects client requests of this priority.
+   * Accepted requests would be forwarded too late and increase the lag (H. Zhou et al., "Overload
+   * Control for Scaling WeChat Microservices", SoCC 2018).
    */
-  private static long longestLagNanos(Priority priority) {
+  private static long maxLagNanos(Priority priority) {
     return switch (priority) {
       case INTERACTIVE -> 500_000_000L;
       case STANDARD -> 250_000_000L;
@@ -301,23 +310,23 @@ public final class Serving {
     };
   }
 
-  /** The limits of policy where a request enters; other nodes are told what is left of them. */
+  /** Only the entry node applies route limits. Later nodes receive the remaining budget. */
   private RouteLimits limits(Request request) {
     return request.isEntering() ? routing.limits(request) : RouteLimits.NONE;
   }
 
-  private static Request bound(Request request, RouteLimits limits) {
+  private static Request applyLimits(Request request, RouteLimits limits) {
     return limits.repeatable() ? request : request.once();
   }
 
-  private long bound(long deadlineNanos, RouteLimits limits) {
-    long now = clock.getAsLong();
-    return now + Math.min(deadlineNanos - now, limits.timeoutNanos());
+  private long applyLimits(long deadlineNanos, RouteLimits limits) {
+    long nowNanos = clock.getAsLong();
+    return nowNanos + Math.min(deadlineNanos - nowNanos, limits.timeoutNanos());
   }
 
   /**
-   * The reason why policy keeps a request from engines of this node that stand at other sites; null
-   * if there is none.
+   * Checks the route rules against attached engines that run at other sites. Returns the reason why
+   * the request may not run there, or null if it may.
    */
   private @Nullable String objectionToEngines(Request request) {
     MembershipView members = membership.get();
@@ -337,17 +346,17 @@ public final class Serving {
     return null;
   }
 
-  /** Keeps new requests for models from this node, or lets them come again. */
-  public void pause(boolean now) {
-    paused = now;
+  /** Pauses or resumes the routing of new requests to this node's models. */
+  public void pause(boolean paused) {
+    this.paused = paused;
   }
 
-  /** Returns whether this node takes no new requests for models. */
+  /** Returns whether this node is {@linkplain #pause paused}. */
   public boolean isPaused() {
     return paused;
   }
 
-  /** The models that this node and its engines hold, if requests for them may come here. */
+  /** Returns the models of this node and its engines, or none while the node is paused. */
   private List<Residency> resident() {
     if (paused) {
       return List.of();
@@ -365,39 +374,39 @@ public final class Serving {
     return context;
   }
 
-  /** What has to be done a few times a second, whether or not there are requests. */
+  /** Updates the load domains and probes ejected peers. Call a few times a second. */
   public void tick() {
     domains.tick(membership.get());
   }
 
-  /** The caller's span as its headers tell it; null where it told none or tracing is off. */
+  /** Reads the caller's trace context. Returns null if there is none or tracing is off. */
   public @Nullable TraceContext caller(Metadata headers) {
     return tracing == null ? null : TraceContext.of(headers);
   }
 
-  /** The same by the values of the two headers, for doors that are not gRPC's. */
+  /** Like {@link #caller(Metadata)}, from the values of the two HTTP headers. */
   public @Nullable TraceContext caller(@Nullable String traceparent, @Nullable String tracestate) {
     return tracing == null ? null : TraceContext.of(traceparent, tracestate);
   }
 
   /**
-   * What to tell a peer at the end of that request, which it forwarded here: also what the router
-   * says that was to choose for it, and where it may find room.
+   * Builds the report for the peer that forwarded a request: the outcome, this node's load, the
+   * router's payload and, on overload, an alternative holder.
    *
-   * @param error null where it was answered
+   * @param error null if the request succeeded
    */
   public HopReport report(Request request, @Nullable ServingError error, long arrivedNanos) {
-    HopReport.Word word = words.say(router(request), request.model());
+    HopReport.Word payload = payloads.say(router(request), request.model());
     Load load = load(request.model());
     if (error == null) {
-      return report(load, HopReport.Outcome.ANSWERED, arrivedNanos, 0).saying(word);
+      return report(load, HopReport.Outcome.ANSWERED, arrivedNanos, 0).saying(payload);
     }
     HopReport.Outcome outcome = error.code().outcome();
-    HopReport report = report(load, outcome, arrivedNanos, error.retryNanos()).saying(word);
+    HopReport report = report(load, outcome, arrivedNanos, error.retryNanos()).saying(payload);
     return outcome == HopReport.Outcome.OVERLOADED ? report.with(alternative(request)) : report;
   }
 
-  /** The report to a peer that forwarded a malformed request. */
+  /** Builds the report for a peer that forwarded a malformed request. */
   public HopReport reportMalformed(long arrivedNanos) {
     return report(load(), HopReport.Outcome.FINAL, arrivedNanos, 0);
   }
@@ -418,7 +427,7 @@ public final class Serving {
     return domains.of(request.model()).view(clock.getAsLong());
   }
 
-  /** Who may have room for a request that a peer sent here and that has none; null for no idea. */
+  /** Suggests another holder for a request rejected as overloaded; null if none is known. */
   private HopReport.@Nullable Alternative alternative(Request request) {
     return Candidates.elsewhere(request, view(request), random.get())
         .map(
@@ -433,27 +442,27 @@ public final class Serving {
         .orElse(null);
   }
 
-  /** How busy this node is. */
+  /** Returns the load of the local executor. */
   public Load load() {
-    return gate.load(clock.getAsLong());
+    return admission.load(clock.getAsLong());
   }
 
-  /** The load of this node, with the GPUs of this machine. */
+  /** Returns the load of the local executor and of this machine's GPUs. */
   public NodeLoad nodeLoad() {
     return new NodeLoad(load(), executor.gpus());
   }
 
-  /** The load that a request for that model meets at this node. */
+  /** Returns this node's load in the model's {@link LoadDomain}. */
   public Load load(String model) {
     return domains.of(model).ownLoad().apply(clock.getAsLong());
   }
 
-  /** What the router of that name says beside that, to one who asks with that model in mind. */
+  /** Returns the named router's payload for a load probe, or null if it has none. */
   public HopReport.@Nullable Word word(String router, String model) {
-    return words.of(router, model);
+    return payloads.of(router, model);
   }
 
-  /** Where that request would go now, and why; sends nothing. */
+  /** Explains how a request would be routed now, without sending it. */
   public Explanation explain(Request request) {
     return Explanation.of(request, view(request), router(request), random.get());
   }
@@ -463,17 +472,17 @@ public final class Serving {
     return view.current(clock.getAsLong()).holders(model);
   }
 
-  /** The mesh as routing sees it. */
+  /** The source of the cluster views that routers use. */
   public ClusterViewBuilder view() {
     return view;
   }
 
-  /** The memory that requests in flight may hold; doors count what is still coming in. */
+  /** The memory budget for requests. The servers also charge partly received requests to it. */
   public InFlightBytes inFlightBytes() {
     return inFlightBytes;
   }
 
-  /** How requests ended here. */
+  /** The request statistics of this node. */
   public RequestCounters counters() {
     return counters;
   }

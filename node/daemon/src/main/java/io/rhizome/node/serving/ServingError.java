@@ -5,28 +5,27 @@ import io.rhizome.node.access.AccessException;
 import io.rhizome.node.jobs.JobException;
 
 /**
- * Why a request failed.
+ * The failure of a request.
  *
- * @param code which row of the table
- * @param message for the client: what failed, where it went, what to do; cut at {@value
- *     #MAX_MESSAGE} characters, since it travels in headers
- * @param retryNanos when the same request may succeed; 0 for no idea
+ * @param message the cause, the nodes tried and the remedy; truncated to {@value #MAX_MESSAGE}
+ *     characters because it is sent in headers
+ * @param retryNanos the delay after which a retry may succeed; 0 if unknown
  */
 public record ServingError(ErrorCode code, String message, long retryNanos) {
   private static final int MAX_MESSAGE = 1_000;
 
-  /** An error that says nothing of when to try again. */
+  /** Creates an error without a retry delay. */
   public ServingError(ErrorCode code, String message) {
     this(code, message, 0);
   }
 
-  /** Why a call was not let through. */
+  /** Converts an access denial. */
   public static ServingError of(AccessException refusal) {
     return new ServingError(
         ErrorCode.of(refusal.reason()), String.valueOf(refusal.getMessage()), refusal.retryNanos());
   }
 
-  /** Why jobs were not done as asked. */
+  /** Converts the failure of a job operation. */
   public static ServingError of(JobException refusal) {
     return new ServingError(ErrorCode.of(refusal.code()), String.valueOf(refusal.getMessage()));
   }

@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Serves one request for an engine's model: its answer is a stream. */
+/** Executes a request for an engine's model and streams the response. */
 final class StreamExecution extends RequestExecution implements EngineCall {
-  private final InboundStream arrival;
+  private final InboundStream inbound;
   private final StreamReply reply;
 
   /** Runs once, when an engine starts to respond or the request ends before that. */
@@ -34,7 +34,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private int wanted;
 
   /** The last time at which a chunk came, or the client asked for the next. */
-  private long movedNanos;
+  private long lastProgressNanos;
 
   private Runnable idleTimer = () -> {};
 
@@ -43,14 +43,14 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
   StreamExecution(
       ServingContext node,
-      InboundStream arrival,
+      InboundStream inbound,
       Runnable release,
       Runnable onWaitEnded,
       Dispatch dispatch,
       Supplier<@Nullable String> engineObjection,
       StreamReply reply) {
-    super(node, arrival.request(), arrival.timers(), arrival.caller(), release, dispatch);
-    this.arrival = arrival;
+    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
+    this.inbound = inbound;
     this.reply = reply;
     this.onWaitEnded = onWaitEnded;
     this.engineObjection = engineObjection;
@@ -58,20 +58,20 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
   @Override
   void start() {
-    movedNanos = node.clock().getAsLong();
-    if (arrival.request().isEntering()) {
+    lastProgressNanos = node.clock().getAsLong();
+    if (inbound.request().isEntering()) {
       context.execute(this::watchIdle);
     }
     super.start();
   }
 
-  /** Sets the timer for the moment at which the stream was idle for too long, if it stays so. */
+  /** Schedules the idle timeout, counted from the last progress. */
   private void watchIdle() {
-    idleTimer = schedule(this::onIdleTimer, movedNanos + node.streamIdleNanos());
+    idleTimer = schedule(this::onIdleTimer, lastProgressNanos + node.streamIdleNanos());
   }
 
   private void onIdleTimer() {
-    if (node.clock().getAsLong() - movedNanos < node.streamIdleNanos()) {
+    if (node.clock().getAsLong() - lastProgressNanos < node.streamIdleNanos()) {
       watchIdle();
       return;
     }
@@ -85,7 +85,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     context.execute(
         () -> {
           if (wanted == 0) {
-            movedNanos = node.clock().getAsLong();
+            lastProgressNanos = node.clock().getAsLong();
           }
           wanted += chunks;
           call.request(chunks);
@@ -130,14 +130,14 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private void onHead(Attempt attempt, int status, Map<String, String> headers) {
     if (driver().onHead(attempt)) {
       stopWaiting();
-      movedNanos = node.clock().getAsLong();
+      lastProgressNanos = node.clock().getAsLong();
       reply.onHead(status, headers);
     }
   }
 
   private void onChunk(Attempt attempt, byte[] bytes) {
     if (driver().isPending(attempt)) {
-      movedNanos = node.clock().getAsLong();
+      lastProgressNanos = node.clock().getAsLong();
       wanted--;
       reply.onChunk(bytes);
     }
@@ -165,7 +165,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
         onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0));
         return;
       }
-      engine = node.engines().call(arrival.request().model(), arrival.message(), this);
+      engine = node.engines().call(inbound.request().model(), inbound.message(), this);
       begun(engine);
     }
 
@@ -218,7 +218,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      EngineCall sent = node.forwarder().stream(to, hop, arrival.message(), trace, this);
+      EngineCall sent = node.forwarder().stream(to, hop, inbound.message(), trace, this);
       begun(sent);
       return sent::cancel;
     }

@@ -12,7 +12,7 @@ public interface StreamReply {
   /** The header that names the node whose engine answered. */
   String SERVED_BY = "rhizome-served-by";
 
-  /** The header that names the nodes on the way, separated by commas. */
+  /** The header that lists the visited nodes, separated by commas. */
   String PATH = "rhizome-path";
 
   /**

@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The tokens of language models that clients used through this node. Any thread. */
+/** The tokens of language models that clients used through this node. Thread-safe. */
 public final class TokenCounters {
   /** Users beyond this many are counted together, as {@link #OTHERS}. */
   static final int MAX_USERS = 1_000;
@@ -17,9 +17,9 @@ public final class TokenCounters {
   private final SortedMap<User, Use> uses = new ConcurrentSkipListMap<>();
 
   /**
-   * The origin of some use.
+   * The labels under which token usage is counted.
    *
-   * @param model its name in the mesh
+   * @param model the model's name in the mesh
    * @param tenant empty for clients without a key
    * @param node the name of the node whose engine answered
    */

@@ -5,10 +5,10 @@ import io.grpc.Metadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A W3C trace context as it travels in headers, unchecked.
+ * The unvalidated header values of a W3C trace context.
  *
- * @param traceparent which span of which trace
- * @param tracestate what vendors add; empty for nothing
+ * @param traceparent identifies the trace and the parent span
+ * @param tracestate vendor data; empty if there is none
  */
 public record TraceContext(String traceparent, String tracestate) {
   /** The header of {@link #traceparent}. */
@@ -22,17 +22,17 @@ public record TraceContext(String traceparent, String tracestate) {
   private static final Metadata.Key<String> STATE_KEY =
       Metadata.Key.of(STATE, Metadata.ASCII_STRING_MARSHALLER);
 
-  /** What these headers' values say; null where there is no parent. */
+  /** Creates a context from header values. Returns null if there is no parent. */
   static @Nullable TraceContext of(@Nullable String parent, @Nullable String state) {
     return parent == null ? null : new TraceContext(parent, state == null ? "" : state);
   }
 
-  /** The caller's; null where it sent none. */
+  /** Reads the caller's context. Returns null if it sent none. */
   static @Nullable TraceContext of(Metadata headers) {
     return of(headers.get(PARENT_KEY), headers.get(STATE_KEY));
   }
 
-  /** Adds it to headers. */
+  /** Adds this context to the headers. */
   public void putInto(Metadata headers) {
     headers.put(PARENT_KEY, traceparent);
     if (!tracestate.isEmpty()) {

@@ -8,47 +8,47 @@ import io.rhizome.scheduler.Request;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Follows requests across nodes. Any thread; does not block; never throws. */
+/** Traces requests across nodes. Thread-safe; never blocks or throws. */
 @FunctionalInterface
 public interface Tracing {
-  /** Begins the span of a request that arrived at this node, below the caller's if it has one. */
+  /** Starts the span of an inbound request, as a child of the caller's span if there is one. */
   Span arrived(Request request, @Nullable TraceContext caller);
 
-  /** One piece of a request's way. Ended exactly once; later calls do nothing. */
+  /** A traced step of a request. Calls after the span has ended do nothing. */
   interface Span {
     /** The id of the whole trace, 32 hexadecimal digits. */
     String traceId();
 
-    /** Whether anybody will see it: else nothing need be said of it. */
+    /** Returns whether the span is recorded. If not, callers can skip computing its attributes. */
     boolean isRecorded();
 
-    /** Why the request goes where it goes next, or nowhere. */
+    /** Records a routing decision and its reasons. */
     void decided(Explanation why, Function<NodeId, String> names);
 
-    /** What the next node is told. */
+    /** Returns the context to propagate to the next node. */
     TraceContext context();
 
-    /** Begins the span of one attempt at a peer, below this one. */
+    /** Starts a child span for a remote attempt. */
     Span forward(String peer);
 
-    /** Begins the span of one run on this node's executor, below this one. */
+    /** Starts a child span for a local run. */
     Span run();
 
-    /** Says more of this piece: times in nanoseconds. */
+    /** Records the queue and compute times. */
     void times(long queueNanos, long computeNanos);
 
-    /** Adds the peer's report on its part to the span of an attempt there. */
+    /** Records the peer's report in the span of a remote attempt. */
     default void reported(HopReport report) {}
 
-    /** Ends it well. */
+    /** Ends the span successfully. */
     void end();
 
-    /** Ends it with an error, which may be the client's own. */
+    /** Ends the span with an error, which may be a client error. */
     default void fail(ServingError error) {
       fail(error.code() + ": " + error.message());
     }
 
-    /** Ends it because a connection broke, with why. */
+    /** Ends the span after a connection failure. */
     void fail(String why);
   }
 }

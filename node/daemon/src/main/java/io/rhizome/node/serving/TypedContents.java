@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Turns the protocol's typed contents ({@code fp32_contents} and so on) into the raw little-endian
- * form. Which field carries which datatype, and that 16-bit floats have none, is the protocol's.
+ * Converts typed contents ({@code fp32_contents} and so on) to the raw little-endian form. The
+ * protocol defines the field for each datatype, and has none for 16-bit floats.
  */
 final class TypedContents {
   private TypedContents() {}

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives one request that names no version to other versions, one after another, if the first cannot
- * answer it: because its inputs differ, its run fails, or nobody can serve it. If none answers, the
- * client is told what the first said. Not thread-safe.
+ * Retries an unversioned request on other model versions if the first version expects other inputs,
+ * fails or is unavailable. If all versions fail, the client receives the first error. Not
+ * thread-safe.
  */
 final class VersionFallback {
   private static final int MAX_OTHERS = 7;
@@ -49,13 +49,13 @@ final class VersionFallback {
     return switch (code) {
       case INVALID -> true;
       case MODEL_FAILED -> request.repeatable();
-      // If the version was open, the router looked at the holders of all.
+      // For version 0, the router has already considered the holders of all versions.
       case UNKNOWN_MODEL, UNAVAILABLE, OVERLOADED, FORBIDDEN -> request.version() != 0;
       default -> false;
     };
   }
 
-  /** The error for the client, if the last version failed with this one. */
+  /** Returns the error for the client: the first version's if fallback began, else {@code last}. */
   ServingError error(ServingError last) {
     return first == null ? last : first;
   }

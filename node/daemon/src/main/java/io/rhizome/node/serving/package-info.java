@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * One request's way through this node: routed, run here or forwarded, retried, answered.
+ * The request path: routes a request, runs or forwards it, retries it and sends the reply.
  *
- * <p>Start reading at {@link io.rhizome.node.serving.Serving}, which both doors (the public API and
- * the mesh's forward service) call; {@code RequestExecution} serves one request, with the {@link
- * io.rhizome.scheduler.DispatchDriver} that simulations use too. {@link
- * io.rhizome.node.serving.ClusterViewBuilder} makes the {@link io.rhizome.scheduler.ClusterView}
- * that routers see.
+ * <p>Start reading at {@link io.rhizome.node.serving.Serving}, which the public API and the mesh's
+ * forward service call. {@code RequestExecution} executes one request with the same {@link
+ * io.rhizome.scheduler.DispatchDriver} as the simulator. An attempt is a {@code LocalRun}, a call
+ * to an attached engine, or a {@code RemoteAttempt}. {@link
+ * io.rhizome.node.serving.ClusterViewBuilder} builds the {@link io.rhizome.scheduler.ClusterView}
+ * for routers.
  */
 @NullMarked
 package io.rhizome.node.serving;

@@ -27,7 +27,7 @@ class AdmissionsWriterTest {
   }
 
   @Test
-  void writesAgainWhatCouldNotBeWritten() throws IOException {
+  void retriesAFailedWrite() throws IOException {
     AdmissionFile file = new AdmissionFile(directory.resolve("policy"));
     AdmissionsWriter writer = new AdmissionsWriter(file, newest::get, Runnable::run);
     Path inTheWay = Files.createDirectories(directory.resolve("policy/admissions/x"));
@@ -43,7 +43,7 @@ class AdmissionsWriterTest {
   }
 
   @Test
-  void writesLaterWhereThereIsNoThreadForItNow() throws IOException {
+  void writesLaterIfTheExecutorRejectsTheTask() throws IOException {
     AdmissionFile file = new AdmissionFile(directory.resolve("policy"));
     AtomicBoolean full = new AtomicBoolean(true);
     AdmissionsWriter writer =
@@ -65,7 +65,7 @@ class AdmissionsWriterTest {
     assertThat(file.load()).isPresent();
   }
 
-  /** The mesh key is in there. */
+  /** The directory contains the mesh key. */
   @Test
   void onlyTheNodesUserMayEnterTheDirectoryOfPolicy() throws IOException {
     Path policy = Files.createDirectories(directory.resolve("policy"));

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Policy's key was the first of version 5 when this node was last in touch. */
+/** The node starts with the key {@code FIRST} from policy version 5. */
 class MeshKeysTest {
   private static final Endpoint SEED = new Endpoint("192.0.2.9", 7700);
   private static final Bytes FIRST = key(1);
@@ -91,7 +91,7 @@ class MeshKeysTest {
   }
 
   @Test
-  void whileAVoterIsHeardPolicysKeyIsKept() {
+  void keepsThePolicyKeyWhileAVoterIsReachable() {
     seek(0);
     keys.offer(Long.MAX_VALUE, FALSE_KEY);
     assertThat(used()).isEqualTo(FIRST);
@@ -107,7 +107,7 @@ class MeshKeysTest {
   }
 
   @Test
-  void whereAVoterIsReachedAgainPolicysKeyWinsThoughItDidNotChange() {
+  void revertsToThePolicyKeyWhenAVoterIsReachableAgain() {
     seek(Long.MAX_VALUE);
     keys.offer(Long.MAX_VALUE, FALSE_KEY);
     assertThat(used()).isEqualTo(FALSE_KEY);
@@ -116,7 +116,7 @@ class MeshKeysTest {
   }
 
   @Test
-  void aKeyThatBringsNoCompanyIsGivenUpForTheNextOne() {
+  void discardsAnOfferedKeyIfTheNodeStaysIsolated() {
     seek(Long.MAX_VALUE);
     keys.offer(Long.MAX_VALUE, FALSE_KEY);
     for (int call = 0; call < MeshKeys.CALLS_ALONE; call++) {

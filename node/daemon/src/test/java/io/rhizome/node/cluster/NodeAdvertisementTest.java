@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real sockets on loopback, all of whose addresses a machine has. */
+/** Uses real sockets on several loopback addresses. */
 class NodeAdvertisementTest {
   private static final String OLD = "127.0.0.2";
   private static final String NEW = "127.0.0.3";
@@ -54,7 +54,7 @@ class NodeAdvertisementTest {
   }
 
   @Test
-  void saysItsAddressesItsCellAndItsLabels() throws Exception {
+  void advertisesAddressesCellAndLabels() throws Exception {
     try (OwnAddress address = new OwnAddress(new Leased(), false)) {
       SortedMap<String, String> labels = labels();
       assertThat(new NodeAdvertisement(config(7700), address, labels).state())
@@ -64,7 +64,7 @@ class NodeAdvertisementTest {
     }
   }
 
-  /** Only at the new address anything listens: so was the old one lost. */
+  /** Nothing listens at the old address, as if its lease had expired. */
   @Test
   void whenItsAddressChangesTheOthersFollowWithoutARestart() throws Exception {
     Leased machine = new Leased();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What waits for one stream. */
+/** Tests the send queue of a stream. */
 class GossipStreamTest {
   private static final Endpoint AT = new Endpoint("127.0.0.1", 7700);
   private static final NodeId PEER = NodeId.ofPublicKey(new byte[] {1});
@@ -21,7 +21,7 @@ class GossipStreamTest {
 
   private final Slow call = new Slow();
 
-  /** Takes packets only where it is said to be ready. */
+  /** Accepts packets only while {@code ready} is set. */
   private static final class Slow implements GossipStream.Call {
     final List<Byte> sent = new ArrayList<>();
     boolean ready;
@@ -54,7 +54,7 @@ class GossipStreamTest {
   }
 
   @Test
-  void whereTheOtherEndIsSlowNoMoreWaitEither() {
+  void boundsTheQueueForASlowPeer() {
     GossipStream stream = GossipStream.accepted(call, AT, PEER);
     send(stream, 0, 2 * FIT);
     call.ready = true;
@@ -63,7 +63,7 @@ class GossipStreamTest {
   }
 
   @Test
-  void whatWasSentMakesRoomAgain() {
+  void sendingFreesQueueSpace() {
     GossipStream stream = GossipStream.accepted(call, AT, PEER);
     send(stream, 0, FIT);
     call.ready = true;
@@ -76,7 +76,7 @@ class GossipStreamTest {
   }
 
   @Test
-  void onceItIsOverNothingWaitsAndNothingIsSent() {
+  void aClosedStreamQueuesAndSendsNothing() {
     GossipStream stream = GossipStream.accepted(call, AT, PEER);
     stream.end();
     call.ready = true;

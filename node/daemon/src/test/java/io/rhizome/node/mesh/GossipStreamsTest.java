@@ -48,7 +48,7 @@ class GossipStreamsTest {
 
   private record Received(NodeId from, int packet) {}
 
-  /** One node's end. */
+  /** A node's streams and the packets that it received. */
   private record Side(NodeId id, GossipStreams streams, Endpoint at, List<Received> received) {
     void send(Side to, Endpoint at, int packet) {
       streams.send(to.id, at, new byte[] {(byte) packet});
@@ -166,7 +166,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void anAddressThatCannotBeDialledIsLeftAloneForAWhile() throws IOException {
+  void backsOffAfterAFailedDial() throws IOException {
     Endpoint closed = closedPort();
     one.send(two, closed, 1);
     await().until(() -> one.streams().open() == 0);
@@ -230,7 +230,7 @@ class GossipStreamsTest {
     close(mute);
   }
 
-  /** They take connections and say nothing. */
+  /** Opens server sockets that never respond. */
   private static List<ServerSocket> mute(int count) throws IOException {
     List<ServerSocket> mute = new ArrayList<>();
     for (int i = 0; i < count; i++) {

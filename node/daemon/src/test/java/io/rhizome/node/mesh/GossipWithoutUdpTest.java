@@ -31,9 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes on real sockets, one of which no datagram leaves or reaches, and which nobody can
- * dial: its UDP socket is bound to IPv6, while the others have IPv4 alone, and nothing listens at
- * the address that it advertises.
+ * Runs three nodes on real sockets. One can neither exchange datagrams nor be dialled: its UDP
+ * socket is bound to IPv6 while the others use only IPv4, and nothing listens at its advertised
+ * address.
  */
 class GossipWithoutUdpTest {
   private static final int CUT_OFF = 2;
@@ -85,9 +85,9 @@ class GossipWithoutUdpTest {
     assertThat(cutOff.stats().packetsOut()).as("datagrams that left it").isZero();
   }
 
-  /** One that is really dead shows that there was time enough to bury the other too. */
+  /** The stopped node proves that failure detection had enough time. */
   @Test
-  void isNotBuriedWhileOneThatStoppedIs() throws Exception {
+  void staysAliveWhileAStoppedNodeIsDeclaredDead() throws Exception {
     GossipLoop cutOff = startCutOff(streamsOf(CUT_OFF));
     Endpoint fourth = new Endpoint("127.0.0.1", GossipMembers.freePort("127.0.0.1"));
     GossipLoop stopping =
@@ -122,7 +122,7 @@ class GossipWithoutUdpTest {
         .isPresent();
   }
 
-  /** The same but for the streams: what blocks its datagrams here does block them. */
+  /** Control case: proves that the setup blocks datagrams. */
   @Test
   void withoutStreamsItStaysAlone() throws Exception {
     GossipLoop cutOff = startCutOff(new NoStreamTransport());

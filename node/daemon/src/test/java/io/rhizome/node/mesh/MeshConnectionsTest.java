@@ -41,7 +41,7 @@ class MeshConnectionsTest {
     }
   }
 
-  /** A stranger connects and proves its key. */
+  /** Connects and authenticates a node that is not admitted. */
   private Accepted connect(int port) {
     Accepted channel = new Accepted(port);
     channel.freezeTime();
@@ -52,7 +52,7 @@ class MeshConnectionsTest {
   }
 
   @Test
-  void keepsAFewStrangersForAShortTime() {
+  void limitsTheNumberAndLifetimeOfUnadmittedConnections() {
     List<Accepted> strangers = new ArrayList<>();
     for (int i = 1; i <= STRANGERS; i++) {
       strangers.add(connect(i));

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams between two nodes, by the classes of both ends. */
+/** Tests the caller and handler of a stream together. */
 class PeerStreamTest {
   private static final EngineRequest REQUEST =
       new EngineRequest(
@@ -42,25 +42,25 @@ class PeerStreamTest {
   private @Nullable Server server;
   private @Nullable ManagedChannel channel;
 
-  /** Keeps what it is told, in order. */
+  /** Records the callbacks in order. */
   private static final class Result implements Forwarder.StreamResult {
-    final List<String> told = new ArrayList<>();
+    final List<String> events = new ArrayList<>();
     final List<ServingError> errors = new ArrayList<>();
     final List<@Nullable HopReport> reports = new ArrayList<>();
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
-      told.add(status + " " + headers);
+      events.add(status + " " + headers);
     }
 
     @Override
     public void onChunk(byte[] bytes) {
-      told.add(new String(bytes, StandardCharsets.UTF_8));
+      events.add(new String(bytes, StandardCharsets.UTF_8));
     }
 
     @Override
     public void onCompleted(@Nullable HopReport report) {
-      told.add("completed");
+      events.add("completed");
       reports.add(report);
     }
 
@@ -72,7 +72,7 @@ class PeerStreamTest {
 
     @Override
     public void onBroken(String why, boolean sent) {
-      told.add("broken " + sent);
+      events.add("broken " + sent);
     }
   }
 
@@ -156,7 +156,7 @@ class PeerStreamTest {
     sends(2);
     reply().onCompleted();
 
-    assertThat(result.told)
+    assertThat(result.events)
         .containsExactly("200 {content-type=text/event-stream}", "x", "x", "completed");
     assertThat(result.reports).containsExactly(REPORT);
   }
@@ -194,12 +194,12 @@ class PeerStreamTest {
 
     sends(2);
 
-    assertThat(result.told).containsExactly("200 {}", "x", "broken true");
+    assertThat(result.events).containsExactly("200 {}", "x", "broken true");
     assertThat(cancelled).isTrue();
   }
 
   @Test
-  void tellsThePeerThatNobodyWaitsAnyMore() throws Exception {
+  void propagatesCancellationToThePeer() throws Exception {
     StreamCaller caller = call();
 
     caller.cancel();
@@ -209,7 +209,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void tellsWhyAPeerRefusesAndWhatItSaysOfItself() throws Exception {
+  void passesOnAPeersErrorAndReport() throws Exception {
     call();
 
     reply().fail(new ServingError(ErrorCode.OVERLOADED, "full"));
@@ -223,7 +223,7 @@ class PeerStreamTest {
     call(ServerServiceDefinition.builder("none").build());
 
     assertThat(result.errors.get(0).code()).isEqualTo(ErrorCode.UNAVAILABLE);
-    assertThat(result.errors.get(0).message()).contains("its release");
+    assertThat(result.errors.get(0).message()).contains("the peer's release");
   }
 
   @Test
@@ -234,6 +234,6 @@ class PeerStreamTest {
       server.shutdownNow();
     }
 
-    assertThat(result.told).containsExactly("broken true");
+    assertThat(result.events).containsExactly("broken true");
   }
 }

@@ -73,7 +73,7 @@ class PolicyFeedServiceTest {
     public void save(byte[] encoded) {}
   }
 
-  /** Knows of no epoch; believes any. */
+  /** Returns empty epochs that accept any signature. */
   private static Epochs epochs() {
     try {
       return new Epochs("mesh", epoch -> true, new NoFile());
@@ -155,9 +155,9 @@ class PolicyFeedServiceTest {
                     .containsExactlyElementsOf(LongStream.rangeClosed(1, 20).boxed().toList()));
   }
 
-  /** A dead connection says nothing either, so voters repeat that there is nothing newer. */
+  /** Without heartbeats, a follower could not distinguish an idle feed from a dead connection. */
   @Test
-  void aFollowerIsToldAgainAndAgainThatItsPolicyIsTheNewest() throws IOException {
+  void heartbeatsConfirmThatAFollowerIsUpToDate() throws IOException {
     FollowerPolicyStore follower = follower();
     await().until(() -> follower.status().ageNanos() != Long.MAX_VALUE);
     long confirmedNanos = System.nanoTime() - follower.status().ageNanos();

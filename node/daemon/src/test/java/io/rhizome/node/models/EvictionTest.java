@@ -27,34 +27,34 @@ class EvictionTest {
     return Eviction.plan(needed, free, List.of(idle), NOW);
   }
 
-  /** Asserts which model leaves if five bytes are missing. */
-  private static void assertLeaves(String name, Idle... idle) {
+  /** Asserts which model is evicted if five bytes are missing. */
+  private static void assertEvicts(String name, Idle... idle) {
     assertThat(plan(10, 5, idle)).contains(List.of(id(name)));
   }
 
   @Test
-  void nothingLeavesWhereThereIsRoom() {
+  void evictsNothingIfMemorySuffices() {
     assertThat(plan(10, 10, idle("a", 5, 1, 1, 0))).contains(List.of());
   }
 
   @Test
-  void theModelThatFewestAreExpectedToAskForLeaves() {
-    assertLeaves("forgotten", idle("asked", 5, 1, 9, 0), idle("forgotten", 5, 1, 0.1, 0));
+  void evictsTheModelWithTheLowestDemand() {
+    assertEvicts("forgotten", idle("asked", 5, 1, 9, 0), idle("forgotten", 5, 1, 0.1, 0));
   }
 
   @Test
-  void theModelThatLoadsAgainSoonestLeaves() {
-    assertLeaves("quick", idle("slow", 5, 900, 1, 0), idle("quick", 5, 10, 1, 0));
+  void evictsTheModelThatReloadsFastest() {
+    assertEvicts("quick", idle("slow", 5, 900, 1, 0), idle("quick", 5, 10, 1, 0));
   }
 
   @Test
-  void theModelThatTakesMostForWhatItIsWorthLeaves() {
-    assertLeaves("large", idle("small", 5, 10, 1, 0), idle("large", 50, 10, 1, 0));
+  void evictsTheModelWithTheLowestValuePerByte() {
+    assertEvicts("large", idle("small", 5, 10, 1, 0), idle("large", 50, 10, 1, 0));
   }
 
   @Test
-  void ofEqualsTheOneThatWasUsedLongestAgoLeaves() {
-    assertLeaves("old", idle("new", 5, 10, 1, 900), idle("old", 5, 10, 1, 100));
+  void breaksTiesByLeastRecentUse() {
+    assertEvicts("old", idle("new", 5, 10, 1, 900), idle("old", 5, 10, 1, 100));
   }
 
   @Test
@@ -65,7 +65,7 @@ class EvictionTest {
   }
 
   @Test
-  void whoeverLeavesMakesEnoughRoomAndNoneOfThemIsTooMany() {
+  void evictsASufficientAndMinimalSet() {
     Random random = new Random(3);
     for (int run = 0; run < 2_000; run++) {
       List<Idle> idle = new ArrayList<>();

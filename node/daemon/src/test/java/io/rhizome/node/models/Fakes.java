@@ -115,7 +115,7 @@ final class Fakes {
       put(0, Member.Status.ALIVE, 0);
     }
 
-    /** A peer that holds these; lower numbers are nearer. */
+    /** Adds a peer that holds the models. Lower numbers are nearer. */
     Membership holder(int number, SignedManifest... held) {
       return put(number, Member.Status.ALIVE, number, held);
     }
@@ -124,7 +124,7 @@ final class Fakes {
       return put(number, Member.Status.DEAD, number, held);
     }
 
-    /** Something happens as the view is asked for after so many times. */
+    /** Runs {@code then} after the view has been read {@code views} times. */
     Membership afterViews(int views, Runnable then) {
       quietViews = views;
       event = then;
@@ -157,7 +157,7 @@ final class Fakes {
     }
   }
 
-  /** Peers that answer with what they were given, or with lies. */
+  /** Fake peers that return correct or corrupted data. */
   static final class Source implements ModelSource {
     private static final int CHUNK_BYTES = 3;
 
@@ -238,12 +238,12 @@ final class Fakes {
     }
   }
 
-  /** Remembers what it was given to load, with the files' contents at that moment. */
+  /** Records each load, with the files' contents at that time. */
   static final class Engine implements Executor {
     final List<String> calls = Collections.synchronizedList(new ArrayList<>());
     volatile InferenceException.@Nullable Code failure;
 
-    /** Memory for so many models, on each device. */
+    /** The number of models that fit on each device. */
     volatile int capacity = Integer.MAX_VALUE;
 
     /** The device of models that may run anywhere. */

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of files that rot, and of disks that fill up. */
+/** Tests corrupted files and full disks. */
 class FileRepairTest {
-  /** A file that every write finds to be on a full disk. */
+  /** Every write to this file fails as on a full disk. */
   private static final Path FULL = Path.of("/dev/full");
 
   @TempDir private Path directory;
@@ -57,7 +57,7 @@ class FileRepairTest {
   }
 
   @Test
-  void verifiesEveryFileAndRepairsFromPeersWhatRotted() throws Exception {
+  void verifiesEveryFileAndRepairsDamagedOnesFromPeers() throws Exception {
     done(models.load("digits", 0, progress -> {}));
     assertThat(done(models.verify("", 0)))
         .extracting(FileVerification::state)

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How a model comes from peers that may fail or lie. */
+/** Tests downloads from peers that fail or send wrong data. */
 class ModelFetcherTest {
   @TempDir private Path directory;
 
@@ -89,7 +89,7 @@ class ModelFetcherTest {
   }
 
   @Test
-  void anIndexThatLiesIsLeftForTheNextHoldersAndItsPeerIsAskedNoMore() throws Exception {
+  void replacesAWrongIndexAndExcludesItsPeer() throws Exception {
     membership.holder(1, digits).holder(2, digits).holder(3, digits);
     source.holder(1, digits, "labels").file(1, Digest.sha256(bytes("weights")), "WEIGHTS");
     source.file(2, Digest.sha256(bytes("weights")), "weights and more");
@@ -131,7 +131,7 @@ class ModelFetcherTest {
     assertThat(directory.resolve("incoming")).isEmptyDirectory();
   }
 
-  /** Passes on what lies before a byte, and never answers for what comes after. */
+  /** Serves the chunks before an offset and never answers for later ones. */
   private record UntilByte(ModelSource source, long end, CountDownLatch reached)
       implements ModelSource {
     @Override
@@ -185,7 +185,7 @@ class ModelFetcherTest {
     assertThat(directory.resolve("incoming")).isEmptyDirectory();
   }
 
-  /** One peer that never sends a chunk. */
+  /** A source in which one peer never sends a chunk. */
   private record SilentChunks(ModelSource source, NodeId silent) implements ModelSource {
     @Override
     public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {

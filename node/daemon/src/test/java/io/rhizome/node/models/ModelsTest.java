@@ -129,7 +129,7 @@ class ModelsTest {
   }
 
   @Test
-  void waitsForNewsOfAModelThatWasJustPushedElsewhere() throws Exception {
+  void waitsForGossipToAdvertiseANewModel() throws Exception {
     source.holder(1, digits, "weights", "labels");
     membership.afterViews(2, () -> membership.holder(1, digits));
 
@@ -347,7 +347,7 @@ class ModelsTest {
   }
 
   @Test
-  void aFileThatRottedIsFetchedAgain() throws Exception {
+  void refetchesADamagedFile() throws Exception {
     push(digits, "weights", "labels");
     membership.holder(1, digits);
     source.holder(1, digits, "weights", "labels");
@@ -412,7 +412,7 @@ class ModelsTest {
   }
 
   @Test
-  void closingEndsWhatRunsAndWhatWaits() throws Exception {
+  void closingFailsRunningAndQueuedOperations() throws Exception {
     CountDownLatch entered = new CountDownLatch(1);
     membership.holder(1, digits);
     ModelSource stuck =

@@ -35,7 +35,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void whereNoRouteIsForARequestTheDefaultChoosesAmongAll() {
+  void usesTheDefaultRouterIfNoRouteMatches() {
     assertThat(routing.router(request("digits", "")).name()).isEqualTo(Routers.DEFAULT);
     assertThat(routing.engineRouter(request("digits", "")).name())
         .isEqualTo(Routers.ENGINE_DEFAULT);
@@ -45,7 +45,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void theMostParticularRouteNamesTheRouter() {
+  void theMostSpecificRouteSelectsTheRouter() {
     policy.put("Route", "all", "{\"models\":\"*\",\"router\":{\"name\":\"random\"}}");
     policy.put("Route", "med", "{\"models\":\"med-*\",\"router\":{\"name\":\"round_robin\"}}");
     policy.put(
@@ -62,7 +62,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void aRouterKeepsWhatItLearntWhileItsRouteSaysTheSameOfIt() {
+  void aRouterKeepsItsStateUntilItsConfigurationChanges() {
     policy.put("Route", "r", "{\"models\":\"*\",\"router\":{\"name\":\"peak_ewma\"}}");
     Router before = routing.router(request("digits", ""));
 

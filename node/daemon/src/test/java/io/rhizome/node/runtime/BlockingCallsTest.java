@@ -21,7 +21,7 @@ class BlockingCallsTest {
   private final Executor siteThreads = task -> new Thread(task).start();
   private final BlockingCalls calls = new BlockingCalls(threads, jobThreads, siteThreads);
 
-  /** A call of that method, of which nothing else is asked. */
+  /** A stub call that only has a method descriptor. */
   private record Call<Q, R>(MethodDescriptor<Q, R> method) {
     @Nullable Executor by(BlockingCalls calls) {
       return calls.getExecutor(
@@ -60,7 +60,7 @@ class BlockingCallsTest {
   }
 
   @Test
-  void aNodeIsToldToBeThereWhateverItsDiskDoes() {
+  void theLivenessCheckBypassesTheBlockingPools() {
     assertThat(new Call<>(SiteServiceGrpc.getGetPartMethod()).by(calls)).isNull();
   }
 }

@@ -39,7 +39,7 @@ class CallMemoryTest {
   private static final int MAX_RESETS = 100;
   private static final int WINDOW_BYTES = 1 << 16;
 
-  /** Time stands still, so that no client does. */
+  /** The clock is frozen, so that no client counts as stalled. */
   private final InFlightBytes memory = new InFlightBytes(1_000_000, () -> 0);
 
   private final PooledByteBufAllocator buffers = new PooledByteBufAllocator(true);
@@ -125,7 +125,7 @@ class CallMemoryTest {
   }
 
   @Test
-  void refusesWhatFindsNoRoomOrIsTooLargePackedOrNot() throws Exception {
+  void rejectsPlainAndCompressedMessagesOverBudgetOrSizeLimit() throws Exception {
     InFlightBytes.Hold others = memory.hold();
     assertThat(others.grow(700_000)).isTrue();
     for (String compressor : new String[] {null, "gzip"}) {

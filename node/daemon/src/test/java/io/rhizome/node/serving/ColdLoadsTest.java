@@ -36,14 +36,14 @@ class ColdLoadsTest {
   }
 
   @Test
-  void soManyMayWaitForALoadAndNoMore() {
+  void limitsTheWaitersOfALoad() {
     mesh.storesHere(1);
     List<Waiter> waiters = new ArrayList<>();
     for (int i = 0; i < ColdLoads.MAX_WAITING; i++) {
       waiters.add(waiting());
     }
     assertThat(waiting().heard)
-        .containsExactly("OVERLOADED: 1024 requests wait for it to be loaded");
+        .containsExactly("OVERLOADED: 1024 requests are already waiting for the model to load");
 
     loads.leave("digits", 1, waiters.get(0));
     assertThat(waiting().heard).as("there is room again").isEmpty();
@@ -56,7 +56,7 @@ class ColdLoadsTest {
   }
 
   @Test
-  void whatIsLoadedIsNotWaitedFor() {
+  void doesNotWaitForALoadedModel() {
     mesh.holdsHere(1);
 
     assertThat(waiting().heard).containsExactly("loaded");
@@ -80,7 +80,7 @@ class ColdLoadsTest {
     mesh.loads.get(0).completeExceptionally(new IllegalStateException());
 
     assertThat(waiter.heard)
-        .containsExactly("UNAVAILABLE: could not load it: java.lang.IllegalStateException");
+        .containsExactly("UNAVAILABLE: could not load the model: java.lang.IllegalStateException");
   }
 
   @Test
@@ -97,7 +97,7 @@ class ColdLoadsTest {
   }
 
   @Test
-  void aRequestThatWouldWaitTooLongIsToldWhenToComeBackAndItsModelIsLoadedAllTheSame() {
+  void rejectsWithARetryTimeButKeepsLoadingIfTheWaitIsTooLong() {
     loads.await("digits", 1, FOREVER, new Waiter());
     mesh.passTime(Duration.ofSeconds(2));
     mesh.loads.get(0).complete(null);
@@ -112,7 +112,7 @@ class ColdLoadsTest {
 
     assertThat(hurried.heard)
         .containsExactly(
-            "UNAVAILABLE: it is to be loaded after 3 others, which takes about 8000 ms more");
+            "UNAVAILABLE: the model will be loaded after 3 others, which takes about 8000 ms more");
     assertThat(patient.heard).isEmpty();
     for (int i = 1; i <= 4; i++) {
       mesh.loads.get(i).complete(null);
@@ -132,6 +132,6 @@ class ColdLoadsTest {
     loads.await("digits", 2, mesh.now() + SECOND, hurried);
 
     assertThat(hurried.heard)
-        .containsExactly("UNAVAILABLE: it is being loaded, which takes about 2000 ms more");
+        .containsExactly("UNAVAILABLE: the model is being loaded, which takes about 2000 ms more");
   }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Requests for a model that lies on disks only. */
+/** Tests requests for a model that is stored but not loaded. */
 class ColdServingTest {
   private static final HopReport REFUSED = new HopReport(Outcome.REFUSED, 0, 8, 0, 1_000, 1_000, 0);
 
@@ -67,7 +67,7 @@ class ColdServingTest {
   }
 
   @Test
-  void whereItCannotBeLoadedTheNextNodeIsAskedToLoadIt() throws Exception {
+  void triesTheNextNodeIfTheLoadFails() throws Exception {
     mesh.storesHere(1);
     ServingFixture.Client client = mesh.request(List.of());
     mesh.stores(A, 1);
@@ -84,7 +84,7 @@ class ColdServingTest {
   }
 
   @Test
-  void whereAPeerCannotLoadItThisNodeDoes() throws Exception {
+  void loadsLocallyIfAPeersLoadFails() throws Exception {
     mesh.stores(A, 1);
     ServingFixture.Client client = mesh.request(List.of());
     mesh.storesHere(1);
@@ -92,7 +92,7 @@ class ColdServingTest {
     mesh.sent
         .get(0)
         .result()
-        .onFailure(new ServingError(ErrorCode.UNAVAILABLE, "could not load it"), REFUSED);
+        .onFailure(new ServingError(ErrorCode.UNAVAILABLE, "could not load the model"), REFUSED);
     mesh.endsLoad();
     mesh.runs.get(0).answer();
 
@@ -100,7 +100,7 @@ class ColdServingTest {
   }
 
   @Test
-  void whereNobodyCanLoadItTheClientIsToldWhyAndItIsLeftAloneForAWhile() {
+  void reportsTheCauseAndBacksOffIfAllLoadsFail() {
     mesh.storesHere(1);
     ServingFixture.Client first = mesh.request(List.of());
     ServingFixture.Client sent = mesh.request(List.of(A));
@@ -109,7 +109,7 @@ class ColdServingTest {
 
     for (ServingFixture.Client client : List.of(first, sent, second)) {
       assertThat(client.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
-      assertThat(client.error().message()).contains("could not load it", "out of memory");
+      assertThat(client.error().message()).contains("could not load the model", "out of memory");
     }
     assertThat(second.error().retryNanos()).isPositive();
     assertThat(mesh.loads).hasSize(1);
@@ -120,7 +120,7 @@ class ColdServingTest {
   }
 
   @Test
-  void whoWaitsTooLongIsToldSoBeforeTheDeadlineAndTheLoadGoesOn() {
+  void aSlowLoadFailsTheRequestBeforeItsDeadlineAndContinues() {
     mesh.storesHere(1);
     ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
     ServingFixture.Client patient = mesh.request(List.of());
@@ -128,7 +128,7 @@ class ColdServingTest {
     mesh.passTime(Duration.ofMillis(270));
 
     assertThat(client.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
-    assertThat(client.error().message()).contains("it is being loaded");
+    assertThat(client.error().message()).contains("the model is being loaded");
     assertThat(client.error().retryNanos()).isPositive();
     assertThat(mesh.loads.get(0)).isNotCancelled();
     assertThat(patient.ended()).isFalse();
@@ -186,7 +186,7 @@ class ColdServingTest {
   }
 
   @Test
-  void whatAPeerBelievesToBeHereAndIsNotIsRefused() {
+  void rejectsAForwardedRequestForAMissingModel() {
     mesh.stores(B, 1);
 
     ServingFixture.Client client = mesh.request(List.of(A));

@@ -14,13 +14,13 @@ class InFlightBytesTest {
   /** An eighth is for small requests. */
   private static final long LIMIT = 1000 * KIB * 8 / 7;
 
-  private final List<String> givenUp = new ArrayList<>();
+  private final List<String> evicted = new ArrayList<>();
   private long now;
   private boolean scarce;
   private final InFlightBytes memory = new InFlightBytes(LIMIT, () -> now, () -> scarce);
 
   private InFlightBytes.Hold receiving(String name, long kib) {
-    InFlightBytes.Hold hold = memory.receiving(() -> givenUp.add(name));
+    InFlightBytes.Hold hold = memory.receiving(() -> evicted.add(name));
     assertThat(hold.grow(kib * KIB)).isTrue();
     return hold;
   }
@@ -38,7 +38,7 @@ class InFlightBytesTest {
   }
 
   @Test
-  void nobodyGetsRoomOrGivesWayWhileConnectionsHaveLittleMemoryLeft() {
+  void neitherReservesNorEvictsWhileBuffersAreScarce() {
     InFlightBytes.Hold older = receiving("older", 100);
     receiving("younger", 100);
 
@@ -47,7 +47,7 @@ class InFlightBytesTest {
     scarce = false;
 
     assertThat(older.grow(1)).isTrue();
-    assertThat(givenUp).isEmpty();
+    assertThat(evicted).isEmpty();
   }
 
   @Test
@@ -59,7 +59,7 @@ class InFlightBytesTest {
   }
 
   @Test
-  void theYoungestUnfinishedRequestGivesWayToOlderOnes() {
+  void evictsTheNewestPartialRequestForOlderOnes() {
     InFlightBytes.Hold oldest = receiving("oldest", 400);
     InFlightBytes.Hold middle = receiving("middle", 300);
     InFlightBytes.Hold youngest = receiving("youngest", 300);
@@ -67,30 +67,30 @@ class InFlightBytesTest {
     assertThat(youngest.grow(KIB)).isFalse();
     assertThat(oldest.grow(200 * KIB)).isTrue();
 
-    assertThat(givenUp).containsExactly("youngest");
+    assertThat(evicted).containsExactly("youngest");
     assertThat(youngest.grow(KIB)).isFalse();
     assertThat(middle.grow(100 * KIB)).isTrue();
     assertThat(memory.held()).isEqualTo(1000 * KIB);
   }
 
   @Test
-  void unfinishedRequestsGiveWayToOneThatIsHereWhole() {
+  void evictsPartialRequestsForACompleteOne() {
     InFlightBytes.Hold older = receiving("older", 500);
     InFlightBytes.Hold younger = receiving("younger", 500);
     younger.arrived();
 
     assertThat(younger.grow(400 * KIB)).isTrue();
 
-    assertThat(givenUp).containsExactly("older");
+    assertThat(evicted).containsExactly("older");
     older.release();
     assertThat(memory.held()).isEqualTo(900 * KIB);
     assertThat(memory.hold().grow(200 * KIB)).isFalse();
   }
 
   @Test
-  void aClientThatStandsStillGivesWayFirst() {
+  void evictsAStalledClientFirst() {
     InFlightBytes.Hold still = receiving("still", 500);
-    InFlightBytes.Hold sent = memory.sending(() -> givenUp.add("sent"));
+    InFlightBytes.Hold sent = memory.sending(() -> evicted.add("sent"));
     assertThat(sent.grow(400 * KIB)).isTrue();
     sent.awaitClient(64 * KIB);
     assertThat(memory.receiving(() -> {}).grow(200 * KIB)).isFalse();
@@ -99,15 +99,15 @@ class InFlightBytesTest {
     still.received(64 * KIB);
     InFlightBytes.Hold next = receiving("next", 200);
 
-    assertThat(givenUp).containsExactly("sent");
+    assertThat(evicted).containsExactly("sent");
     now += TimeUnit.SECONDS.toNanos(3);
     next.received(64 * KIB);
     assertThat(next.grow(400 * KIB)).isTrue();
-    assertThat(givenUp).containsExactly("sent", "still");
+    assertThat(evicted).containsExactly("sent", "still");
   }
 
   @Test
-  void thoseThatCanWaitGetRoomInTurn() {
+  void servesWaitingReservationsInOrder() {
     InFlightBytes.Hold busy = memory.hold();
     assertThat(busy.grow(900 * KIB)).isTrue();
     InFlightBytes.Hold first = memory.sending(() -> {});

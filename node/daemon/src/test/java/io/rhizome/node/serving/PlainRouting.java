@@ -9,7 +9,7 @@ import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.routers.HotCold;
 import java.util.List;
 
-/** Routing where policy says nothing of places. */
+/** A routing that tests configure without a policy store. */
 public final class PlainRouting implements Routing {
   private Router router = new HotCold();
   private RouteRules rules = RouteRules.NONE;
@@ -20,13 +20,13 @@ public final class PlainRouting implements Routing {
     rules = RouteRules.NONE.loadingOnDemand(true);
   }
 
-  /** Keeps requests from that site. */
+  /** Excludes a site from routing. */
   void avoids(String site) {
     openSite = site;
     rules = new RouteRules(List.of(), List.of(), 1);
   }
 
-  /** From now on that one chooses. */
+  /** Replaces the router. */
   void chooses(Router other) {
     router = other;
   }

@@ -21,21 +21,22 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** What routers say beside loads, and hear. */
+/** Tests the payloads that routers attach to load reports. */
 class RouterPayloadsTest {
   private static final Request REQUEST = Request.entering("digits", 0, 100);
   private static final ServingError FULL = new ServingError(ErrorCode.OVERLOADED, "full", 1_000);
   private static final ByteString WORD = ByteString.copyFromUtf8("hello");
 
   private final ServingFixture mesh = new ServingFixture();
-  private final Talking router = new Talking();
+  private final PayloadRouter router = new PayloadRouter();
 
   /**
-   * Takes any node and asks for its load, says so many bytes, and keeps or fails at what it hears.
+   * Picks and probes any node, sends a payload of a set size, and records received payloads or
+   * throws.
    */
-  private static final class Talking implements Router {
+  private static final class PayloadRouter implements Router {
     private final List<String> heard = new ArrayList<>();
-    private int says;
+    private int payloadBytes;
     private boolean fails;
 
     @Override
@@ -57,7 +58,7 @@ class RouterPayloadsTest {
       if (fails) {
         throw new IllegalArgumentException("cannot say it");
       }
-      byte[] word = new byte[says];
+      byte[] word = new byte[payloadBytes];
       Arrays.fill(word, (byte) model.length());
       return word;
     }
@@ -76,15 +77,15 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void aRouterThatSaysNothingAddsNothing() {
+  void aRouterWithoutAPayloadAddsNothing() {
     assertThat(mesh.serving.report(REQUEST, null, 0).word()).isNull();
     assertThat(mesh.serving.word("hot_cold", "digits")).isNull();
   }
 
   @Test
-  void whatTheRouterOfARequestSaysGoesWithTheAnswerAndWithTheRejection() {
+  void attachesThePayloadToResponsesAndRejections() {
     mesh.routing.chooses(router);
-    router.says = 3;
+    router.payloadBytes = 3;
     HopReport.Word word = new HopReport.Word("talking", ByteString.copyFrom(new byte[] {6, 6, 6}));
 
     assertThat(mesh.serving.report(REQUEST, null, 0).word()).isEqualTo(word);
@@ -93,9 +94,9 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void aQuestionIsAnsweredByTheRouterOfThatNameOnly() {
+  void onlyTheNamedRouterAnswersAProbe() {
     mesh.routing.chooses(router);
-    router.says = 2;
+    router.payloadBytes = 2;
 
     assertThat(mesh.serving.word("talking", "digits"))
         .isEqualTo(new HopReport.Word("talking", ByteString.copyFrom(new byte[] {6, 6})));
@@ -104,9 +105,9 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void whatIsTooLongOrFailsToBeSaidIsLeftOutAndTheReportIsNot() {
+  void omitsAnOversizedOrFailingPayloadFromTheReport() {
     mesh.routing.chooses(router);
-    router.says = Router.MAX_WORD_BYTES + 1;
+    router.payloadBytes = Router.MAX_WORD_BYTES + 1;
     assertThat(mesh.serving.report(REQUEST, null, 0))
         .returns(null, HopReport::word)
         .returns(Outcome.ANSWERED, HopReport::outcome);
@@ -116,7 +117,7 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void whatComesWithAnAnswerIsHeardByTheRouterOfThatName() throws Exception {
+  void deliversAResponsePayloadToTheNamedRouter() throws Exception {
     mesh.routing.chooses(router);
     mesh.holds(A, Status.ALIVE, 1);
     for (String name : List.of("talking", "another")) {
@@ -132,7 +133,7 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void aRouterThatFailsAtWhatItHearsDoesNotFailTheRequest() throws Exception {
+  void aRouterThatThrowsOnAPayloadDoesNotFailTheRequest() throws Exception {
     mesh.routing.chooses(router);
     mesh.holds(A, Status.ALIVE, 1);
     router.fails = true;
@@ -148,7 +149,7 @@ class RouterPayloadsTest {
   }
 
   @Test
-  void whatComesWithTheAnswerToAQuestionIsHeardByTheRouterThatAsked() {
+  void deliversAProbePayloadToTheProbingRouter() {
     mesh.routing.chooses(router);
     mesh.holds(A, Status.ALIVE, 1);
     mesh.request(List.of());

@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What a scrape says of requests that were served. */
+/** Tests the metrics of served requests. */
 class ScrapeTest {
   private final ServingFixture mesh = new ServingFixture();
 
   @Test
-  void speaksOfRunsUnderTritonsNames() {
+  void exportsRunMetricsUnderTritonsNames() {
     mesh.holdsHere(1);
     mesh.request(List.of());
     mesh.passTime(Duration.ofMillis(3));
@@ -54,7 +54,7 @@ class ScrapeTest {
   }
 
   @Test
-  void speaksOfTheMeshUnderItsOwnNames() {
+  void exportsMeshMetricsUnderRhizomesNames() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.request(List.of());
     mesh.sent.get(0).result().onBroken("connection reset", true);

@@ -49,8 +49,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's serving over a made-up mesh under virtual time: attempts are recorded, the test ends
- * them.
+ * A {@link Serving} in a fake mesh with virtual time. Records attempts for the test to complete.
  */
 final class ServingFixture {
   static final NodeId SELF = NodeId.ofPublicKey(new byte[] {0});
@@ -81,13 +80,13 @@ final class ServingFixture {
   /** The number of requests that the executor takes in one call. */
   int mostRows = 1;
 
-  /** Whom serving could not reach, as gossip is told. */
+  /** The peers reported to gossip as unreachable. */
   final List<NodeId> doubted = new ArrayList<>();
 
-  /** Whom serving asked for its load, and where the answers go. */
+  /** The peers that received a load probe. */
   final List<NodeId> asked = new ArrayList<>();
 
-  /** For which router each was asked. */
+  /** The router name of each probe. */
   final List<String> askedFor = new ArrayList<>();
 
   final List<Forwarder.LoadAnswer> answers = new ArrayList<>();
@@ -110,7 +109,7 @@ final class ServingFixture {
   private final List<Residency> here = new ArrayList<>();
   private long changes = 1;
 
-  /** The span that the next requests' caller tells of. */
+  /** The trace context of subsequent requests. */
   @Nullable TraceContext caller;
 
   /** The versions that may answer the next requests instead of the first. */
@@ -171,7 +170,7 @@ final class ServingFixture {
     here.replaceAll(held -> held.in(Residency.State.EVICTED));
   }
 
-  /** What lay on this node's disk is loaded, as the last load that was begun is told. */
+  /** Marks the stored models as loaded and completes the latest load. */
   void endsLoad() {
     here.replaceAll(held -> residency(held.version(), Residency.State.READY));
     passTime(Duration.ofMillis(10));
@@ -201,12 +200,12 @@ final class ServingFixture {
     passTime(Duration.ofMillis(10));
   }
 
-  /** The node gets so far behind with its work. */
+  /** Sets the event loop lag. */
   void lag(Duration behind) {
     timers.lagNanos = behind.toNanos();
   }
 
-  /** As if a request sent at that moment had ended with this report. */
+  /** Records a peer's report for a request sent at {@code sentNanos}. */
   void reports(NodeId peer, long sentNanos, HopReport report) {
     serving
         .context()
@@ -223,7 +222,7 @@ final class ServingFixture {
                 report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()));
   }
 
-  /** Probes reach it no more, for all that gossip knows. */
+  /** Marks a peer as unreachable by gossip probes. */
   void losesSightOf(NodeId peer) {
     Member seen = members.get(peer);
     if (seen == null) {
@@ -433,7 +432,7 @@ final class ServingFixture {
     }
   }
 
-  /** One run on the fake executor. */
+  /** A run on the fake executor. */
   static final class Run {
     private final Executor.Responses responses;
     private boolean cancelled;

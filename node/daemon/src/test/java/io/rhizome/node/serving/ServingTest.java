@@ -53,7 +53,7 @@ class ServingTest {
     assertThat(mesh.pendingTimers()).isZero();
   }
 
-  /** Eight run at once on this node. */
+  /** The fixture runs eight requests concurrently. */
   @Test
   void requestsShareACallOnlyIfTheyWaitAnywayAndEachIsAnswered() throws Exception {
     mesh.mostRows = 4;
@@ -94,9 +94,9 @@ class ServingTest {
     assertThat(mesh.serving.counters().forwarded()).isEqualTo(1);
   }
 
-  /** Every door leads here: gRPC, REST, job items and peers. */
+  /** Requests from gRPC, REST, job items and peers all pass this check. */
   @Test
-  void policyMeansARequestByBothOfItsNamesWhicheverDoorItCameThrough() {
+  void policyMatchesBothTheAliasAndTheModelName() {
     TestPolicy policy = new TestPolicy(0);
     policy.put("Tenant", "acme", "{\"models\":[\"prod\"]}");
     mesh.access = Access.over(policy.store(), "", mesh::now, () -> 0)::requireModel;
@@ -200,7 +200,7 @@ class ServingTest {
   }
 
   @Test
-  void dropsTheNewsOfAnAttemptThatWasGivenUp() throws Exception {
+  void ignoresTheResultOfAnAbandonedAttempt() throws Exception {
     mesh.holds(A, Status.ALIVE, 1);
     ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
     mesh.passTime(Duration.ofMillis(300));
@@ -244,7 +244,7 @@ class ServingTest {
   }
 
   @Test
-  void waitsForItsTurnWhereTheExecutorHasAllThatItCanRun() throws Exception {
+  void queuesARequestIfTheExecutorIsFull() throws Exception {
     mesh.holdsHere(1);
     for (int i = 0; i < 8; i++) {
       mesh.request(List.of());
@@ -260,7 +260,7 @@ class ServingTest {
   }
 
   @Test
-  void whatWaitsIsGoneAtOnceWhenItsClientGoesAway() {
+  void removesAQueuedRequestOnCancellation() {
     mesh.holdsHere(1);
     for (int i = 0; i < 8; i++) {
       mesh.request(List.of());
@@ -391,7 +391,7 @@ class ServingTest {
   }
 
   @Test
-  void aRejectionTellsOfAnotherHoldersLoadAndOfNobodyUnknown() {
+  void aRejectionSuggestsOnlyKnownHolders() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.request(List.of());
     mesh.holds(B, Status.ALIVE, 1);
@@ -431,14 +431,14 @@ class ServingTest {
   }
 
   @Test
-  void aSuspectThatAnswersThisNodeIsWellToIt() {
+  void aSuspectThatRespondsCountsAsHealthy() {
     mesh.holds(A, Status.SUSPECT, 1);
 
     assertThat(node(A).standing()).isEqualTo(Standing.WELL);
   }
 
   @Test
-  void aPeerThatSpokeJustNowIsReachedWhateverProbesMakeOfIt() {
+  void aRecentResponseOverridesFailedProbes() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.reports(A, mesh.now(), report(Outcome.ANSWERED));
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A client that writes down what it is told of its stream. */
+/** A client that records the callbacks of its stream. */
 final class StreamClient implements StreamReply {
   /** The calls that came, in order: the status, pieces of text, and the end. */
   final List<String> told = new ArrayList<>();

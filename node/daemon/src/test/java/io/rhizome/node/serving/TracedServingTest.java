@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Which spans a request opens and how each ends. */
+/** Tests the spans of a request and their outcomes. */
 class TracedServingTest {
   private final List<String> events = new ArrayList<>();
   private final ServingFixture mesh = new ServingFixture(new Recording());

@@ -31,7 +31,7 @@ class VersionFallbackTest {
     mesh.holdsHere(1);
   }
 
-  /** A request as the ports begin it. */
+  /** Sends a request the way the public ports do. */
   private ServingFixture.Client request(long version) {
     Target target = names.resolve("digits", version, new Random(1)).orElseThrow();
     mesh.others = names.others("digits", version, target);
@@ -62,7 +62,7 @@ class VersionFallbackTest {
   }
 
   @Test
-  void theClientHearsWhatTheCurrentVersionSaidIfNoneAnswers() {
+  void returnsTheCurrentVersionsErrorIfAllFail() {
     ServingFixture.Client client = request(0);
     refuse(OTHER_INPUTS);
     mesh.runs.get(0).fail(new InferenceException(Code.INVALID_ARGUMENT, "no image"));

@@ -14,7 +14,7 @@ final class VirtualTimers implements Timers {
   private final List<Timer> pending = new ArrayList<>();
   private long now = 1_000_000_000L;
 
-  /** How far its node is behind with its work. */
+  /** The reported event loop lag. */
   long lagNanos;
 
   private record Timer(Runnable task, long atNanos) {}
