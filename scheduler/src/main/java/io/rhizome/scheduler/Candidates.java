@@ -23,45 +23,42 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes among which a router may choose for one request, and how it says what it chose.
+ * The nodes from which a router may choose for one request, and the factory for its decision.
  *
- * <p><b>Goals.</b> No router can break policy, loop, or send a request to a node that cannot serve
- * it. Where a thousand nodes hold a model, a decision costs what the few cost that it looks at.
+ * <p><b>Goals.</b> No router can violate policy, create a loop, or pick a node that cannot serve
+ * the request. The cost of a decision depends on the nodes inspected, not on the number of holders.
  *
- * <p><b>Constraints.</b> A candidate holds the wanted version, did not fail this request, and
- * policy lets the request run there. One that is not this node was not passed by the request, can
- * be reached within the hop limit, directly or through a relay that policy allows, too. Version 0
- * stands for any, in the order of {@link Holders}: a node runs the first that it has.
+ * <p><b>Constraints.</b> A candidate holds the requested version, has not failed this request, and
+ * is allowed by policy. A remote candidate must also be unvisited and reachable within the hop
+ * limit, directly or through a relay that policy allows. Version 0 means any version: a node runs
+ * the first that it has, in the order of {@link Holders}. There are no candidates if policy forbids
+ * the request to pass through this node.
  *
- * <p>Where policy does not even let the request pass this node, there is none: a client brought it
- * to the wrong door.
+ * <p><b>Progress.</b> A forwarded request runs on this node if it is eligible, because routing it
+ * again could bounce it around the mesh. A relay forwards only to the target holder. A path is
+ * therefore entry node, at most one relay, holder.
  *
- * <p><b>Progress.</b> What a peer sent here runs here, if this node may run it: the peer chose by
- * what it knew, and a second guess would send it on a tour. A relay passes it to the holder that it
- * was given for, and to nobody else. So a path is entry, at most one relay, holder.
+ * <p><b>Overload.</b> The entry node skips holders that just rejected a similar request as
+ * overloaded ({@link ClusterView#retryNanos}), and holders that exceed a latency bound only because
+ * of their queue. If every healthy holder is skipped, the request is rejected. It does not spill
+ * over to a suspected node or to a version newer than the current one.
  *
- * <p><b>Room.</b> A holder that refused others like it just now for want of room ({@link
- * ClusterView#retryNanos}) is none for a request that enters here, nor is one whose queue alone
- * makes it slower than policy allows; and where only such are well nobody is: a node that fails
- * would get what the others have no room for. Nor does a version that is newer than the current one
- * get requests for which the current one has no room.
+ * <p><b>Fallback.</b> Suspected and ejected nodes are candidates only if no other node can serve
+ * any acceptable version. Unreachable nodes come last. Trying them is better than certain failure,
+ * because the failure detector may be wrong.
  *
- * <p><b>Last resort.</b> Suspected and ejected nodes are candidates only where no other node can
- * serve, of any wanted version, and those that were not reached of late only where these are none
- * either: the failure detector may be wrong, an error is certain.
+ * <p><b>Evicted models.</b> A node that evicted a version to free memory still serves it. If no
+ * allowed node has that version loaded, one such node is the only candidate, chosen as for cold
+ * models.
  *
- * <p><b>Evicted.</b> A node that evicted a version, because other models needed the memory, still
- * serves it: it is the only candidate, in the order of the next paragraph, where no node that
- * policy lets the request run at has that version loaded.
+ * <p><b>Cold models.</b> If no allowed node has an acceptable version loaded and policy permits
+ * loading on demand, the only candidate is the first node in {@link Rendezvous} order that has it
+ * on disk. Requests from all entry nodes thus wait for the same load. If that node fails, the next
+ * one is used. A rejection by a warm holder triggers no load, unless that holder is also suspected,
+ * ejected or unreachable. A forwarded request is loaded on the node that the sender chose, or
+ * rejected.
  *
- * <p><b>Cold.</b> Where no node that policy lets the request run at has a wanted version loaded,
- * and policy says so, one node that has it on disk is the only candidate: the first in the model's
- * {@link Rendezvous} order, so that requests that enter anywhere wait for one load. Where it failed
- * them, it is the next. A node that has it loaded and refused is reason to come back, not to load
- * another; one that was tried and is suspected, left out or out of reach is lost. What a peer sent
- * here loads here, or is refused: the peer chose the node.
- *
- * <p>One instance per decision; one thread.
+ * <p>Not thread-safe. Use one instance per decision.
  */
 public final class Candidates {
   /** How far the choice reaches; each includes those before it. */
@@ -71,7 +68,7 @@ public final class Candidates {
     UNREACHED
   }
 
-  private static final int TRIES = 8;
+  private static final int MAX_DRAWS = 8;
   private static final int MAX_LISTED = 64;
   private static final long FRESH_NANOS = 1_000_000_000L;
 
@@ -88,7 +85,7 @@ public final class Candidates {
   private double highestPrice = Double.POSITIVE_INFINITY;
   private double highestWeight = Double.POSITIVE_INFINITY;
   private long retryNanos;
-  private boolean loads;
+  private boolean needsLoad;
   private @Nullable List<NodeView> eligible;
 
   private Candidates(Request request, ClusterView view) {
@@ -101,7 +98,7 @@ public final class Candidates {
     this.cold = held.wantedCold(request.version());
   }
 
-  /** Those for this request. */
+  /** Finds the candidates for a request. */
   public static Candidates of(Request request, ClusterView view) {
     Candidates candidates = new Candidates(request, view);
     candidates.find();
@@ -109,21 +106,24 @@ public final class Candidates {
   }
 
   /**
-   * For a request that a peer sent here and that has no room here: another holder that may have
-   * some, the least busy of a few by what they said within the last second; empty where none is
-   * known to.
+   * Suggests another holder for a forwarded request that this node rejects as overloaded.
+   *
+   * @return the least busy of a few sampled holders that reported spare capacity within the last
+   *     second; empty if there is none
    */
   public static Optional<NodeView> elsewhere(
       Request request, ClusterView view, RandomGenerator random) {
     SortedSet<NodeId> passed = new TreeSet<>(request.path().visited());
     passed.add(view.self());
-    Request anew =
+    Request asEntering =
         request.withPath(new Request.Path(List.of(), Request.DEFAULT_HOP_LIMIT, null, passed));
-    Candidates others = of(anew, view);
-    return others.draw(TRIES, random).stream()
+    Candidates others = of(asEntering, view);
+    return others.draw(MAX_DRAWS, random).stream()
         .filter(
             node ->
-                !others.loads && node.loadAgeNanos() <= FRESH_NANOS && node.load().pressure() < 1)
+                !others.needsLoad
+                    && node.loadAgeNanos() <= FRESH_NANOS
+                    && node.load().pressure() < 1)
         .min(Comparator.comparingDouble(node -> node.load().pressure()));
   }
 
@@ -131,16 +131,16 @@ public final class Candidates {
     if (objectionHere() != null) {
       return;
     }
-    if (!request.isEntering() && onlyServing(view.self())) {
+    if (!request.isEntering() && restrictToServing(view.self())) {
       return;
     }
     NodeId target = request.path().target();
     if (target != null) {
-      if (!onlyServing(target) && rules.loadOnDemand()) {
-        loads = only(target, cold);
+      if (!restrictToServing(target) && rules.loadOnDemand()) {
+        needsLoad = restrictTo(target, cold);
       }
     } else if (!findServing() && rules.loadOnDemand() && !isWarm(wanted.values())) {
-      loads = request.isEntering() ? findCold() : only(view.self(), cold);
+      needsLoad = request.isEntering() ? findCold() : restrictTo(view.self(), cold);
     }
   }
 
@@ -182,14 +182,14 @@ public final class Candidates {
 
   private boolean findEvicted(long served, List<NodeId> holders) {
     List<NodeId> warm = wanted.getOrDefault(served, List.of());
-    loads =
+    needsLoad =
         holders.size() > warm.size()
             && !isWarm(List.of(warm))
             && findFirst(served, holders.stream().filter(id -> !warm.contains(id)));
-    return loads;
+    return needsLoad;
   }
 
-  /** Of those that may serve. Looks at each. */
+  /** Returns the minimum of a property over the eligible nodes, in linear time. */
   private double lowest(ToDoubleFunction<Place> of) {
     double lowest = Double.POSITIVE_INFINITY;
     for (NodeId id : nodes) {
@@ -201,16 +201,16 @@ public final class Candidates {
     return lowest;
   }
 
-  /** True if one of these nodes, which have it loaded, may run the request and is not lost. */
+  /** True if policy allows one of these warm holders and that holder is not lost. */
   private boolean isWarm(Collection<List<NodeId>> loaded) {
-    return present(loaded).stream()
+    return viewsOf(loaded).stream()
         .anyMatch(node -> rules.objectionToRun(node.place()) == null && !isLost(node));
   }
 
   private boolean isLost(NodeView node) {
-    boolean doubted =
+    boolean unhealthy =
         node.standing() != Standing.WELL || node.reachability() instanceof Reachability.None;
-    return doubted && request.path().tried().contains(node.id());
+    return unhealthy && request.path().tried().contains(node.id());
   }
 
   private boolean findCold() {
@@ -225,7 +225,7 @@ public final class Candidates {
     return false;
   }
 
-  /** Makes the first of these in the version's order the only candidate, if it is one. */
+  /** Makes the first eligible holder in rendezvous order the only candidate; false if none is. */
   private boolean findFirst(long stored, Stream<NodeId> holders) {
     long key = Rendezvous.key(request.model(), stored);
     Optional<NodeId> first =
@@ -240,15 +240,15 @@ public final class Candidates {
     return first.isPresent();
   }
 
-  /** Makes that node the only candidate if it serves a wanted version. */
-  private boolean onlyServing(NodeId id) {
-    boolean serves = only(id, serving);
-    loads = serves && held.isCold(version, id);
+  /** Makes the node the only candidate if it serves an acceptable version. */
+  private boolean restrictToServing(NodeId id) {
+    boolean serves = restrictTo(id, serving);
+    needsLoad = serves && held.isCold(version, id);
     return serves;
   }
 
-  /** Makes that node the only candidate, if it is one of these; says whether. */
-  private boolean only(NodeId id, SortedMap<Long, List<NodeId>> among) {
+  /** Makes the node the only candidate; false if it is not an eligible holder in {@code among}. */
+  private boolean restrictTo(NodeId id, SortedMap<Long, List<NodeId>> among) {
     Resort before = resort;
     resort = Resort.LEFT_OUT;
     for (Map.Entry<Long, List<NodeId>> holders : among.entrySet()) {
@@ -262,42 +262,42 @@ public final class Candidates {
     return false;
   }
 
-  /** The request that they are for. */
+  /** The request being routed. */
   public Request request() {
     return request;
   }
 
-  /** The view that they were taken from. */
+  /** The view from which the candidates were selected. */
   public ClusterView view() {
     return view;
   }
 
-  /** When the first that was left out as full may have room, in nanoseconds; 0 where none was. */
+  /** Time until the first overloaded holder may accept requests; 0 if none was skipped. */
   long retryNanos() {
     return retryNanos;
   }
 
-  /** Whether there is none. */
+  /** True if there is no candidate. */
   public boolean isEmpty() {
     return nodes.isEmpty();
   }
 
-  /** The version that they are to run. */
+  /** The model version that the candidates would run. */
   long version() {
     return version;
   }
 
-  /** Their ids, ordered, with random access; some may turn out to be none. */
+  /** The sorted holder ids, with random access. May include ineligible nodes. */
   public List<NodeId> ids() {
     return nodes;
   }
 
-  /** How many nodes there are at most: some may turn out to be none. */
+  /** An upper bound on the number of candidates. */
   public int bound() {
     return nodes.size();
   }
 
-  /** All of them, ordered by id; costs time in proportion to {@link #bound}. */
+  /** Returns all candidates, sorted by id. Takes time linear in {@link #bound}. */
   public List<NodeView> all() {
     List<NodeView> found = eligible;
     if (found == null) {
@@ -313,9 +313,9 @@ public final class Candidates {
     return found;
   }
 
-  /** One of them, each as likely as another; empty where there is none. */
+  /** Draws a candidate uniformly at random; empty if there is none. */
   public Optional<NodeView> draw(RandomGenerator random) {
-    for (int i = 0; i < TRIES && !nodes.isEmpty() && eligible == null; i++) {
+    for (int i = 0; i < MAX_DRAWS && !nodes.isEmpty() && eligible == null; i++) {
       Optional<NodeView> drawn = of(nodes.get(random.nextInt(nodes.size())));
       if (drawn.isPresent()) {
         return drawn;
@@ -325,7 +325,7 @@ public final class Candidates {
     return all.isEmpty() ? Optional.empty() : Optional.of(all.get(random.nextInt(all.size())));
   }
 
-  /** That many of them at random, each another, or all where there are no more. */
+  /** Draws up to {@code count} distinct candidates at random. */
   public List<NodeView> draw(int count, RandomGenerator random) {
     if (nodes.size() <= count) {
       return all();
@@ -350,7 +350,7 @@ public final class Candidates {
     }
   }
 
-  /** That node, if it is one of them. */
+  /** Returns the given node if it is a candidate. */
   public Optional<NodeView> of(NodeId id) {
     if (!nodes.contains(id)) {
       return Optional.empty();
@@ -358,20 +358,20 @@ public final class Candidates {
     return view.node(id).filter(node -> objection(node) == null);
   }
 
-  /** This node, if it is one of them. */
+  /** Returns the local node if it is a candidate. */
   public Optional<NodeView> here() {
     return of(view.self());
   }
 
-  /** The decision for that one of them. */
+  /** Returns the decision to use a candidate. */
   public RouteDecision choose(NodeView node) {
     return choose(node, List.of());
   }
 
-  /** The decision for that one of them, the others having been considered too. */
+  /** Returns the decision to use a candidate, listing the others that were considered. */
   public RouteDecision choose(NodeView node, List<Considered> others) {
     List<Considered> considered = new ArrayList<>(others.size() + 1);
-    String verdict = loads ? "chosen; cold: it has to load it first" : "chosen";
+    String verdict = needsLoad ? "chosen; cold: it has to load it first" : "chosen";
     considered.add(new Considered(node.id(), node.estimate(request.bytes()), verdict));
     considered.addAll(others);
     return new RouteDecision(action(node), considered, List.of());
@@ -386,17 +386,17 @@ public final class Candidates {
         : new Action.Forward(node.id(), null, version);
   }
 
-  /** The decision where there is none, with what stands against each holder. */
+  /** Returns the decision to reject the request, with the reason for excluding each holder. */
   public RouteDecision refuse() {
     List<Considered> considered = new ArrayList<>();
-    List<NodeView> warm = present(wanted.values());
-    List<NodeView> stored = present(cold.values());
+    List<NodeView> warm = viewsOf(wanted.values());
+    List<NodeView> stored = viewsOf(cold.values());
     String here = objectionHere();
     if (here != null && Stream.of(warm, stored).flatMap(List::stream).noneMatch(this::isSelf)) {
-      view.node(view.self()).ifPresent(node -> list(considered, node, here));
+      view.node(view.self()).ifPresent(node -> addConsidered(considered, node, here));
     }
-    warm.forEach(node -> list(considered, node, objection(node)));
-    stored.forEach(node -> list(considered, node, objectionToLoad(node)));
+    warm.forEach(node -> addConsidered(considered, node, objection(node)));
+    stored.forEach(node -> addConsidered(considered, node, objectionToLoad(node)));
     List<NodeView> able = new ArrayList<>(warm);
     stored.stream().filter(this::mayLoad).forEach(able::add);
     return new RouteDecision(new Action.Refuse(reason(able)), considered, List.of());
@@ -406,11 +406,12 @@ public final class Candidates {
     return node.id().equals(view.self());
   }
 
-  private List<NodeView> present(Collection<List<NodeId>> holders) {
+  private List<NodeView> viewsOf(Collection<List<NodeId>> holders) {
     return holders.stream().flatMap(List::stream).flatMap(id -> view.node(id).stream()).toList();
   }
 
-  private void list(List<Considered> considered, NodeView node, @Nullable String objection) {
+  private void addConsidered(
+      List<Considered> considered, NodeView node, @Nullable String objection) {
     if (considered.size() < MAX_LISTED) {
       String verdict = objection == null ? notAsked() : objection;
       considered.add(new Considered(node.id(), node.estimate(request.bytes()), verdict));
@@ -448,7 +449,7 @@ public final class Candidates {
         && rules.objectionToLatency(node.place(), node.estimate(request.bytes())) == null;
   }
 
-  /** What policy has against this node's seeing the request at all; null where it has nothing. */
+  /** Returns the policy rule that forbids the request to pass through this node, or null. */
   private @Nullable String objectionHere() {
     return view.node(view.self()).map(here -> rules.objectionToPass(here.place())).orElse(null);
   }
@@ -458,7 +459,7 @@ public final class Candidates {
     return node == null ? "gone" : objection(node);
   }
 
-  /** Why that holder is no candidate; null where it is one. */
+  /** Returns the reason why a holder is ineligible, or null if it is eligible. */
   public @Nullable String objection(NodeView node) {
     Request.Path path = request.path();
     if (path.tried().contains(node.id())) {
@@ -497,7 +498,7 @@ public final class Candidates {
     return null;
   }
 
-  /** A holder is left out only because of who waits there; that passes. */
+  /** Records that a holder was skipped only because of its queue, which is temporary. */
   private void noteFull(long waitNanos) {
     retryNanos = retryNanos == 0 ? waitNanos : Math.min(retryNanos, waitNanos);
   }
@@ -527,25 +528,25 @@ public final class Candidates {
     return slow;
   }
 
-  /** True if a cold holder may load the model: it evicted it, or policy says so. */
+  /** True if a cold holder evicted the model, or policy allows loading on demand. */
   private boolean mayLoad(NodeView node) {
     return rules.loadOnDemand()
         || serving.values().stream().anyMatch(nodes -> nodes.contains(node.id()));
   }
 
-  /** Why that cold holder is not the one to load the model; null where it is. */
+  /** Returns the reason why a cold holder does not load the model, or null if it does. */
   @Nullable String objectionToLoad(NodeView node) {
     if (!mayLoad(node)) {
       return "cold: no Route lets it load on demand";
     }
-    if (!loads && isWarm(wanted.values())) {
+    if (!needsLoad && isWarm(wanted.values())) {
       return "cold: others have it loaded";
     }
     String objection = objection(node);
     if (objection != null) {
       return "cold: " + objection;
     }
-    return loads && nodes.contains(node.id()) ? null : "cold: another is to load it";
+    return needsLoad && nodes.contains(node.id()) ? null : "cold: another is to load it";
   }
 
   private @Nullable String objectionToRelay(NodeId id) {

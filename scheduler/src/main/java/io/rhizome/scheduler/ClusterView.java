@@ -5,37 +5,37 @@ import io.rhizome.gossip.NodeId;
 import java.util.Optional;
 
 /**
- * What this node knows of the mesh at the moment of one decision, itself included.
+ * The local node's view of the mesh, including itself, at the time of one routing decision.
  *
- * <p>Nothing here is copied for the decision: who holds what is an index made once per change, and
- * a node is looked at only when it is a candidate. Any thread.
+ * <p>Creating a view copies nothing: the holder index is rebuilt only when it changes, and nodes
+ * are inspected lazily. Thread-safe.
  */
 public interface ClusterView {
-  /** The node whose view this is. */
+  /** The id of the local node. */
   NodeId self();
 
   /** The moment of the decision, in nanoseconds on a monotonic scale. */
   long nowNanos();
 
-  /** Who holds that model, of the nodes that may be used. */
+  /** Returns the usable nodes that hold a model. */
   Holders holders(String model);
 
-  /** That node as it stands now; empty where it may not be used, having left or died. */
+  /** Returns the current state of a node; empty if it has left or died. */
   Optional<NodeView> node(NodeId id);
 
-  /** The name that people gave a node; the start of its id where they gave none. */
+  /** Returns a node's configured name, or its short id if it has none. */
   default String name(NodeId id) {
     return id.shortName();
   }
 
   /**
-   * When that holder may have room for such a request, where it refused others like it just now: in
-   * so many nanoseconds, by its own word; 0 where it may be asked.
+   * Returns the retry delay that a holder reported when it just rejected a similar request, or 0 if
+   * the request may be sent now.
    */
   default long retryNanos(NodeId holder, Request request) {
     return 0;
   }
 
-  /** What policy says of where such a request may run and pass. */
+  /** Returns the policy rules on where a request may run and be relayed. */
   RouteRules rules(Request request);
 }

@@ -17,63 +17,62 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request's life at one node: attempts, failures, further attempts, within deadline and bounds.
+ * The state machine for one request on one node: attempts, retries and hedges within a deadline.
  *
- * <p>One instance per request; no clock, no IO, no threads. Not thread-safe: the driver calls it
- * from one thread at a time and does what the returned steps say, in order. It tells how each
- * attempt ended and calls {@link #onTimer} at {@link #nextTimerNanos}. Every request ends: a node
- * that failed is not tried again from here, unless it was merely silent for too long and nobody
- * else is left: then it is, with far more time; attempts are bounded, and the deadline is one.
+ * <p>Uses no clock, IO or threads, and is not thread-safe. The driver executes the returned steps
+ * in order, reports the result of each attempt, and calls {@link #onTimer} at {@link
+ * #nextTimerNanos}. Every request terminates: attempts are limited and share one deadline. A node
+ * that failed is not retried, unless it only timed out and no other is left. It then gets a much
+ * longer time-out.
  *
  * <pre>
  * state    event                                       next     steps
- * NEW      start: router says here or elsewhere        PENDING  RunHere or Forward
- * NEW      start: deadline passed, router refuses      ENDED    Fail
- * PENDING  answered                                    ENDED    GiveUp of the other attempt
- * PENDING  a streamed answer began                     STREAMS  GiveUp of the other attempt
+ * NEW      start: router picks a node                  PENDING  RunHere or Forward
+ * NEW      start: deadline passed or router refuses    ENDED    Fail
+ * PENDING  response                                    ENDED    GiveUp of the other attempt
+ * PENDING  streamed response begins                    STREAMS  GiveUp of the other attempt
  * PENDING  FINAL, EXPIRED, CANCELLED                   ENDED    GiveUp of the other attempt, Fail
  * PENDING  deadline                                    ENDED    GiveUp of all, Fail
  * PENDING  OVERLOADED, REFUSED, BROKEN, SILENT:
  *            another attempt is pending                PENDING  -
- *            it may have run, and not repeatable       ENDED    Fail
- *            it may have run, and no budget            ENDED    Fail
- *            attempts used up, router refuses          ENDED    Fail
- *            no room to wait for a load, cold again    ENDED    Fail
- *            router says here or elsewhere             PENDING  RunHere or Forward
- * PENDING  an attempt's time is over:
- *            its holder spoke since and is so busy     PENDING  - (its time is longer)
+ *            may have run, not idempotent              ENDED    Fail
+ *            may have run, no retry budget             ENDED    Fail
+ *            no attempts left, or router refuses       ENDED    Fail
+ *            load queue full, next holder is cold      ENDED    Fail
+ *            router picks a node                       PENDING  RunHere or Forward
+ * PENDING  attempt times out:
+ *            holder has since reported a long queue    PENDING  - (time-out is extended)
  *            another attempt is pending                PENDING  GiveUp
- *            no budget, no attempts left, nobody else  PENDING  - (its time begins anew)
- *            else                                      PENDING  GiveUp, RunHere or Forward
- * PENDING  time to hedge:
- *            one pending, budget, somebody else        PENDING  RunHere or Forward beside it
- * STREAMS  answered                                    ENDED    -
+ *            no budget, attempt or other holder left   PENDING  - (time-out restarts)
+ *            otherwise                                 PENDING  GiveUp, RunHere or Forward
+ * PENDING  hedge delay elapses:
+ *            one attempt, budget and another holder    PENDING  RunHere or Forward in parallel
+ * STREAMS  response completes                          ENDED    -
  * STREAMS  any failure                                 ENDED    Fail
  * STREAMS  deadline                                    ENDED    GiveUp, Fail
  * </pre>
  *
- * <p>An attempt's time and the time to hedge come from how long answered attempts of the model took
- * ({@link Resilience}), plus the queue that the chosen node reports; where too little is known
- * there is neither. Only the node where the request entered, which knows the whole deadline, does
- * either, and only where the request may run twice. An attempt that provably reached no executor is
- * repeated free of budget. Nobody is tried through a relay, or as a holder, that an attempt is
- * pending with or may have died at.
+ * <p>The attempt time-out and the hedge delay derive from the model's recent latencies ({@link
+ * Resilience}) plus the holder's reported queue time. Both apply only with enough samples, only to
+ * idempotent requests, and only on the entry node, which knows the full deadline. Retrying an
+ * attempt that provably reached no executor costs no budget. A node is used neither as holder nor
+ * as relay if an attempt is pending there or may have been lost there.
  *
- * <p>An attempt at a node that has to load the model first has neither time nor hedge, as nothing
- * is known of how long that takes, and its time counts for no other. Where too many wait for a
- * load, no further node is made to load.
+ * <p>A cold attempt, which must load the model first, has no time-out or hedge because the load
+ * time is unknown. Its latency is not recorded. If too many requests already wait for a load, no
+ * further node is asked to load.
  *
- * <p>OVERLOADED is reported when any attempt was refused for lack of room, or would be as others
- * were just now: then waiting helps.
+ * <p>The error is OVERLOADED if any holder rejected the request or was skipped as overloaded,
+ * because a later retry may then succeed.
  *
- * <p>A router that breaks its contract is stopped by an {@link IllegalStateException}, before
- * anything was sent: the request is then the driver's to end.
+ * <p>A router that violates its contract causes an {@link IllegalStateException} before anything is
+ * sent. The driver must then end the request.
  */
 public final class Dispatch {
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** How many times as long as before who was silent may take when tried again. */
-  private static final int PATIENCE = 8;
+  /** Factor by which the time-out grows when timed-out nodes are retried. */
+  private static final int TIMEOUT_BACKOFF = 8;
 
   private static final String LOADS = " was loading the model for it";
 
@@ -84,21 +83,21 @@ public final class Dispatch {
   private final Resilience resilience;
   private final RandomGenerator random;
   private final SortedSet<NodeId> tried;
-  private final SortedSet<NodeId> silent = new TreeSet<>();
+  private final SortedSet<NodeId> timedOut = new TreeSet<>();
   private final List<Attempt> attempts = new ArrayList<>();
   private final List<PendingAttempt> pending = new ArrayList<>(2);
   private @Nullable Decided decided;
-  private int made;
+  private int attemptCount;
 
-  /** Above 1 once who may have run it is tried again. */
-  private long patience = 1;
+  /** Greater than 1 after a timed-out node is retried. */
+  private long timeoutMultiplier = 1;
 
   private long retryNanos;
   private long hedgeNanos = NEVER;
-  private boolean loading;
+  private boolean loadQueueFull;
   private State state = State.NEW;
 
-  /** The rows of the table above. */
+  /** The states in the transition table above. */
   private enum State {
     NEW,
     PENDING,
@@ -106,17 +105,15 @@ public final class Dispatch {
     ENDED
   }
 
-  /** What was decided last, of the request as it stood. */
+  /** A routing decision and the request, with its exclusions, that the router was given. */
   private record Decided(Request asked, RouteDecision decision) {}
 
   /**
-   * A request that has not been tried yet.
+   * Creates the state machine for a new request.
    *
-   * @param request what is asked
-   * @param router who chooses
-   * @param deadlineNanos when the caller stops waiting, on the scale of {@code nowNanos}
-   * @param config bounds on attempts
-   * @param resilience what this node's requests share
+   * @param deadlineNanos the caller's deadline, on the scale of {@link ClusterView#nowNanos}
+   * @param config limits on attempts
+   * @param resilience budgets and latency statistics shared by all requests of this node
    * @param random the router's only source of randomness
    */
   public Dispatch(
@@ -135,7 +132,7 @@ public final class Dispatch {
     this.random = random;
   }
 
-  /** The first steps; {@link IllegalStateException} when called twice. */
+  /** Returns the first steps. Throws {@link IllegalStateException} if called twice. */
   public List<Step> start(ClusterView view) {
     if (state != State.NEW) {
       throw new IllegalStateException("already started");
@@ -146,11 +143,11 @@ public final class Dispatch {
     }
     state = State.PENDING;
     List<Step> steps = new ArrayList<>();
-    next(view, null, steps);
+    attemptOrFail(view, null, steps);
     return steps;
   }
 
-  /** When {@link #onTimer} is due; {@link Long#MAX_VALUE} once it has ended. */
+  /** The time at which {@link #onTimer} is due; {@link Long#MAX_VALUE} after the request ended. */
   public long nextTimerNanos() {
     if (state == State.ENDED) {
       return NEVER;
@@ -167,7 +164,7 @@ public final class Dispatch {
     return deadlineNanos - nowNanos <= 0;
   }
 
-  /** What that time brings. */
+  /** Handles the deadline, attempt time-outs and the hedge delay, if due. */
   public List<Step> onTimer(ClusterView view) {
     List<Step> steps = new ArrayList<>();
     if (state == State.ENDED) {
@@ -180,7 +177,7 @@ public final class Dispatch {
     }
     for (PendingAttempt attempt : List.copyOf(pending)) {
       if (attempt.timeoutNanos <= now) {
-        onSilence(view, attempt, steps);
+        onAttemptTimeout(view, attempt, steps);
       }
     }
     if (hedgeNanos <= now) {
@@ -191,17 +188,16 @@ public final class Dispatch {
   }
 
   /**
-   * Why the last attempt went where it went, or why there was none, for people; null before the
-   * router was asked.
+   * Explains the latest routing decision; null if there was none yet.
    *
-   * @param view as it was when it was asked, or just after
+   * @param view the view at the time of the decision, or shortly after
    */
   public @Nullable Explanation explain(ClusterView view) {
     Decided last = decided;
     return last == null ? null : Explanation.of(last.asked(), view, router.name(), last.decision());
   }
 
-  private void onSilence(ClusterView view, PendingAttempt attempt, List<Step> steps) {
+  private void onAttemptTimeout(ClusterView view, PendingAttempt attempt, List<Step> steps) {
     long now = view.nowNanos();
     long expected = after(attempt.sentNanos, attempt.expectedNanos(view));
     if (expected > now) {
@@ -210,39 +206,39 @@ public final class Dispatch {
     }
     attempt.timeoutNanos = after(now, attempt.allowedNanos);
     if (pending.size() > 1) {
-      giveUpSilent(view, attempt, steps);
-    } else if (made < maxAttempts) {
-      RouteDecision decision = decideAmongAll(view).decision();
+      abandonTimedOut(view, attempt, steps);
+    } else if (attemptCount < maxAttempts) {
+      RouteDecision decision = decideWithFallback(view).decision();
       if (!(decision.action() instanceof Action.Refuse) && resilience.retries().tryTake(now)) {
-        giveUpSilent(view, attempt, steps);
-        follow(view, decision, steps);
+        abandonTimedOut(view, attempt, steps);
+        startAttempt(view, decision, steps);
       }
     }
   }
 
-  private void giveUpSilent(ClusterView view, PendingAttempt attempt, List<Step> steps) {
+  private void abandonTimedOut(ClusterView view, PendingAttempt attempt, List<Step> steps) {
     long now = view.nowNanos();
     String why = "no answer in " + (now - attempt.sentNanos) / 1_000_000 + " ms";
     steps.add(new Step.GiveUp(attempt.number, attempt.heardSince(view) == null));
-    over(now, attempt, new Failure(Failure.Kind.SILENT, why), null);
-    silent.add(attempt.holder);
+    recordFailure(now, attempt, new Failure(Failure.Kind.SILENT, why), null);
+    timedOut.add(attempt.holder);
   }
 
   private void hedge(ClusterView view, List<Step> steps) {
-    if (pending.size() != 1 || made >= maxAttempts) {
+    if (pending.size() != 1 || attemptCount >= maxAttempts) {
       return;
     }
     RouteDecision decision = decide(view).decision();
     if (!(decision.action() instanceof Action.Refuse)
         && !isCold(view, decision.action())
         && resilience.hedges().tryTake(view.nowNanos())) {
-      follow(view, decision, steps);
+      startAttempt(view, decision, steps);
     }
   }
 
   /**
-   * The steps after a streamed answer began: from now on the attempt can end, but not be repeated.
-   * An attempt that was given up has none.
+   * Handles the start of a streamed response, after which the request cannot be retried. Ignores
+   * abandoned attempts.
    */
   public List<Step> onHead(ClusterView view, int attempt) {
     List<Step> steps = new ArrayList<>();
@@ -259,9 +255,9 @@ public final class Dispatch {
   }
 
   /**
-   * The steps after an attempt was answered; those of an attempt that was given up are none.
+   * Handles a complete response. Ignores abandoned attempts.
    *
-   * @param load what the holder said of its load, if it said anything
+   * @param load the load that the holder reported, or null
    */
   public List<Step> onAnswer(ClusterView view, int attempt, @Nullable Load load) {
     List<Step> steps = new ArrayList<>();
@@ -271,7 +267,7 @@ public final class Dispatch {
     }
     long now = view.nowNanos();
     pending.remove(answered);
-    tell(now, answered, null, load);
+    reportOutcome(now, answered, null, load);
     if (request.isEntering() && !answered.cold && state == State.PENDING) {
       resilience.latencies().add(now, request.model(), now - answered.sentNanos);
     }
@@ -280,9 +276,9 @@ public final class Dispatch {
   }
 
   /**
-   * The steps after an attempt failed; those of an attempt that was given up are none.
+   * Handles a failed attempt. Ignores abandoned attempts.
    *
-   * @param load what the holder said of its load, if it said anything
+   * @param load the load that the holder reported, or null
    */
   public List<Step> onFailure(ClusterView view, int attempt, Failure failure, @Nullable Load load) {
     List<Step> steps = new ArrayList<>();
@@ -291,7 +287,7 @@ public final class Dispatch {
       return steps;
     }
     long now = view.nowNanos();
-    over(now, failed, failure, load);
+    recordFailure(now, failed, failure, load);
     switch (failure.kind()) {
       case FINAL -> fail(view, Kind.FINAL, "it would fail alike elsewhere", List.of(), steps);
       case EXPIRED -> deadlineExceeded(view, steps);
@@ -300,34 +296,35 @@ public final class Dispatch {
         if (state == State.STREAMS) {
           fail(view, Kind.MAY_HAVE_RUN, "the answer broke off", List.of(), steps);
         } else if (pending.isEmpty()) {
-          next(view, failure, steps);
+          attemptOrFail(view, failure, steps);
         }
       }
     }
     return steps;
   }
 
-  private void over(long now, PendingAttempt attempt, Failure failure, @Nullable Load load) {
+  private void recordFailure(
+      long now, PendingAttempt attempt, Failure failure, @Nullable Load load) {
     pending.remove(attempt);
     attempts.add(new Attempt(attempt.holder, failure));
     tried.add(attempt.holder);
-    loading |= attempt.cold && failure.kind() == Failure.Kind.OVERLOADED;
+    loadQueueFull |= attempt.cold && failure.kind() == Failure.Kind.OVERLOADED;
     if (attempt.relay != null && failure.kind().mayHaveRun()) {
       tried.add(attempt.relay);
     }
-    tell(now, attempt, failure.kind(), load);
+    reportOutcome(now, attempt, failure.kind(), load);
   }
 
-  /** Every attempt that was sent has one outcome, also where nobody waited for it any more. */
-  private void tell(
+  /** The router gets exactly one outcome per attempt, including abandoned attempts. */
+  private void reportOutcome(
       long now, PendingAttempt attempt, Failure.@Nullable Kind failure, @Nullable Load load) {
     long elapsed = now - attempt.sentNanos;
     router.onOutcome(
         now, request, new Outcome(attempt.holder, failure, elapsed, load, attempt.cold));
   }
 
-  /** The first attempt, or the one after {@code failure}; else the end. */
-  private void next(ClusterView view, @Nullable Failure failure, List<Step> steps) {
+  /** Starts the first attempt or the retry after {@code failure}, or fails the request. */
+  private void attemptOrFail(ClusterView view, @Nullable Failure failure, List<Step> steps) {
     long now = view.nowNanos();
     boolean mayHaveRun = failure != null && failure.kind().mayHaveRun();
     if (isLate(now)) {
@@ -335,53 +332,57 @@ public final class Dispatch {
     } else if (mayHaveRun && !request.repeatable()) {
       String why = "it may have run, and may not run twice";
       fail(view, Kind.MAY_HAVE_RUN, why, List.of(), steps);
-    } else if (made >= maxAttempts) {
-      exhausted(view, "gave up after " + made + " attempts", List.of(), steps);
+    } else if (attemptCount >= maxAttempts) {
+      failExhausted(view, "gave up after " + attemptCount + " attempts", List.of(), steps);
     } else {
-      Decided answer = decideAmongAll(view);
+      Decided answer = decideWithFallback(view);
       RouteDecision decision = answer.decision();
       if (decision.action() instanceof Action.Refuse refuse) {
-        refused(view, answer, refuse.reason(), steps);
-      } else if (loading && isCold(view, decision.action())) {
-        exhausted(view, "too many requests wait for it to be loaded", List.of(), steps);
-      } else if ((mayHaveRun || patience > 1) && !resilience.retries().tryTake(now)) {
-        exhausted(view, "too many requests are being retried", List.of(), steps);
+        failRefused(view, answer, refuse.reason(), steps);
+      } else if (loadQueueFull && isCold(view, decision.action())) {
+        failExhausted(view, "too many requests wait for it to be loaded", List.of(), steps);
+      } else if ((mayHaveRun || timeoutMultiplier > 1) && !resilience.retries().tryTake(now)) {
+        failExhausted(view, "too many requests are being retried", List.of(), steps);
       } else {
-        follow(view, decision, steps);
+        startAttempt(view, decision, steps);
       }
     }
   }
 
   /**
-   * As {@link #decide}, but where that leaves nobody those who were merely silent may be tried
-   * again. They then get far more time, for that may have been all they lacked.
+   * Like {@link #decide}, but falls back to timed-out nodes if no other is left. They get a much
+   * longer time-out, since they may just be slow.
    */
-  private Decided decideAmongAll(ClusterView view) {
+  private Decided decideWithFallback(ClusterView view) {
     Decided answer = decide(view);
-    if (silent.isEmpty() || !leavesNobody(answer.decision())) {
+    if (timedOut.isEmpty() || !hasNoHolderLeft(answer.decision())) {
       return answer;
     }
-    tried.removeAll(silent);
-    silent.clear();
-    patience *= PATIENCE;
+    tried.removeAll(timedOut);
+    timedOut.clear();
+    timeoutMultiplier *= TIMEOUT_BACKOFF;
     return decide(view);
   }
 
-  private static boolean leavesNobody(RouteDecision decision) {
+  private static boolean hasNoHolderLeft(RouteDecision decision) {
     return decision.action() instanceof Action.Refuse refuse
         && (refuse.reason() == Refusal.NO_HOLDER || refuse.reason() == Refusal.HOLDERS_EXHAUSTED);
   }
 
-  /** Where another attempt would go: not where one failed, nor where or through whom one is out. */
+  /**
+   * Asks the router for the next attempt. Excludes nodes that failed this request, and holders and
+   * relays with a pending attempt.
+   */
   private Decided decide(ClusterView view) {
-    SortedSet<NodeId> out = new TreeSet<>(tried);
+    SortedSet<NodeId> excluded = new TreeSet<>(tried);
     for (PendingAttempt attempt : pending) {
-      out.add(attempt.holder);
+      excluded.add(attempt.holder);
       if (attempt.relay != null) {
-        out.add(attempt.relay);
+        excluded.add(attempt.relay);
       }
     }
-    Request asked = out.isEmpty() ? request : request.withPath(request.path().withTried(out));
+    Request asked =
+        excluded.isEmpty() ? request : request.withPath(request.path().withTried(excluded));
     RouteDecision decision = router.route(asked, view, random);
     RouterContract.require(router, decision.action(), asked.path(), view.self());
     Decided last = new Decided(asked, decision);
@@ -389,42 +390,45 @@ public final class Dispatch {
     return last;
   }
 
-  private void follow(ClusterView view, RouteDecision decision, List<Step> steps) {
+  private void startAttempt(ClusterView view, RouteDecision decision, List<Step> steps) {
     long now = view.nowNanos();
     long left = deadlineNanos - now;
-    made++;
+    attemptCount++;
     Action action = decision.action();
-    PendingAttempt attempt = watched(view, action);
+    PendingAttempt attempt = newAttempt(view, action);
     pending.add(attempt);
     router.onSent(now, request, decision);
     if (action instanceof Action.Forward forward) {
-      steps.add(new Step.Forward(made, forward.to(), forward.target(), forward.version(), left));
+      steps.add(
+          new Step.Forward(attemptCount, forward.to(), forward.target(), forward.version(), left));
     } else {
       long version = ((Action.RunHere) action).version();
-      steps.add(new Step.RunHere(made, version, left, attempt.cold));
+      steps.add(new Step.RunHere(attemptCount, version, left, attempt.cold));
     }
     if (!decision.ask().isEmpty()) {
       steps.add(new Step.Ask(decision.ask(), router.name()));
     }
   }
 
-  /** The attempt that comes of it, with its time; where it is alone, with the time to hedge. */
-  private PendingAttempt watched(ClusterView view, Action action) {
+  /** Creates an attempt with its time-out, and schedules a hedge if no other attempt is pending. */
+  private PendingAttempt newAttempt(ClusterView view, Action action) {
     long now = view.nowNanos();
     boolean cold = isCold(view, action);
-    boolean watch = request.isEntering() && request.repeatable() && !cold;
+    boolean timed = request.isEntering() && request.repeatable() && !cold;
     Latencies latencies = resilience.latencies();
-    long allowed = watch ? latencies.timeoutNanos(now, request.model()) : -1;
-    long hedge = watch && pending.isEmpty() ? latencies.hedgeNanos(now, request.model()) : -1;
-    long patient = allowed < 0 ? NEVER : Math.min(allowed, NEVER / patience) * patience;
-    PendingAttempt attempt = new PendingAttempt(made, action, view.self(), cold, now, patient);
+    long allowed = timed ? latencies.timeoutNanos(now, request.model()) : -1;
+    long hedge = timed && pending.isEmpty() ? latencies.hedgeNanos(now, request.model()) : -1;
+    long timeout =
+        allowed < 0 ? NEVER : Math.min(allowed, NEVER / timeoutMultiplier) * timeoutMultiplier;
+    PendingAttempt attempt =
+        new PendingAttempt(attemptCount, action, view.self(), cold, now, timeout);
     long queue = view.node(attempt.holder).map(there -> there.load().queueNanos()).orElse(0L);
     attempt.timeoutNanos = after(after(now, attempt.allowedNanos), queue);
     hedgeNanos = hedge < 0 ? NEVER : after(after(now, hedge), queue);
     return attempt;
   }
 
-  /** Whether who is chosen has to load the model first. */
+  /** True if the chosen holder must load the model first. */
   private boolean isCold(ClusterView view, Action action) {
     Holders holders = view.holders(request.model());
     return action instanceof Action.Forward forward
@@ -445,33 +449,33 @@ public final class Dispatch {
     return null;
   }
 
-  private void refused(ClusterView view, Decided answer, Refusal reason, List<Step> steps) {
+  private void failRefused(ClusterView view, Decided answer, Refusal reason, List<Step> steps) {
     List<Considered> considered = answer.decision().considered();
     switch (reason) {
       case NO_HOLDER -> {
         if (attempts.isEmpty()) {
           fail(view, Kind.NO_HOLDER, "no usable node holds it", considered, steps);
         } else {
-          exhausted(view, "no other usable node holds it", considered, steps);
+          failExhausted(view, "no other usable node holds it", considered, steps);
         }
       }
-      case HOLDERS_EXHAUSTED -> exhausted(view, "no holder is left to try", considered, steps);
+      case HOLDERS_EXHAUSTED -> failExhausted(view, "no holder is left to try", considered, steps);
       case OVERLOADED -> {
         retryNanos = Candidates.of(answer.asked(), view).retryNanos();
         fail(view, Kind.OVERLOADED, "every holder is full", considered, steps);
       }
       case FORBIDDEN ->
           failUnlessFull(view, Kind.FORBIDDEN, "policy forbids every holder", considered, steps);
-      case HOP_LIMIT -> exhausted(view, "it may not hop any further", considered, steps);
+      case HOP_LIMIT -> failExhausted(view, "it may not hop any further", considered, steps);
     }
   }
 
-  private void exhausted(
+  private void failExhausted(
       ClusterView view, String why, List<Considered> considered, List<Step> steps) {
     failUnlessFull(view, Kind.UNAVAILABLE, why, considered, steps);
   }
 
-  /** Fails as that, or as overloaded where a holder had no room: then waiting helps. */
+  /** Fails with {@code kind}, or with OVERLOADED if any holder was overloaded. */
   private void failUnlessFull(
       ClusterView view, Kind kind, String why, List<Considered> considered, List<Step> steps) {
     boolean overloaded =
@@ -495,7 +499,7 @@ public final class Dispatch {
     steps.add(new Step.Fail(new DispatchError(kind, message, attempts, retryNanos)));
   }
 
-  /** The end, as which every attempt that is still out is given up. */
+  /** Ends the request and abandons all pending attempts with the given outcome. */
   private void end(long now, Failure.Kind outcome, List<Step> steps) {
     state = State.ENDED;
     giveUpAll(now, outcome, steps);
@@ -504,7 +508,7 @@ public final class Dispatch {
   private void giveUpAll(long now, Failure.Kind outcome, List<Step> steps) {
     for (PendingAttempt attempt : pending) {
       steps.add(new Step.GiveUp(attempt.number, false));
-      tell(now, attempt, outcome, null);
+      reportOutcome(now, attempt, outcome, null);
     }
     pending.clear();
   }

@@ -2,17 +2,16 @@
 package io.rhizome.scheduler;
 
 /**
- * Bounds on the attempts of one request at one node.
+ * Limits on the attempts of one request on one node.
  *
- * <p>Attempts multiply along a path, as each node on it may try several others. So only the entry
- * node, which knows the whole deadline, tries widely; a node further on tries once and hands the
- * refusal back.
+ * <p>Attempts multiply along a path if every node retries. So only the entry node, which knows the
+ * full deadline, retries. Downstream nodes try once and return the rejection.
  *
- * @param maxAttempts at the node where the request entered, at least 1
- * @param maxAttemptsForwarded at a node that got the request from a peer, at least 1
+ * @param maxAttempts the limit on the entry node, at least 1
+ * @param maxAttemptsForwarded the limit for a request received from a peer, at least 1
  */
 public record DispatchConfig(int maxAttempts, int maxAttemptsForwarded) {
-  /** Eight at the entry; further on one, else an overload would send every request on a tour. */
+  /** Eight attempts on the entry node and one downstream, so retries do not amplify overload. */
   public static final DispatchConfig DEFAULT = new DispatchConfig(8, 1);
 
   public DispatchConfig {
@@ -22,7 +21,7 @@ public record DispatchConfig(int maxAttempts, int maxAttemptsForwarded) {
     }
   }
 
-  /** The same, with no more attempts at the entry than that, at least 1. */
+  /** Returns a copy that caps the entry node's attempts at {@code attempts}, at least 1. */
   public DispatchConfig atMost(int attempts) {
     return new DispatchConfig(Math.min(maxAttempts, attempts), maxAttemptsForwarded);
   }

@@ -8,17 +8,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives the {@link Dispatch} of one request at one node, in a daemon as in a simulation: begins
- * and cancels attempts as its steps say, tells it how they end, keeps its timer, and tells {@link
- * Peers} what the attempts teach.
+ * Drives the {@link Dispatch} of one request, in both the daemon and the simulator. Starts and
+ * cancels attempts, reports their results, manages the timer, and records measurements in {@link
+ * Peers}.
  *
- * <p>Not thread-safe: its methods and the port's run one at a time, and may call each other.
+ * <p>Not thread-safe. Calls to the driver and its port must be serialized, and may be reentrant.
  */
 public final class DispatchDriver {
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** A load that a third node tells of says nothing if it is older. */
-  private static final long MAX_HEARSAY_NANOS = 1_000_000_000L;
+  /** Indirect load reports older than this are ignored. */
+  private static final long MAX_INDIRECT_AGE_NANOS = 1_000_000_000L;
 
   private final Port port;
   private final Peers peers;
@@ -29,42 +29,41 @@ public final class DispatchDriver {
   private long timerNanos = NEVER;
   private boolean ended;
 
-  /** The node at which the request is. Does not block. */
+  /** The driver's access to the local node. Methods must not block. */
   public interface Port {
-    /** The mesh as of now. */
+    /** Returns the current view of the mesh. */
     ClusterView view();
 
-    /** Makes the attempt of that step; the driver begins it. */
+    /** Creates a local attempt without starting it. */
     Attempt attempt(Step.RunHere step);
 
-    /** Makes the attempt of that step; the driver begins it. */
+    /** Creates a remote attempt without starting it. */
     Attempt attempt(Step.Forward step);
 
     /** Asks nodes for their load. */
     void ask(Step.Ask step);
 
-    /** An attempt that somebody waited for failed. */
+    /** Called when a pending attempt fails. */
     default void onRejected(Attempt attempt, Failure failure) {}
 
     /**
-     * An attempt at a peer failed, and the peer did not say so itself.
+     * Called when an attempt fails without a response from the peer.
      *
-     * @param connection true if the connection broke or could not be made, false if the peer was
-     *     silent for too long
+     * @param connection true for a connection failure, false for a time-out
      */
     void onDoubt(NodeId peer, boolean connection);
 
-    /** The router of a peer said that. */
+    /** Called with a router payload received from a peer. */
     void onWord(NodeId peer, RouterWord word);
 
     /** The request failed. Nothing is running any more. */
     void onFailed(DispatchError error);
 
-    /** Runs a task at that time; the result forgets it, as far as that is possible. */
+    /** Schedules a task. The returned action cancels it on a best-effort basis. */
     Runnable schedule(Runnable task, long atNanos);
   }
 
-  /** An attempt to run the request. The port tells the driver how it ends, at most once. */
+  /** An attempt to run the request. The port reports its result to the driver at most once. */
   public abstract static class Attempt {
     private final int number;
     private final Step.@Nullable Forward forward;
@@ -82,26 +81,26 @@ public final class DispatchDriver {
       this.forward = step;
     }
 
-    /** Sends it, or runs it. It may end before this returns. */
+    /** Sends or runs the request. The attempt may complete before this method returns. */
     protected abstract void begin();
 
-    /** Ends it: nobody waits for it any more. */
+    /** Cancels the attempt because its result is no longer needed. */
     protected abstract void cancel();
 
-    /** The peer that it was sent to; null if it runs here. */
+    /** The next hop; null for a local attempt. */
     public final @Nullable NodeId peer() {
       return forward == null ? null : forward.to();
     }
   }
 
   /**
-   * The report of a peer on itself at the end of an attempt.
+   * The status that a peer reports at the end of an attempt.
    *
    * @param load the peer's load
-   * @param elapsedNanos the time for which the peer had the request
-   * @param retryNanos the time until the peer may have room, if it had none; 0 if unknown
-   * @param word the message of the peer's router; null for none
-   * @param other a third node that may have room, if the peer had none; null if unknown
+   * @param elapsedNanos the time that the request spent on the peer
+   * @param retryNanos the retry delay of an overloaded peer; 0 if unknown
+   * @param word the router payload, or null
+   * @param other a holder that an overloaded peer suggests instead, or null
    */
   public record Report(
       Load load,
@@ -110,10 +109,10 @@ public final class DispatchDriver {
       @Nullable RouterWord word,
       @Nullable Hearsay other) {}
 
-  /** The load of a node as another one tells it. */
+  /** A node's load as reported by another node. */
   public record Hearsay(NodeId node, Load load, long ageNanos) {}
 
-  /** A driver of a request that was not tried yet. */
+  /** Creates the driver for a new request. */
   public DispatchDriver(Port port, Peers peers, Request request, Dispatch dispatch) {
     this.port = port;
     this.peers = peers;
@@ -123,7 +122,7 @@ public final class DispatchDriver {
 
   /** Begins the first attempt. */
   public void start() {
-    follow(dispatch.start(port.view()));
+    executeSteps(dispatch.start(port.view()));
   }
 
   /** True if no attempt is running. */
@@ -131,7 +130,7 @@ public final class DispatchDriver {
     return pending.isEmpty();
   }
 
-  /** True if somebody waits for that attempt. */
+  /** True if the attempt has neither completed nor been abandoned. */
   public boolean isPending(Attempt attempt) {
     return pending.contains(attempt);
   }
@@ -142,45 +141,45 @@ public final class DispatchDriver {
   }
 
   /**
-   * A streamed answer began: other attempts are cancelled, and this one is not repeated.
+   * Handles the start of a streamed response: cancels other attempts and disables retries.
    *
-   * @return false if nobody waits for it any more
+   * @return false if the attempt was already abandoned
    */
   public boolean onHead(Attempt attempt) {
     if (!isPending(attempt)) {
       return false;
     }
-    follow(dispatch.onHead(port.view(), attempt.number));
+    executeSteps(dispatch.onHead(port.view(), attempt.number));
     return true;
   }
 
   /**
-   * An attempt was answered, to the end: that is the end of the request.
+   * Handles a complete response, which ends the request.
    *
-   * @param report null if there was none
-   * @return false if nobody waited for it any more
+   * @param report the peer's report, or null
+   * @return false if the attempt was already abandoned
    */
   public boolean onAnswer(Attempt attempt, @Nullable Report report) {
-    boolean wanted = remove(attempt);
-    Load load = report == null ? null : learn(attempt, report);
-    if (wanted) {
-      follow(dispatch.onAnswer(port.view(), attempt.number, load));
+    boolean wasPending = remove(attempt);
+    Load load = report == null ? null : recordReport(attempt, report);
+    if (wasPending) {
+      executeSteps(dispatch.onAnswer(port.view(), attempt.number, load));
       end();
     }
-    return wanted;
+    return wasPending;
   }
 
-  /** An attempt failed. A peer said so itself if there is a report. */
+  /** Handles a failed attempt. A report is present if the peer itself returned the failure. */
   public void onFailure(Attempt attempt, Failure failure, @Nullable Report report) {
-    boolean wanted = remove(attempt);
-    Load load = report == null ? null : learn(attempt, report);
+    boolean wasPending = remove(attempt);
+    Load load = report == null ? null : recordReport(attempt, report);
     NodeId peer = attempt.peer();
     long now = port.view().nowNanos();
     if (load != null && peer != null && failure.kind() == Failure.Kind.OVERLOADED) {
       peers.onRefusal(now, peer, request, Objects.requireNonNull(report).retryNanos(), load);
     }
-    if (wanted) {
-      // A peer that calls the deadline passed while there is time left has merely refused.
+    if (wasPending) {
+      // If a peer reports an expired deadline while time is left, treat it as a rejection.
       boolean early =
           peer != null && failure.kind() == Failure.Kind.EXPIRED && !dispatch.isLate(now);
       fail(
@@ -194,14 +193,14 @@ public final class DispatchDriver {
 
   /** The connection to the peer of an attempt could not be made, or broke. */
   public void onBroken(Attempt attempt, Failure failure) {
-    // An attempt that was given up says nothing of the peer.
+    // An abandoned attempt is no evidence of a peer failure.
     if (remove(attempt)) {
       port.onDoubt(Objects.requireNonNull(attempt.peer()), true);
       fail(attempt, failure, null);
     }
   }
 
-  /** Ends the request: nobody waits for it any more. Idempotent. */
+  /** Ends the request and cancels its pending attempts. Idempotent. */
   public void end() {
     ended = true;
     timer.run();
@@ -213,10 +212,10 @@ public final class DispatchDriver {
 
   private void fail(Attempt attempt, Failure failure, @Nullable Load load) {
     port.onRejected(attempt, failure);
-    follow(dispatch.onFailure(port.view(), attempt.number, failure, load));
+    executeSteps(dispatch.onFailure(port.view(), attempt.number, failure, load));
   }
 
-  private void follow(List<Step> steps) {
+  private void executeSteps(List<Step> steps) {
     for (Step step : steps) {
       if (ended) {
         return;
@@ -234,7 +233,7 @@ public final class DispatchDriver {
         port.onFailed(((Step.Fail) step).error());
       }
     }
-    arm();
+    armTimer();
   }
 
   private void begin(Attempt attempt) {
@@ -260,20 +259,18 @@ public final class DispatchDriver {
     }
   }
 
-  /** Forgets an attempt; false if nobody waited for it any more. */
+  /** Removes an attempt; false if it was not pending. */
   private boolean remove(Attempt attempt) {
-    boolean wanted = pending.remove(attempt);
+    boolean wasPending = pending.remove(attempt);
     NodeId peer = attempt.peer();
-    if (wanted && peer != null) {
+    if (wasPending && peer != null) {
       peers.onEnded(peer);
     }
-    return wanted;
+    return wasPending;
   }
 
-  /**
-   * The load of the holder; null if a relay reports, which says nothing of the holder behind it.
-   */
-  private @Nullable Load learn(Attempt attempt, Report report) {
+  /** Records a report and returns the holder's load; null if the report is from a relay. */
+  private @Nullable Load recordReport(Attempt attempt, Report report) {
     Step.Forward step = Objects.requireNonNull(attempt.forward);
     ClusterView view = port.view();
     long now = view.nowNanos();
@@ -291,7 +288,7 @@ public final class DispatchDriver {
     }
     Hearsay other = report.other();
     if (other != null
-        && other.ageNanos() <= MAX_HEARSAY_NANOS
+        && other.ageNanos() <= MAX_INDIRECT_AGE_NANOS
         && !other.node().equals(view.self())
         && view.node(other.node()).isPresent()) {
       peers.onHearsay(now - other.ageNanos(), other.node(), request.model(), other.load());
@@ -300,7 +297,7 @@ public final class DispatchDriver {
   }
 
   /** Sets the timer if it is due earlier than before, so it may fire before anything is due. */
-  private void arm() {
+  private void armTimer() {
     long due = dispatch.nextTimerNanos();
     if (!ended && due < timerNanos) {
       timer.run();
@@ -312,7 +309,7 @@ public final class DispatchDriver {
   private void onTimer(long plannedNanos) {
     if (!ended && timerNanos == plannedNanos) {
       timerNanos = NEVER;
-      follow(dispatch.onTimer(port.view()));
+      executeSteps(dispatch.onTimer(port.view()));
     }
   }
 }

@@ -5,41 +5,41 @@ import io.rhizome.gossip.NodeId;
 import java.util.List;
 
 /**
- * Why a request got no answer, and where it went.
+ * The failure of a request, with its attempts.
  *
- * @param kind what went wrong
- * @param message for the client: what failed, every attempt, and what was left out and why
- * @param attempts what was tried from this node, in order
- * @param retryNanos when a holder that was not tried as it is full may have room; 0 for no idea
+ * @param kind the category of the failure
+ * @param message text for the client: the cause, each attempt, and the excluded holders
+ * @param attempts the failed attempts from this node, in order
+ * @param retryNanos time until a holder skipped as overloaded may accept requests; 0 if unknown
  */
 public record DispatchError(Kind kind, String message, List<Attempt> attempts, long retryNanos) {
   public DispatchError {
     attempts = List.copyOf(attempts);
   }
 
-  /** Whether nobody can tell if an executor had it. */
+  /** True if the request may have reached an executor. */
   public boolean mayHaveRun() {
     return attempts.stream().anyMatch(attempt -> attempt.failure().kind().mayHaveRun());
   }
 
-  /** What went wrong; the node maps each to one gRPC and one HTTP status. */
+  /** Failure categories. The node maps each to one gRPC and one HTTP status. */
   public enum Kind {
     /**
-     * No usable node holds the model or that version, and nothing was tried. Whether the model is
-     * unknown or merely out of reach is for the caller to say.
+     * No usable node holds the model or version, and no attempt was made. The caller determines
+     * whether the model is unknown or just unreachable.
      */
     NO_HOLDER(false),
-    /** At least one holder refused for lack of room and no other could serve. */
+    /** At least one holder was overloaded and no other could serve. */
     OVERLOADED(true),
     /** Holders exist, but none could be reached or none answered. */
     UNAVAILABLE(true),
-    /** It may have run at a node that broke or fell silent, and may not run twice. */
+    /** The request is not idempotent and may have run on a node that failed or timed out. */
     MAY_HAVE_RUN(false),
-    /** Holders exist, but policy forbids that any of those that could be reached runs it. */
+    /** Policy forbids all reachable holders. */
     FORBIDDEN(false),
     /** The deadline passed. */
     DEADLINE_EXCEEDED(false),
-    /** The last attempt's answer stands: it would be the same elsewhere. */
+    /** The last attempt failed with an error that any holder would return. */
     FINAL(false),
     /** The caller gave up. */
     CANCELLED(false);
@@ -50,17 +50,12 @@ public record DispatchError(Kind kind, String message, List<Attempt> attempts, l
       this.retryLater = retryLater;
     }
 
-    /** Whether the client may expect another outcome from the same request a little later. */
+    /** True if the same request may succeed later. */
     public boolean retryLater() {
       return retryLater;
     }
   }
 
-  /**
-   * One attempt that failed.
-   *
-   * @param node where it ran or was to run
-   * @param failure how it ended
-   */
+  /** A failed attempt and the holder that it was meant for. */
   public record Attempt(NodeId node, Failure failure) {}
 }

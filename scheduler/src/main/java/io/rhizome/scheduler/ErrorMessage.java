@@ -10,16 +10,16 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** What a request that failed says to people: why, every attempt, and who else was left out. */
+/** Formats the error message of a failed request: cause, attempts and excluded holders. */
 final class ErrorMessage {
   private static final int MAX_LEFT_OUT = 8;
 
   private ErrorMessage() {}
 
   /**
-   * Such as {@code model 'digits': no holder is left to try (node-2 REFUSED: connection refused)}.
+   * Example: {@code model 'digits': no holder is left to try (node-2 REFUSED: connection refused)}.
    *
-   * @param names what people call nodes
+   * @param names maps node ids to display names
    */
   static String of(
       Request request,
@@ -36,18 +36,18 @@ final class ErrorMessage {
     }
     text.append(": ").append(why);
     List<String> details = new ArrayList<>();
-    SortedSet<NodeId> told = new TreeSet<>();
+    SortedSet<NodeId> listed = new TreeSet<>();
     for (Attempt attempt : attempts) {
       Failure failure = attempt.failure();
       details.add(names.apply(attempt.node()) + " " + failure.kind() + ": " + failure.message());
-      told.add(attempt.node());
+      listed.add(attempt.node());
     }
     for (Considered candidate : considered) {
-      if (told.add(candidate.node())) {
+      if (listed.add(candidate.node())) {
         details.add(names.apply(candidate.node()) + " " + candidate.verdict());
       }
     }
-    // Attempts come first and are few; holders may be many, and a message is read by people.
+    // List every attempt, but only a few excluded holders, to keep the message readable.
     int shown = Math.min(details.size(), attempts.size() + MAX_LEFT_OUT);
     if (shown > 0) {
       text.append(" (").append(String.join("; ", details.subList(0, shown)));

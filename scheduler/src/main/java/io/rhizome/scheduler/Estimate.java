@@ -2,20 +2,20 @@
 package io.rhizome.scheduler;
 
 /**
- * What a request would take at one node, in nanoseconds.
+ * The estimated latency of a request on one node.
  *
- * @param networkNanos round trip
- * @param transferNanos for the bytes of the request, beyond the round trip
- * @param queueNanos until it runs
- * @param serviceNanos while it runs
+ * @param networkNanos round-trip time
+ * @param transferNanos additional time to transfer the request's bytes
+ * @param queueNanos time in the queue
+ * @param serviceNanos execution time
  */
 public record Estimate(long networkNanos, long transferNanos, long queueNanos, long serviceNanos) {
-  /** All parts together; saturating, as load is what a peer says of itself. */
+  /** The sum of all parts. Saturates, because peers may report any value. */
   public long totalNanos() {
     return plus(plus(plus(Math.max(0, networkNanos), transferNanos), queueNanos), serviceNanos);
   }
 
-  /** The same at a node where nobody waits. */
+  /** Returns this estimate without queue time. */
   Estimate whenIdle() {
     return new Estimate(networkNanos, transferNanos, 0, serviceNanos);
   }

@@ -15,14 +15,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a router would decide for a request now, with every holder and what speaks for or against
- * it.
+ * A routing decision with an assessment of every holder.
  *
- * @param router who decides
- * @param decision what it decided
- * @param holders all nodes that hold a wanted version, the one chosen first, then by estimate;
- *     those that have it on disk only are excluded, unless one of them is chosen to load it
- * @param changes what would change the decision, for people; each is one sentence about one node
+ * @param router the router's name
+ * @param decision the router's decision
+ * @param holders all holders of an acceptable version, the chosen one first, then by estimate; cold
+ *     holders are marked as excluded unless chosen to load the model
+ * @param changes conditions under which another node would be chosen
  */
 public record Explanation(
     String router, RouteDecision decision, List<Holder> holders, List<Change> changes) {
@@ -36,15 +35,15 @@ public record Explanation(
   }
 
   /**
-   * One holder.
+   * The assessment of one holder.
    *
-   * @param node as it stands
-   * @param version the wanted version that it would run
-   * @param estimate what the request would take there
-   * @param verdict what the router thought of it, or what it was ruled out by
-   * @param excluded whether it was ruled out before the router could choose it
-   * @param chosen whether it is the one
-   * @param cold whether it has it on disk only: the estimate does not tell how long loading takes
+   * @param node the holder's current state
+   * @param version the version that the holder would run
+   * @param estimate the estimated latency
+   * @param verdict the router's verdict, or the reason for exclusion
+   * @param excluded true if the holder is not a candidate
+   * @param chosen true if the router chose this holder
+   * @param cold true if the model is only on disk; the estimate omits the load time
    */
   public record Holder(
       NodeView node,
@@ -56,20 +55,20 @@ public record Explanation(
       boolean cold) {}
 
   /**
-   * What would have to be otherwise.
+   * A condition that would change the decision.
    *
-   * @param node who would then be chosen
-   * @param condition such as {@code if the chosen node took 3.2 ms longer}
+   * @param node the node that would be chosen instead
+   * @param condition for example {@code if the chosen node took 3.2 ms longer}
    */
   public record Change(NodeId node, String condition) {}
 
-  /** Asks that router, and all that it did not say. Sends nothing. */
+  /** Asks the router for a decision and explains it, without sending the request. */
   public static Explanation of(
       Request request, ClusterView view, Router router, RandomGenerator random) {
     return of(request, view, router.name(), router.route(request, view, random));
   }
 
-  /** What that router has just decided, and all that it did not say. */
+  /** Explains a decision that the router just made. */
   static Explanation of(Request request, ClusterView view, String router, RouteDecision decision) {
     SortedMap<NodeId, String> verdicts = new TreeMap<>();
     for (Considered considered : decision.considered()) {
@@ -77,23 +76,23 @@ public record Explanation(
     }
     Candidates candidates = Candidates.of(request, view);
     Holders held = view.holders(request.model());
-    Look look =
+    Assessor assessor =
         (node, version, cold) -> {
           boolean chosen = isHolder(decision.action(), node.id(), view.self());
           String objection = chosen ? null : objection(candidates, node, version, cold);
-          String said = verdicts.getOrDefault(node.id(), NOT_LOOKED_AT);
+          String verdict = verdicts.getOrDefault(node.id(), NOT_LOOKED_AT);
           return new Holder(
               node,
               version,
               node.estimate(request.bytes()),
-              objection == null ? said : objection,
+              objection == null ? verdict : objection,
               objection != null,
               chosen,
               cold);
         };
     SortedMap<NodeId, Holder> holders = new TreeMap<>();
-    addAll(holders, held.wanted(request.version()), view, false, look);
-    addAll(holders, held.wantedCold(request.version()), view, true, look);
+    addAll(holders, held.wanted(request.version()), view, false, assessor);
+    addAll(holders, held.wantedCold(request.version()), view, true, assessor);
     List<Holder> sorted = new ArrayList<>(holders.values());
     sorted.sort(
         Comparator.comparing(Holder::chosen, Comparator.reverseOrder())
@@ -117,8 +116,8 @@ public record Explanation(
         : objection;
   }
 
-  private interface Look {
-    Holder at(NodeView node, long version, boolean cold);
+  private interface Assessor {
+    Holder assess(NodeView node, long version, boolean cold);
   }
 
   private static void addAll(
@@ -126,13 +125,13 @@ public record Explanation(
       SortedMap<Long, List<NodeId>> held,
       ClusterView view,
       boolean cold,
-      Look look) {
+      Assessor assessor) {
     held.forEach(
         (version, nodes) -> {
           for (NodeId id : nodes) {
             NodeView node = view.node(id).orElse(null);
             if (node != null && !holders.containsKey(id) && holders.size() < MAX_HOLDERS) {
-              holders.put(id, look.at(node, version, cold));
+              holders.put(id, assessor.assess(node, version, cold));
             }
           }
         });

@@ -2,43 +2,43 @@
 package io.rhizome.scheduler;
 
 /**
- * How one attempt of a request ended without an answer.
+ * The failure of one attempt.
  *
- * @param kind what may be done about it
- * @param message what happened, for people, such as {@code queue full (64 of 64)}
+ * @param kind determines whether the request can be retried
+ * @param message a description, such as {@code queue full (64 of 64)}
  */
 public record Failure(Kind kind, String message) {
-  /** What a failure says about trying elsewhere. */
+  /** Failure categories by retry semantics. */
   public enum Kind {
-    /** Refused for lack of room. It provably never reached an executor. */
+    /** Rejected as overloaded. The request provably never reached an executor. */
     OVERLOADED,
     /**
      * Refused for another reason, such as a connection refused, a GOAWAY, or a node that does not
      * hold the model after all. It provably never reached an executor.
      */
     REFUSED,
-    /** Lost after bytes went out: it may have run. Retried where the request is repeatable. */
+    /** Lost after bytes were sent, so the request may have run. Retried only if idempotent. */
     BROKEN,
-    /** No answer within the time that an attempt may take: it may still run. Retried likewise. */
+    /** Timed out, so the request may still be running. Retried only if idempotent. */
     SILENT,
-    /** An answer that would be the same elsewhere: bad input, too large, the model failed on it. */
+    /** An error that any holder would return: invalid or oversized input, or a model failure. */
     FINAL,
     /** The deadline passed. */
     EXPIRED,
     /** The caller gave up. */
     CANCELLED;
 
-    /** Whether it may have run, or may be running, for all that is known. */
+    /** True if the request may have run or may still be running. */
     public boolean mayHaveRun() {
       return this == BROKEN || this == SILENT;
     }
 
-    /** Whether the node itself is in doubt: it did not say this, it could not be heard. */
+    /** True if the failure suggests that the node is unavailable. */
     public boolean wasUnheard() {
       return this == REFUSED || mayHaveRun();
     }
 
-    /** Whether another holder may do better. */
+    /** True if another holder may succeed. */
     public boolean retriable() {
       return this == OVERLOADED || this == REFUSED || mayHaveRun();
     }

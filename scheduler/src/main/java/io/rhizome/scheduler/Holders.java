@@ -13,45 +13,45 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Who holds a model, by version: loaded and warm, or cold, which is on disk only. Of the cold
- * holders, those that evicted it load it again for any request. Immutable, and shared by all
- * requests until membership or residency changes: routing must not cost more where more nodes hold
- * a model.
+ * The nodes that hold a model, by version. A warm holder has the version loaded; a cold holder has
+ * it only on disk. A cold holder that evicted the version reloads it for any request. Immutable and
+ * shared by all requests until membership or residency changes, so routing cost does not grow with
+ * the number of holders.
  *
- * <p><b>Order of versions.</b> The current version comes first: the newest that more than half as
- * many nodes serve as serve any older one. So one node that gets a new version does not draw the
- * requests of all others. Behind it come the older versions, newest first, and then the newer ones,
- * which have not taken over yet. All nodes that see the same holders agree on the order.
+ * <p><b>Version order.</b> The current version comes first. It is the newest version that has more
+ * than half as many serving nodes as any older one, so a single node with a new version does not
+ * attract all traffic. Older versions follow, newest first, and then the newer ones. Nodes that see
+ * the same holders agree on the order.
  */
 public final class Holders {
-  /** Nobody. */
+  /** No holders. */
   public static final Holders NONE = new Holders(new TreeMap<>());
 
   private final SortedMap<Long, List<NodeId>> byVersion;
   private final SortedMap<Long, List<NodeId>> serving;
   private final SortedMap<Long, List<NodeId>> cold;
 
-  /** These nodes by version, and no cold ones. */
+  /** Creates an index of warm holders only. */
   public Holders(SortedMap<Long, List<NodeId>> byVersion) {
     this(byVersion, Collections.emptySortedMap());
   }
 
   /**
-   * These nodes by version.
+   * Creates an index of warm and cold holders.
    *
-   * @param byVersion who holds it loaded and warm
-   * @param cold who would have to load it first
+   * @param byVersion the warm holders
+   * @param cold the holders that must load the version first
    */
   public Holders(SortedMap<Long, List<NodeId>> byVersion, SortedMap<Long, List<NodeId>> cold) {
     this(byVersion, Collections.emptySortedMap(), cold);
   }
 
   /**
-   * These nodes by version.
+   * Creates an index of warm, evicted and cold holders.
    *
-   * @param byVersion who holds it loaded and warm
-   * @param evicted who loads it again for any request
-   * @param cold who would have to load it first, those that evicted it included
+   * @param byVersion the warm holders
+   * @param evicted the holders that reload the version for any request
+   * @param cold the holders that must load the version first, including {@code evicted}
    */
   public Holders(
       SortedMap<Long, List<NodeId>> byVersion,
@@ -83,7 +83,7 @@ public final class Holders {
     return Collections.unmodifiableSortedMap(ordered);
   }
 
-  /** The order of these versions, if there were no others. */
+  /** Returns the version order, considering only the given versions. */
   private static Comparator<Long> order(SortedMap<Long, List<NodeId>> nodes, Set<Long> versions) {
     long current = 0;
     int most = 0;
@@ -124,7 +124,7 @@ public final class Holders {
     return (held.isEmpty() ? versions : held).stream().sorted(order(nodes, versions)).toList();
   }
 
-  /** Whether that node would have to load that version before it can run it. */
+  /** True if the node must load the version before running it. */
   boolean isCold(long version, NodeId node) {
     return contains(cold, version, node) && !contains(byVersion, version, node);
   }
@@ -143,17 +143,17 @@ public final class Holders {
     return all;
   }
 
-  /** The warm holders of that version; 0 gives those of all, as in {@link #byVersion}. */
+  /** The warm holders of a version, or of all versions for 0. */
   SortedMap<Long, List<NodeId>> wanted(long version) {
     return wanted(byVersion, version);
   }
 
-  /** The nodes that serve that version; 0 gives those of all, in the order of versions. */
+  /** The warm and evicted holders of a version, or of all versions for 0. */
   SortedMap<Long, List<NodeId>> wantedServing(long version) {
     return wanted(serving, version);
   }
 
-  /** The cold holders of that version; 0 gives those of all, in the order of versions. */
+  /** The cold holders of a version, or of all versions for 0. */
   SortedMap<Long, List<NodeId>> wantedCold(long version) {
     return wanted(cold, version);
   }

@@ -2,15 +2,15 @@
 package io.rhizome.scheduler;
 
 /**
- * How busy a node is, as it said itself on a response, a rejection or when asked.
+ * A node's load, as reported with a response, a rejection or the reply to a load probe.
  *
- * @param inFlight requests running and queued there
- * @param limit how many it runs at once, at least 1
- * @param queueNanos how long a request that arrives now would wait before it runs, in nanoseconds
- * @param serviceNanos typical run time of one request, in nanoseconds
+ * @param inFlight the number of running and queued requests
+ * @param limit the concurrency limit, at least 1
+ * @param queueNanos the expected queue time of a new request
+ * @param serviceNanos the typical execution time of a request
  */
 public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) {
-  /** What is assumed of a node that has not been heard of yet: idle, and as fast as can be. */
+  /** The load assumed before a node's first report: idle, with zero service time. */
   public static final Load UNKNOWN = new Load(0, 1, 0, 0);
 
   public Load {
@@ -20,27 +20,24 @@ public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) 
     serviceNanos = Math.max(0, serviceNanos);
   }
 
-  /** Requests in flight for each that it can run at once: above 1, some wait. */
+  /** Requests in flight divided by the concurrency limit. Above 1, requests are queued. */
   public double pressure() {
     return (double) inFlight / limit;
   }
 
-  /** How long the node is at work until none waits, where no more come; nanoseconds. */
+  /** The time to empty the queue if no more requests arrive. */
   public long drainNanos() {
     return Math.round((double) Math.max(0, inFlight - limit) * serviceNanos / limit);
   }
 
-  /**
-   * This load once {@code more} further requests are there: what this node sent since, which the
-   * report cannot know of.
-   */
+  /** Adds {@code more} requests that were sent after the load was reported. */
   public Load plus(int more) {
     if (more <= 0) {
       return this;
     }
     long now = (long) inFlight + more;
     long waiting = Math.max(0, now - limit) - Math.max(0, inFlight - limit);
-    // By doubles, whose conversion saturates: a peer may claim any number.
+    // Conversion from double saturates, which matters because a peer may report any value.
     long queue = (long) (queueNanos + (double) waiting * serviceNanos / limit);
     return new Load((int) Math.min(Integer.MAX_VALUE, now), limit, queue, serviceNanos);
   }

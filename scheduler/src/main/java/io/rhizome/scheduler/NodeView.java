@@ -5,18 +5,18 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 
 /**
- * One node as a candidate: what the router may know of it now.
+ * The state of one node as seen by a router.
  *
- * @param id who
- * @param standing whether it is well
- * @param reachability how this node's connections reach it
- * @param rttNanos round trip to it in nanoseconds; 0 for this node, -1 where not yet known
- * @param transferNanosPerKib what each KiB of a request adds to that; 0 where not known
- * @param load what it last said of its load, and what this node sent it since
- * @param loadAgeNanos how old that is in nanoseconds, 0 for this node; {@link Long#MAX_VALUE} where
- *     it was never heard
- * @param outstanding requests that this node sent it and that have not ended
- * @param place where it stands
+ * @param id the node's id
+ * @param standing the node's health
+ * @param reachability the path from the local node
+ * @param rttNanos round-trip time; 0 for the local node, -1 if unknown
+ * @param transferNanosPerKib additional latency per KiB of request; 0 if unknown
+ * @param load the last reported load plus the requests sent since
+ * @param loadAgeNanos the age of that report; 0 for the local node, {@link Long#MAX_VALUE} if there
+ *     is none
+ * @param outstanding unfinished requests from the local node
+ * @param place the node's location
  */
 public record NodeView(
     NodeId id,
@@ -28,18 +28,18 @@ public record NodeView(
     long loadAgeNanos,
     int outstanding,
     Place place) {
-  /** What a round trip not yet measured counts as: about that of a neighbouring site. */
+  /** The round-trip time assumed until one is measured, typical of a nearby site. */
   public static final long UNKNOWN_RTT_NANOS = 1_000_000;
 
   private static final double BYTES_PER_KIB = 1024;
 
-  /** Whether a node is well, as far as membership and requests have shown. */
+  /** A node's health according to membership and request outcomes. */
   public enum Standing {
-    /** It is. */
+    /** Healthy. */
     WELL("well"),
-    /** The failure detector suspects it: only where nobody else can serve. */
+    /** Suspected by the failure detector. Used only if no healthy node can serve. */
     SUSPECT("suspect"),
-    /** Requests there failed one after another: only where nobody else can serve. */
+    /** Ejected after consecutive failures. Used only if no healthy node can serve. */
     EJECTED("ejected");
 
     private final String text;
@@ -48,18 +48,18 @@ public record NodeView(
       this.text = text;
     }
 
-    /** For people. */
+    /** The display name. */
     public String text() {
       return text;
     }
   }
 
-  /** This node, so busy. */
+  /** Creates the view of the local node. */
   public static NodeView here(NodeId id, Load load, Place place) {
     return new NodeView(id, Standing.WELL, Reachability.DIRECT, 0, 0, load, 0, 0, place);
   }
 
-  /** A peer that said nothing of itself to this node yet: what membership tells. */
+  /** Creates the view of a peer from membership data alone, without a load report. */
   public static NodeView unheard(
       NodeId id, boolean suspect, Reachability reachability, long rttNanos, Place place) {
     Standing standing =
@@ -70,7 +70,7 @@ public record NodeView(
         id, standing, reachability, rttNanos, 0, Load.UNKNOWN, Long.MAX_VALUE, 0, place);
   }
 
-  /** What a request of that size would take there, part by part. */
+  /** Estimates the latency of a request of the given size on this node. */
   public Estimate estimate(long bytes) {
     long network = rttNanos < 0 ? UNKNOWN_RTT_NANOS : rttNanos;
     double transfer = (double) transferNanosPerKib * bytes / BYTES_PER_KIB;

@@ -5,13 +5,13 @@ import io.rhizome.gossip.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one attempt ended, for routers that learn.
+ * The result of one attempt, as feedback for routers.
  *
- * @param holder where it ran or was to run
- * @param failure null where it was answered
- * @param elapsedNanos from sending to the end
- * @param load what the holder said of its load, if it said anything
- * @param cold whether the holder was to load the model first: then the time says nothing of runs
+ * @param holder the node chosen to run the attempt
+ * @param failure null on success
+ * @param elapsedNanos the time from sending to completion
+ * @param load the load that the holder reported, or null
+ * @param cold true if the holder had to load the model, which makes the elapsed time atypical
  */
 public record Outcome(
     NodeId holder,
@@ -19,7 +19,7 @@ public record Outcome(
     long elapsedNanos,
     @Nullable Load load,
     boolean cold) {
-  /** That of an attempt at a node that had the model loaded. */
+  /** Creates the outcome of an attempt on a warm holder. */
   public Outcome(
       NodeId holder, Failure.@Nullable Kind failure, long elapsedNanos, @Nullable Load load) {
     this(holder, failure, elapsedNanos, load, false);

@@ -2,21 +2,20 @@
 package io.rhizome.scheduler;
 
 /**
- * What requests have taught this node about one peer: its load as it says it, the round trip
- * without its own time, what is under way there. Guarded by its own lock; held for a few
- * assignments only.
+ * Request statistics for one peer: reported load, network round-trip time and outstanding requests.
+ * Thread-safe.
  */
 final class PeerStats {
-  /** A report older than this says nothing any more, about load or about the network. */
+  /** Load reports and network samples expire after this time. */
   private static final long LOAD_AGE_NANOS = 1_000_000_000L;
 
-  /** An old word on run times is believed half as much after each of these. */
+  /** Half-life of stale service and transfer times. */
   private static final long HALVING_NANOS = 1_000_000_000L;
 
   /** A peer is asked for its load at most this often. */
   private static final long ASK_NANOS = 100_000_000L;
 
-  /** Below this a request's size hardly counts, above it tells how fast the link is. */
+  /** Smaller requests measure the round-trip time; larger ones measure bandwidth. */
   private static final long LARGE_BYTES = 64 << 10;
 
   private static final double KIB = 1024;
@@ -31,86 +30,83 @@ final class PeerStats {
   private double transferNanosPerKib;
   private long transferredAtNanos;
   private Load load = Load.UNKNOWN;
-  private long heardAtNanos;
-  private boolean heard;
-  private long spokeAtNanos;
-  private boolean spoke;
+  private long loadAtNanos;
+  private boolean hasLoad;
+  private long directReportAtNanos;
+  private boolean hasDirectReport;
   private int outstanding;
-  private int outstandingWhenHeard;
+  private int outstandingAtReport;
   private long askedAtNanos;
   private boolean asked;
 
-  /** A request goes there. */
   synchronized void onSent() {
     outstanding++;
   }
 
-  /** One that went there ended, or nobody waits for it any more. */
+  /** Records that a request completed or was abandoned. */
   synchronized void onEnded() {
     outstanding = Math.max(0, outstanding - 1);
   }
 
-  /**
-   * A request of that size took that long there and back, without the time that the peer had it.
-   */
+  /** Records a request's round-trip time, excluding the time spent on the peer. */
   synchronized void onNetwork(long nowNanos, long network, long bytes) {
     double nanos = (double) Math.max(0, network);
     if (bytes < LARGE_BYTES) {
-      boolean young = isYoung(measured, measuredAtNanos, nowNanos);
-      rttNanos = Math.round(smoothed(young, (double) rttNanos, nanos));
+      boolean fresh = isFresh(measured, measuredAtNanos, nowNanos);
+      rttNanos = Math.round(smoothed(fresh, (double) rttNanos, nanos));
       measuredAtNanos = nowNanos;
       measured = true;
     } else {
       double beyond = Math.max(0, nanos - (measured ? rttNanos : 0));
-      boolean young = isYoung(transferNanosPerKib > 0, transferredAtNanos, nowNanos);
-      transferNanosPerKib = smoothed(young, transferNanosPerKib, beyond / (bytes / KIB));
+      boolean fresh = isFresh(transferNanosPerKib > 0, transferredAtNanos, nowNanos);
+      transferNanosPerKib = smoothed(fresh, transferNanosPerKib, beyond / (bytes / KIB));
       transferredAtNanos = nowNanos;
     }
   }
 
   /**
-   * A question took that long to be answered. It counts where no request has measured the way
-   * lately: what probes found while the peer hung would keep requests from it long after.
+   * Records the round-trip time of a load probe, unless a recent sample exists. Without it, gossip
+   * samples taken while the peer hung would keep requests away long after it recovered.
    */
   synchronized void onAsked(long nowNanos, long elapsed) {
-    if (!isYoung(measured, measuredAtNanos, nowNanos)) {
+    if (!isFresh(measured, measuredAtNanos, nowNanos)) {
       onNetwork(nowNanos, elapsed, 0);
     }
   }
 
-  private static double smoothed(boolean young, double mean, double sample) {
-    return young ? mean + SMOOTHING * (sample - mean) : sample;
+  private static double smoothed(boolean fresh, double mean, double sample) {
+    return fresh ? mean + SMOOTHING * (sample - mean) : sample;
   }
 
-  /** It said how busy it is. */
-  synchronized void onLoad(long nowNanos, Load said) {
-    spokeAtNanos = nowNanos;
-    spoke = true;
-    heard(nowNanos, said);
+  /** Records a load report from the peer itself. */
+  synchronized void onLoad(long nowNanos, Load reported) {
+    directReportAtNanos = nowNanos;
+    hasDirectReport = true;
+    recordLoad(nowNanos, reported);
   }
 
-  /** It said that to somebody else then; says whether this is news. */
-  synchronized boolean onHearsay(long saidAtNanos, Load said) {
-    if (heard && saidAtNanos - heardAtNanos <= 0) {
+  /** Records a load report passed on by a third node; false if it is not the newest. */
+  synchronized boolean onHearsay(long reportedAtNanos, Load reported) {
+    if (hasLoad && reportedAtNanos - loadAtNanos <= 0) {
       return false;
     }
-    heard(saidAtNanos, said);
+    recordLoad(reportedAtNanos, reported);
     return true;
   }
 
-  private void heard(long saidAtNanos, Load said) {
-    load = said;
-    heardAtNanos = saidAtNanos;
-    heard = true;
-    outstandingWhenHeard = outstanding;
+  private void recordLoad(long reportedAtNanos, Load reported) {
+    load = reported;
+    loadAtNanos = reportedAtNanos;
+    hasLoad = true;
+    outstandingAtReport = outstanding;
   }
 
-  /** Whether it spoke to this node itself within that time. */
+  /** True if the peer reported directly to this node within the given time. */
   synchronized boolean hasSpoken(long nowNanos, long withinNanos) {
-    return spoke && nowNanos - spokeAtNanos <= withinNanos;
+    return hasDirectReport && nowNanos - directReportAtNanos <= withinNanos;
   }
 
-  /** Whether it may be asked for its load now: then it is being asked. */
+  /** Reserves a load probe; false if the previous one was too recent. */
   synchronized boolean tryAsk(long nowNanos) {
     if (asked && nowNanos - askedAtNanos < ASK_NANOS) {
       return false;
@@ -121,31 +117,30 @@ final class PeerStats {
   }
 
   /**
-   * Round trip in nanoseconds, -1 where no request or question has measured it lately. Without the
-   * age, a peer whose first request paid for the TLS handshake would seem far away for ever, as
-   * nobody would ask it again.
+   * Returns the round-trip time, or -1 without a recent sample. Samples expire so that one slow
+   * sample, such as a TLS handshake, does not keep requests from the peer for ever.
    */
   synchronized long rttNanos(long nowNanos) {
-    return isYoung(measured, measuredAtNanos, nowNanos) ? rttNanos : -1;
+    return isFresh(measured, measuredAtNanos, nowNanos) ? rttNanos : -1;
   }
 
-  private static boolean isYoung(boolean known, long atNanos, long nowNanos) {
+  private static boolean isFresh(boolean known, long atNanos, long nowNanos) {
     return known && nowNanos - atNanos <= LOAD_AGE_NANOS;
   }
 
   /**
-   * The load to route by: what it said, and what this node sent since. An old report keeps only the
-   * service time, believed less the older it is, so that a peer that was slow is asked again.
+   * Returns the reported load plus the requests sent since. A stale report keeps only its service
+   * time, which decays so that a formerly slow peer is tried again.
    */
   synchronized Load load(long nowNanos) {
-    if (isYoung(heard, heardAtNanos, nowNanos)) {
-      return load.plus(outstanding - outstandingWhenHeard);
+    if (isFresh(hasLoad, loadAtNanos, nowNanos)) {
+      return load.plus(outstanding - outstandingAtReport);
     }
-    long service = load.serviceNanos() >> halvings(nowNanos, heardAtNanos);
+    long service = load.serviceNanos() >> halvings(nowNanos, loadAtNanos);
     return new Load(0, load.limit(), 0, service).plus(outstanding);
   }
 
-  /** What a KiB adds to the round trip, in nanoseconds, believed less the older it is. */
+  /** Returns the transfer time per KiB, which decays with the age of the sample. */
   synchronized long transferNanosPerKib(long nowNanos) {
     return Math.round(transferNanosPerKib) >> halvings(nowNanos, transferredAtNanos);
   }
@@ -154,12 +149,12 @@ final class PeerStats {
     return (int) Math.min(Long.SIZE - 1, Math.max(0, nowNanos - atNanos) / HALVING_NANOS);
   }
 
-  /** How old its word is, in nanoseconds; {@link Long#MAX_VALUE} where it never said any. */
+  /** Returns the age of the last load report; {@link Long#MAX_VALUE} if there is none. */
   synchronized long loadAgeNanos(long nowNanos) {
-    return heard ? Math.max(0, nowNanos - heardAtNanos) : Long.MAX_VALUE;
+    return hasLoad ? Math.max(0, nowNanos - loadAtNanos) : Long.MAX_VALUE;
   }
 
-  /** How many of this node's requests are there. */
+  /** The number of unfinished requests sent to the peer. */
   synchronized int outstanding() {
     return outstanding;
   }

@@ -14,33 +14,33 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * What requests teach a node of its peers: how busy each is, how far away, whether it is well; and
- * the routers that learn from it too. The driver tells what happens and asks whom it is told to.
+ * Tracks the load, latency and health of peers from request traffic, and passes load reports to the
+ * routers. The driver reports events and sends the load probes that this class asks for.
  *
- * <p>Any thread: locks are held for a look-up.
+ * <p>Thread-safe.
  */
 public final class Peers {
-  /** A peer that said this lately how busy it is can be reached, whatever probes make of it. */
-  private static final long HEARD_NANOS = 1_000_000_000L;
+  /** A peer that reported its load this recently is reachable, whatever gossip probes show. */
+  private static final long REACHABLE_NANOS = 1_000_000_000L;
 
   private final ConcurrentMap<NodeId, PeerStats> stats = new ConcurrentSkipListMap<>();
   private final OutlierDetector outliers = new OutlierDetector();
   private final Supplier<List<Router>> routers;
   private volatile int count;
 
-  /** When the last refusal of any peer ends: until then they are worth a look. */
+  /** The latest end of any peer's back-off. Look-ups are skipped after this time. */
   private final AtomicLong refusedUntilNanos = new AtomicLong();
 
   /**
-   * Nobody yet.
+   * Creates an empty tracker.
    *
-   * @param routers all that choose for any request, as of now
+   * @param routers supplies all routers currently in use
    */
   public Peers(Supplier<List<Router>> routers) {
     this.routers = routers;
   }
 
-  /** These are all members now, this node included; what is known of others is forgotten. */
+  /** Drops the statistics of peers not in {@code members}, which includes the local node. */
   public void retain(Set<NodeId> members) {
     count = Math.max(0, members.size() - 1);
     for (NodeId peer : stats.keySet()) {
@@ -55,35 +55,34 @@ public final class Peers {
     return stats.computeIfAbsent(peer, id -> new PeerStats());
   }
 
-  /** A request goes there. */
+  /** Records that a request was sent to the peer. */
   public void onSent(NodeId peer) {
     of(peer).onSent();
   }
 
-  /** One that went there ended, or nobody waits for it any more: before its report is told. */
+  /** Records that a request completed or was abandoned. Call before {@link #onReport}. */
   public void onEnded(NodeId peer) {
     of(peer).onEnded();
   }
 
   /**
-   * It spoke at the end of a request, if only to reject it.
+   * Records the report that came with a response or rejection.
    *
-   * @param model which model that was for; empty where the peer only passed it on, as then its load
-   *     says nothing of who holds it
-   * @param networkNanos from sending to the end, without the time that the peer had it
-   * @param bytes size of the request
+   * @param model the requested model; empty if the peer was only a relay
+   * @param networkNanos the round-trip time, excluding the time spent on the peer
+   * @param bytes the size of the request
    */
   public void onReport(
       long nowNanos, NodeId peer, String model, long networkNanos, long bytes, Load load) {
     of(peer).onNetwork(nowNanos, networkNanos, bytes);
-    heard(nowNanos, peer, model, load);
+    recordLoad(nowNanos, peer, model, load);
     outliers.onAnswer(peer);
   }
 
   /**
-   * It refused that request for want of room, after its report of that.
+   * Records an overload rejection. Call after {@link #onReport}.
    *
-   * @param retryNanos when it said that there may be some; 0 for no idea
+   * @param retryNanos the retry delay that the peer reported; 0 if unknown
    */
   public void onRefusal(long nowNanos, NodeId peer, Request request, long retryNanos, Load load) {
     long until = of(peer).refusals.add(nowNanos, request, retryNanos, load);
@@ -99,24 +98,24 @@ public final class Peers {
     return known == null ? 0 : known.refusals.retryNanos(nowNanos, request);
   }
 
-  /** It was asked then how busy it is, and said so; {@code model} empty for none in particular. */
+  /** Records the reply to a load probe. {@code model} is empty if the probe named none. */
   public void onLoad(long nowNanos, long askedAtNanos, NodeId peer, String model, Load load) {
     of(peer).onAsked(nowNanos, nowNanos - askedAtNanos);
-    heard(nowNanos, peer, model, load);
+    recordLoad(nowNanos, peer, model, load);
     outliers.onLoad(peer);
   }
 
   /**
-   * Another told that it said so then, when that one had no room itself: a hint, which an own word
-   * of it from after that outweighs, and which says nothing of whether it is reached.
+   * Records a peer's load as reported by a third, overloaded node. A newer report from the peer
+   * itself wins. Does not prove that the peer is reachable.
    */
-  public void onHearsay(long saidAtNanos, NodeId peer, String model, Load load) {
-    if (of(peer).onHearsay(saidAtNanos, load)) {
-      tellRouters(saidAtNanos, peer, model, load);
+  public void onHearsay(long reportedAtNanos, NodeId peer, String model, Load load) {
+    if (of(peer).onHearsay(reportedAtNanos, load)) {
+      notifyRouters(reportedAtNanos, peer, model, load);
     }
   }
 
-  /** Its router said that beside its load: those here of that name hear it, and no others. */
+  /** Delivers a peer's router payload to the local routers of the same name. */
   public void onWord(long nowNanos, NodeId peer, String model, RouterWord word) {
     if (word.isSound()) {
       for (Router router : routers.get()) {
@@ -127,28 +126,28 @@ public final class Peers {
     }
   }
 
-  private void heard(long nowNanos, NodeId peer, String model, Load load) {
+  private void recordLoad(long nowNanos, NodeId peer, String model, Load load) {
     of(peer).onLoad(nowNanos, load);
     if (!model.isEmpty()) {
-      tellRouters(nowNanos, peer, model, load);
+      notifyRouters(nowNanos, peer, model, load);
     }
   }
 
-  private void tellRouters(long saidAtNanos, NodeId peer, String model, Load load) {
-    routers.get().forEach(router -> router.onLoad(saidAtNanos, model, peer, load));
+  private void notifyRouters(long reportedAtNanos, NodeId peer, String model, Load load) {
+    routers.get().forEach(router -> router.onLoad(reportedAtNanos, model, peer, load));
   }
 
   /**
-   * An attempt there broke or was given up for want of an answer, or a question was not answered.
+   * Records that an attempt or load probe broke or timed out.
    *
-   * @param connection whether the connection itself broke or could not be made
-   * @return whether it is left out from now on
+   * @param connection true for a connection failure
+   * @return true if this failure ejected the peer
    */
   public boolean onFailure(long nowNanos, NodeId peer, boolean connection) {
     return stats.containsKey(peer) && outliers.onFailure(nowNanos, peer, connection, count);
   }
 
-  /** Those of them that were not asked for their load just now: they are to be asked. */
+  /** Returns the wanted peers that were not probed recently. The caller must probe their load. */
   public List<NodeId> toAsk(long nowNanos, List<NodeId> wanted) {
     List<NodeId> ask = new ArrayList<>(wanted.size());
     for (NodeId peer : wanted) {
@@ -159,38 +158,38 @@ public final class Peers {
     return ask;
   }
 
-  /** To be called a few times a second; whom to ask, as they are left out. */
+  /** Returns the ejected peers that are due for a load probe. Call a few times per second. */
   public List<NodeId> onTick(long nowNanos) {
     routers.get().forEach(router -> router.onTick(nowNanos));
     return toAsk(nowNanos, outliers.dueForAsking(nowNanos));
   }
 
-  /** That peer as membership tells of it, with what requests have taught. */
-  public NodeView learnt(long nowNanos, NodeView told) {
-    PeerStats known = stats.get(told.id());
+  /** Combines the membership view of a peer with its request statistics. */
+  public NodeView learnt(long nowNanos, NodeView gossiped) {
+    PeerStats known = stats.get(gossiped.id());
     if (known == null) {
-      return told;
+      return gossiped;
     }
     long age = known.loadAgeNanos(nowNanos);
     Reachability reachability =
-        known.hasSpoken(nowNanos, HEARD_NANOS) ? Reachability.DIRECT : told.reachability();
-    // Others' word, or one not yet taken back, counts for less than that it answers this node.
+        known.hasSpoken(nowNanos, REACHABLE_NANOS) ? Reachability.DIRECT : gossiped.reachability();
+    // A direct response outweighs suspicion by other members.
     Standing standing =
-        reachability instanceof Reachability.Direct ? Standing.WELL : told.standing();
+        reachability instanceof Reachability.Direct ? Standing.WELL : gossiped.standing();
     long measured = known.rttNanos(nowNanos);
     return new NodeView(
-        told.id(),
-        outliers.isEjected(told.id()) ? Standing.EJECTED : standing,
+        gossiped.id(),
+        outliers.isEjected(gossiped.id()) ? Standing.EJECTED : standing,
         reachability,
-        measured >= 0 ? measured : told.rttNanos(),
+        measured >= 0 ? measured : gossiped.rttNanos(),
         known.transferNanosPerKib(nowNanos),
         known.load(nowNanos),
         age,
         known.outstanding(),
-        told.place());
+        gossiped.place());
   }
 
-  /** How often a peer was left out since the start. */
+  /** The total number of ejections. */
   public long ejections() {
     return outliers.ejections();
   }

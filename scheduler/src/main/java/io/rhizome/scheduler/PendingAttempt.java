@@ -5,26 +5,26 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.RouteDecision.Action;
 import org.jspecify.annotations.Nullable;
 
-/** An attempt of a {@link Dispatch} that is out, with its time. Not thread-safe. */
+/** An unfinished attempt of a {@link Dispatch}, with its time-out. Not thread-safe. */
 final class PendingAttempt {
-  /** Beyond its queue, an attempt may take so many times what a run does there. */
+  /** An attempt may take the holder's queue time plus this many service times. */
   private static final int RUNS_ALLOWED = 3;
 
   final int number;
   final NodeId holder;
 
-  /** Who is to pass it to the holder; null where nobody is. */
+  /** The relay to the holder; null for a direct attempt. */
   final @Nullable NodeId relay;
 
-  /** Whether the holder has to load the model first. */
+  /** True if the holder must load the model first. */
   final boolean cold;
 
   final long sentNanos;
 
-  /** How long it may take beside the holder's queue; {@link Long#MAX_VALUE} for ever. */
+  /** The allowed duration, excluding queue time; {@link Long#MAX_VALUE} if unlimited. */
   final long allowedNanos;
 
-  /** When its time is over. */
+  /** The time at which the attempt times out. */
   long timeoutNanos;
 
   PendingAttempt(
@@ -39,8 +39,8 @@ final class PendingAttempt {
   }
 
   /**
-   * How long it may well take by what its holder said since: that is busy, not hung. 0 where it
-   * said nothing since.
+   * Returns the duration justified by a load report received since the attempt was sent, or 0
+   * without one. Distinguishes a busy holder from a hung one.
    */
   long expectedNanos(ClusterView view) {
     NodeView there = heardSince(view);
@@ -49,7 +49,7 @@ final class PendingAttempt {
         : there.load().queueNanos() + RUNS_ALLOWED * there.load().serviceNanos();
   }
 
-  /** The holder, if it said anything to anybody here since it was sent. */
+  /** Returns the holder if it has reported its load since the attempt was sent, else null. */
   @Nullable NodeView heardSince(ClusterView view) {
     return view.node(holder)
         .filter(node -> node.loadAgeNanos() <= view.nowNanos() - sentNanos)

@@ -4,13 +4,13 @@ package io.rhizome.scheduler;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How urgent a request is, most urgent first: when there is no room, the last go first. */
+/** Request priority classes, highest first. Under overload the lowest is shed first. */
 public enum Priority {
-  /** Somebody waits for it. */
+  /** A user is waiting for the response. */
   INTERACTIVE(0),
   /** The default. */
   STANDARD(1),
-  /** Nobody waits: it may run whenever there is room. */
+  /** Background work that runs on spare capacity. */
   BATCH(2);
 
   private final int level;
@@ -19,12 +19,12 @@ public enum Priority {
     this.level = level;
   }
 
-  /** The number that nodes use: 0 for the most urgent. */
+  /** The wire value; 0 is the highest priority. */
   public int level() {
     return level;
   }
 
-  /** The class of that number; a number that only newer nodes know is the least urgent. */
+  /** Decodes a wire value. Unknown values, as from newer nodes, map to the lowest priority. */
   public static Priority ofLevel(int level) {
     for (Priority priority : values()) {
       if (priority.level == level) {

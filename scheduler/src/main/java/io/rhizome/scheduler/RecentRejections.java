@@ -5,20 +5,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Which requests one peer refused just now for want of room: others like them are not even sent
- * there for a while, a part of the time that its queue takes to empty, so that it never runs dry
- * meanwhile. A refusal costs its sender and its receiver about what a short run costs; where
- * thousands come a second, that is what they have no room for.
+ * The recent overload rejections of one peer. Similar requests are withheld from the peer for a
+ * fraction of its queue's drain time, so the queue never runs empty. A rejection costs both nodes
+ * about as much as a short run, so thousands per second would add to the overload.
  *
- * <p>What is alike: the model, the class, and the tenant, as tenants that have little waiting find
- * room where others do not. At most {@value #MAX_KINDS} kinds. Any thread.
+ * <p>Requests are similar if model, priority and tenant match. The tenant matters because one with
+ * few queued requests may still be admitted. Holds at most {@value #MAX_KINDS} entries.
+ * Thread-safe.
  */
 final class RecentRejections {
   private static final int MAX_KINDS = 256;
   private static final int QUEUE_SHARE = 4;
   private static final long MAX_NANOS = 100_000_000L;
 
-  private final Map<Kind, Told> told = new LinkedHashMap<>();
+  private final Map<Kind, Backoff> backoffs = new LinkedHashMap<>();
 
   private record Kind(String model, String tenant, Priority priority) {
     static Kind of(Request request) {
@@ -26,29 +26,29 @@ final class RecentRejections {
     }
   }
 
-  private record Told(long untilNanos, long retryNanos) {}
+  private record Backoff(long untilNanos, long retryNanos) {}
 
   /**
-   * It refused that one.
+   * Records a rejection.
    *
-   * @param retryNanos when it said that there may be room
-   * @return until when that stands for others like it
+   * @param retryNanos the retry delay that the peer reported
+   * @return the time until which similar requests are withheld
    */
   synchronized long add(long nowNanos, Request request, long retryNanos, Load load) {
     long length = Math.min(MAX_NANOS, load.drainNanos() / QUEUE_SHARE);
     if (length <= 0 || retryNanos <= 0) {
       return nowNanos;
     }
-    told.values().removeIf(old -> old.untilNanos() - nowNanos <= 0);
-    if (told.size() < MAX_KINDS) {
-      told.put(Kind.of(request), new Told(nowNanos + length, retryNanos));
+    backoffs.values().removeIf(old -> old.untilNanos() - nowNanos <= 0);
+    if (backoffs.size() < MAX_KINDS) {
+      backoffs.put(Kind.of(request), new Backoff(nowNanos + length, retryNanos));
     }
     return nowNanos + length;
   }
 
-  /** When there may be room for one like that, as the peer said; 0 where it may be sent now. */
+  /** Returns the peer's retry delay for similar requests; 0 if the request may be sent now. */
   synchronized long retryNanos(long nowNanos, Request request) {
-    Told last = told.get(Kind.of(request));
+    Backoff last = backoffs.get(Kind.of(request));
     return last == null || last.untilNanos() - nowNanos <= 0 ? 0 : last.retryNanos();
   }
 }

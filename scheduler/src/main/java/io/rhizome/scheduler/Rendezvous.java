@@ -4,14 +4,14 @@ package io.rhizome.scheduler;
 import io.rhizome.gossip.NodeId;
 
 /**
- * For each key an order of the nodes, the same wherever it is computed: by the hash of both (D.
- * Thaler, C. Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", IEEE/ACM ToN 6(1),
- * 1998). A node that comes or goes changes the place of no other. Stateless; any thread.
+ * Rendezvous hashing: gives each key an order of the nodes that all nodes compute alike (D. Thaler,
+ * C. Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", IEEE/ACM ToN 6(1), 1998).
+ * Adding or removing a node keeps the relative order of the others. Stateless.
  */
 public final class Rendezvous {
   private Rendezvous() {}
 
-  /** The key that a text stands for: FNV-1a over its characters. */
+  /** Hashes a string to a key with FNV-1a. */
   public static long key(String text) {
     long hash = 0xcbf29ce484222325L;
     for (int i = 0; i < text.length(); i++) {
@@ -20,12 +20,12 @@ public final class Rendezvous {
     return hash;
   }
 
-  /** The key that a text and a number stand for. */
+  /** Hashes a string and a number to a key. */
   public static long key(String text, long number) {
     return key(text) ^ mix(number);
   }
 
-  /** Where in that key's order a node stands: the least comes first. */
+  /** Returns a node's rank for a key. The lowest rank comes first. */
   public static long rank(NodeId node, long key) {
     return mix(key ^ mix(node.prefix()));
   }

@@ -10,17 +10,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What routing may know of a request. The tensors are not here: nothing on the way parses them.
+ * The routing metadata of a request. Routing never parses tensors.
  *
  * @param model the model's name
- * @param version the wanted version counter, 0 for the current one: see {@link Holders}
- * @param bytes size of the encoded request in bytes
- * @param path where it has been
- * @param priority how urgent it is
- * @param client for whom it runs
- * @param repeatable whether it may run twice: else nothing is resent once bytes of it went out
- * @param alias the name that the client asked for, where policy gives that name to {@code model};
- *     empty where the client asked for the model by its own name
+ * @param version the version counter, or 0 for the current version (see {@link Holders})
+ * @param bytes the size of the encoded request
+ * @param path the forwarding state
+ * @param priority the priority class
+ * @param client the client that sent the request
+ * @param repeatable true if the request is idempotent; otherwise it is never resent after any of
+ *     its bytes were sent
+ * @param alias the policy-defined alias that the client used for {@code model}; empty if none
  */
 public record Request(
     String model,
@@ -35,16 +35,16 @@ public record Request(
   public static final int DEFAULT_HOP_LIMIT = 4;
 
   /**
-   * Where a request has been and may go.
+   * The forwarding state of a request.
    *
-   * @param visited the nodes it has passed, entry first; this node is not among them
-   * @param hopLimit how many more hops it may take; 0 means that it must run here or fail
-   * @param target the holder that the sender meant, where this node is to pass it on; else null
-   * @param tried the nodes that this node must not send it to, such as those that failed it
+   * @param visited the nodes passed so far, entry node first, excluding this node
+   * @param hopLimit the remaining hops; at 0 the request must run here or fail
+   * @param target the final holder if this node is a relay, else null
+   * @param tried nodes to exclude, such as those that already failed the request
    */
   public record Path(
       List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried) {
-    /** That of a request that a client just sent. */
+    /** The path of a request received from a client. */
     public static final Path ENTRY = new Path(List.of(), DEFAULT_HOP_LIMIT, null);
 
     public Path {
@@ -52,26 +52,26 @@ public record Request(
       tried = Collections.unmodifiableSortedSet(new TreeSet<>(tried));
     }
 
-    /** A path on which nobody was tried from here yet. */
+    /** Creates a path with no tried nodes. */
     public Path(List<NodeId> visited, int hopLimit, @Nullable NodeId target) {
       this(visited, hopLimit, target, Collections.emptySortedSet());
     }
 
-    /** The same, with these nodes tried. */
+    /** Returns a copy with the given tried nodes. */
     public Path withTried(SortedSet<NodeId> nodes) {
       return new Path(visited, hopLimit, target, nodes);
     }
   }
 
   /**
-   * For whom a request runs, as its entry node found out; nodes tell it to each other.
+   * The client of a request, determined by the entry node and forwarded with the request.
    *
-   * @param tenant whose it is; empty for nobody's
-   * @param origin the region that it comes from; empty where nobody knows
-   * @param affinity requests of one key go to one holder while that is well; empty for none
+   * @param tenant the tenant; empty if none
+   * @param origin the client's region; empty if unknown
+   * @param affinity requests with the same key go to the same healthy holder; empty if none
    */
   public record Client(String tenant, String origin, String affinity) {
-    /** Nobody in particular. */
+    /** An anonymous client. */
     public static final Client NOBODY = new Client("", "", "");
   }
 
@@ -87,58 +87,55 @@ public record Request(
     this(model, version, bytes, path, priority, client, repeatable, "");
   }
 
-  /** A request that just entered the mesh here, of no particular client and priority. */
+  /** Creates a request from an anonymous client, with standard priority. */
   public static Request entering(String model, long version, long bytes) {
     return new Request(model, version, bytes, Path.ENTRY, Priority.STANDARD, Client.NOBODY, true);
   }
 
-  /** Whether it entered the mesh here, rather than coming from a peer. */
+  /** True if the request came from a client rather than a peer. */
   public boolean isEntering() {
     return path.visited().isEmpty();
   }
 
-  /** The same, where it has been elsewhere. */
+  /** Returns a copy with the given path. */
   public Request withPath(Path other) {
     return new Request(model, version, bytes, other, priority, client, repeatable, alias);
   }
 
-  /** The same, for that version. */
+  /** Returns a copy with the given version. */
   public Request withVersion(long other) {
     return new Request(model, other, bytes, path, priority, client, repeatable, alias);
   }
 
-  /** The same, as urgent as that. */
+  /** Returns a copy with the given priority. */
   public Request withPriority(Priority other) {
     return new Request(model, version, bytes, path, other, client, repeatable, alias);
   }
 
-  /** The same for another client. */
+  /** Returns a copy with the given client. */
   public Request withClient(Client other) {
     return new Request(model, version, bytes, path, priority, other, repeatable, alias);
   }
 
-  /** The same, which may not run twice. */
+  /** Returns a copy that is not idempotent. */
   public Request once() {
     return new Request(model, version, bytes, path, priority, client, false, alias);
   }
 
-  /** The same, asked for by that name; empty for the model's own. */
+  /** Returns a copy with the given alias; empty for none. */
   public Request withAlias(String name) {
     return new Request(model, version, bytes, path, priority, client, repeatable, name);
   }
 
-  /**
-   * The names by which policy may mean this request: the one that the client asked for, and the
-   * model's own.
-   */
+  /** The names that policy rules match against: the alias, if any, and the model's name. */
   public List<String> names() {
     return alias.isEmpty() ? List.of(model) : List.of(alias, model);
   }
 
   /**
-   * This request as the next node gets it from {@code self}: one more node passed, one hop less.
+   * Returns the request as the next hop receives it from {@code self}.
    *
-   * @param target the holder that it is for, if the next node is only to pass it on; else null
+   * @param target the final holder if the next hop is a relay, else null
    */
   public Request forwardedBy(NodeId self, @Nullable NodeId target) {
     List<NodeId> passed = new ArrayList<>(path.visited());

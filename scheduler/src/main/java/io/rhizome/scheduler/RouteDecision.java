@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a request goes next, and why.
+ * A router's decision and its reasons.
  *
- * @param action what to do
- * @param considered who was looked at and what was thought of each
- * @param ask nodes whose load this router would like to know for the decisions to come; few
+ * @param action the action to take
+ * @param considered the inspected nodes, each with a verdict
+ * @param ask a few nodes whose load to probe for future decisions
  */
 public record RouteDecision(Action action, List<Considered> considered, List<NodeId> ask) {
   public RouteDecision {
@@ -18,55 +18,54 @@ public record RouteDecision(Action action, List<Considered> considered, List<Nod
     ask = List.copyOf(ask);
   }
 
-  /** The same, asking these nodes for their load meanwhile. */
+  /** Returns a copy that also probes the load of the given nodes. */
   public RouteDecision asking(List<NodeId> nodes) {
     return new RouteDecision(action, considered, nodes);
   }
 
-  /** What to do with the request. */
+  /** The action to take for a request. */
   public sealed interface Action {
     /** Run this version here. */
     record RunHere(long version) implements Action {}
 
     /**
-     * Send it to that node.
+     * Forward the request to a peer.
      *
-     * @param to who gets it
-     * @param target the holder it is for, if {@code to} is only to pass it on; else null
+     * @param to the next hop
+     * @param target the final holder if {@code to} is a relay, else null
      * @param version the version that the holder has
      */
     record Forward(NodeId to, @Nullable NodeId target, long version) implements Action {
-      /** The node that is to run it. */
+      /** The node that will run the request. */
       public NodeId holder() {
         return target == null ? to : target;
       }
     }
 
-    /** Nobody can serve it. */
+    /** Reject the request because no node can serve it. */
     record Refuse(Refusal reason) implements Action {}
   }
 
-  /** Why nobody can serve a request. */
+  /** The reason why no node can serve a request. */
   public enum Refusal {
     /** No node in view holds that model, or not that version. */
     NO_HOLDER,
     /** There are holders, but all were tried, visited or cannot be reached. */
     HOLDERS_EXHAUSTED,
-    /** Holders could be reached, but refused others like it just now for want of room. */
+    /** The reachable holders just rejected similar requests as overloaded. */
     OVERLOADED,
-    /** Holders could be reached, but policy lets the request go to none of them. */
+    /** Policy forbids all reachable holders. */
     FORBIDDEN,
     /** The request may not hop any further. */
     HOP_LIMIT
   }
 
   /**
-   * One candidate and what was thought of it.
+   * A node that was considered for a request.
    *
-   * @param node who
-   * @param estimate what the request would take there
-   * @param verdict one word or phrase for people: {@code chosen}, {@code slower}, {@code visited}
-   *     ...
+   * @param node the node's id
+   * @param estimate the estimated latency on that node
+   * @param verdict a short phrase, such as {@code chosen}, {@code slower} or {@code visited}
    */
   public record Considered(NodeId node, Estimate estimate, String verdict) {}
 }

@@ -9,20 +9,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What policy says of where a request may run and pass, from every {@code Route} that names its
- * model and {@code Site}. A rule that cannot be checked, as nothing is known of a node's place,
- * refuses.
+ * The policy constraints on where a request may run and be relayed, combined from the matching
+ * {@code Route} and {@code Site} resources. A rule excludes a node whose location is unknown.
  *
- * @param zones the only residency zones that it may enter; empty for any
- * @param tiers the only tiers that may run it; empty for any
- * @param minSecurityLevel the least physical security of whoever sees it, 0 to 4
- * @param latencyBounds by tier, the most nanoseconds that a request may be estimated to take at a
- *     node there; a tier that is not named has no bound
- * @param cheapest whether only those may run it to which bytes go at the least price
- * @param leastEnergy whether only those may run it where a run weighs least for its energy, of the
- *     cheapest where both hold
- * @param loadOnDemand whether a node that has its model on disk only may load it for it
- * @param closed why it may run nowhere now; empty where it may
+ * @param zones the allowed residency zones; empty for any
+ * @param tiers the tiers that may run the request; empty for any
+ * @param minSecurityLevel the minimum physical security of every node on the path, 0 to 4
+ * @param latencyBounds the maximum estimated latency in nanoseconds, by tier; other tiers are
+ *     unbounded
+ * @param cheapest true to allow only the holders with the lowest link price
+ * @param leastEnergy true to allow only the holders with the lowest energy weight; applied after
+ *     {@code cheapest}
+ * @param loadOnDemand true if a cold holder may load the model for the request
+ * @param closed the reason why the request may not run anywhere now; empty if it may
  */
 public record RouteRules(
     List<String> zones,
@@ -33,10 +32,10 @@ public record RouteRules(
     boolean leastEnergy,
     boolean loadOnDemand,
     String closed) {
-  /** Anywhere. */
+  /** No constraints. */
   public static final RouteRules NONE = new RouteRules(List.of(), List.of(), 0);
 
-  /** What no place is: rules that exclude one another leave nothing. */
+  /** Matches no place. Represents an empty intersection, since an empty list allows all. */
   private static final List<String> NOWHERE = List.of("(none)");
 
   public RouteRules {
@@ -45,32 +44,32 @@ public record RouteRules(
     latencyBounds = Collections.unmodifiableSortedMap(new TreeMap<>(latencyBounds));
   }
 
-  /** Rules on places alone, by which nothing is loaded on demand. */
+  /** Creates location rules without loading on demand. */
   public RouteRules(List<String> zones, List<String> tiers, int minSecurityLevel) {
     this(zones, tiers, minSecurityLevel, Collections.emptySortedMap(), false, false, false, "");
   }
 
-  /** The same, by which a model may be loaded on demand, or may not. */
+  /** Returns a copy that allows or forbids loading on demand. */
   public RouteRules loadingOnDemand(boolean may) {
     return new RouteRules(
         zones, tiers, minSecurityLevel, latencyBounds, cheapest, leastEnergy, may, closed);
   }
 
-  /** The same, which let it run nowhere, and why; where that is empty, now as at other hours. */
+  /** Returns a copy that excludes all nodes for the given reason, unless the reason is empty. */
   public RouteRules closedFor(String why) {
     return new RouteRules(
         zones, tiers, minSecurityLevel, latencyBounds, cheapest, leastEnergy, loadOnDemand, why);
   }
 
-  /** Both these rules and those; loading on demand is allowed where either allows it. */
+  /** Combines two rule sets so that both apply. Either may allow loading on demand. */
   public RouteRules and(RouteRules other) {
     SortedMap<String, Long> bounds = new TreeMap<>(latencyBounds);
     for (Map.Entry<String, Long> bound : other.latencyBounds.entrySet()) {
       bounds.merge(bound.getKey(), bound.getValue(), Math::min);
     }
     return new RouteRules(
-        both(zones, other.zones),
-        both(tiers, other.tiers),
+        intersect(zones, other.zones),
+        intersect(tiers, other.tiers),
         Math.max(minSecurityLevel, other.minSecurityLevel),
         bounds,
         cheapest || other.cheapest,
@@ -79,7 +78,7 @@ public record RouteRules(
         closed.isEmpty() ? other.closed : closed);
   }
 
-  private static List<String> both(List<String> some, List<String> others) {
+  private static List<String> intersect(List<String> some, List<String> others) {
     if (some.isEmpty() || others.isEmpty()) {
       return some.isEmpty() ? others : some;
     }
@@ -87,7 +86,7 @@ public record RouteRules(
     return common.isEmpty() ? NOWHERE : common;
   }
 
-  /** Why it may not even pass a node at that place, naming the rule; null where it may. */
+  /** Returns the rule that forbids passing through a place, or null. */
   public @Nullable String objectionToPass(Place place) {
     if (!closed.isEmpty()) {
       return closed;
@@ -101,7 +100,7 @@ public record RouteRules(
     return null;
   }
 
-  /** Why it may not run at a node at that place, naming the rule; null where it may. */
+  /** Returns the rule that forbids running at a place, or null. */
   public @Nullable String objectionToRun(Place place) {
     if (!tiers.isEmpty() && !tiers.contains(place.tier())) {
       return "tiers " + tiers + " exclude tier '" + place.tier() + "'";
@@ -110,8 +109,8 @@ public record RouteRules(
   }
 
   /**
-   * Why it may not run where it would take as long as that, naming the rule; null where it may. A
-   * node of no tier has the least of the bounds.
+   * Returns the latency bound that an estimate exceeds, or null. A node without a tier gets the
+   * strictest bound.
    */
   public @Nullable String objectionToLatency(Place place, Estimate estimate) {
     if (latencyBounds.isEmpty()) {

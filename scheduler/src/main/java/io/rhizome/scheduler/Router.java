@@ -6,13 +6,12 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Chooses where a request runs: the port for routing policies, built in or found by {@link
- * java.util.ServiceLoader} (a public class with a constructor without arguments).
+ * Chooses the node that runs a request. Routers are built in or discovered by {@link
+ * java.util.ServiceLoader}, which requires a public class with a no-argument constructor.
  *
- * <p>The same class runs live and simulated: time and randomness come in through the calls, there
- * is no IO and no blocking. Called from any thread, so that a router with state guards it. What may
- * be chosen at all is not a router's business: {@link Candidates} gives it only nodes that hold the
- * model, that policy allows and that are well. In the simplest case:
+ * <p>The same class runs in the daemon and the simulator, so time and randomness are passed in.
+ * Implementations must be thread-safe and must not block or do IO. {@link Candidates} enforces
+ * eligibility: it offers only healthy holders that policy allows. A minimal router:
  *
  * <pre>
  * Candidates candidates = Candidates.of(request, view);
@@ -20,17 +19,17 @@ import java.util.random.RandomGenerator;
  * </pre>
  */
 public interface Router {
-  /** The most that a router may say with a load. */
+  /** The maximum size of a router payload. */
   int MAX_WORD_BYTES = 64;
 
-  /** What a router says that says nothing. */
+  /** The empty router payload, which is not sent. */
   byte[] NO_WORD = {};
 
   /** The name that configuration uses, such as {@code power_of_two}. */
   String name();
 
   /**
-   * This router with other parameters, such as a {@code Route} gives them.
+   * Returns a router configured with the parameters of a {@code Route}.
    *
    * @throws IllegalArgumentException naming the parameter that is unknown or out of range
    */
@@ -43,47 +42,45 @@ public interface Router {
   }
 
   /**
-   * Decides for one attempt. Changes nothing: {@code explain} asks the same way, and the same
-   * arguments and state give the same decision.
+   * Routes one attempt. Must be deterministic and free of side effects, because {@code explain}
+   * calls it too.
    *
-   * @param request what is asked, and where it was tried in vain
-   * @param view the mesh as this node knows it
+   * @param request the request, including the nodes already tried
+   * @param view the local view of the mesh
    * @param random the only source of randomness
    */
   RouteDecision route(Request request, ClusterView view, RandomGenerator random);
 
-  /** A decision of this router's was followed. */
+  /** Called when an attempt is started for a decision of this router. */
   default void onSent(long nowNanos, Request request, RouteDecision decision) {}
 
-  /** The attempt that came of a decision ended. */
+  /** Called when an attempt ends. */
   default void onOutcome(long nowNanos, Request request, Outcome outcome) {}
 
-  /** A node that holds this model was asked for its load, or said it with an outcome. */
+  /** Called when a holder reports its load, with an outcome or in reply to a load probe. */
   default void onLoad(long nowNanos, String model, NodeId node, Load load) {}
 
   /**
-   * What this node tells the routers of this name at a peer beside its load: with the end of a
-   * request that the peer sent here and this router was to choose for, and where such a router asks
-   * for the load. Changes nothing.
+   * Returns the router payload for a peer's routers of the same name. The payload accompanies the
+   * load report at the end of a forwarded request that this router handles, and in replies to load
+   * probes of those routers. Must be free of side effects.
    *
-   * @param model which model that was about; clients make up names
-   * @param self this node
-   * @return at most {@value #MAX_WORD_BYTES} bytes, which nobody writes to later; more are refused
-   *     as a defect, and not sent
+   * @param model the requested model; clients can send arbitrary names
+   * @param self the local node
+   * @return at most {@value #MAX_WORD_BYTES} bytes, not modified afterwards; a larger payload is a
+   *     defect and is not sent
    */
   default byte[] word(long nowNanos, String model, NodeId self) {
     return NO_WORD;
   }
 
   /**
-   * A router of this name at a peer, the holder or one that passed the request on, told that beside
-   * its node's load. It comes before the outcome that it came with.
+   * Called with the router payload of a holder or relay, before the accompanying outcome.
    *
-   * @param word 1 to {@value #MAX_WORD_BYTES} bytes, as a peer sent them: what makes no sense is to
-   *     be ignored
+   * @param word 1 to {@value #MAX_WORD_BYTES} unvalidated bytes; ignore a malformed payload
    */
   default void onWord(long nowNanos, String model, NodeId peer, byte[] word) {}
 
-  /** Some time passed: about once a second. */
+  /** Called about once per second. */
   default void onTick(long nowNanos) {}
 }

@@ -4,11 +4,11 @@ package io.rhizome.scheduler;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.RouteDecision.Action;
 
-/** What a router may decide, whatever it is: not to send a request where it was. */
+/** Checks that a routing decision respects the hop limit and revisits no node. */
 final class RouterContract {
   private RouterContract() {}
 
-  /** {@link IllegalStateException} where a request on that path may not go so from this node. */
+  /** Throws {@link IllegalStateException} if the action is not allowed on the given path. */
   static void require(Router router, Action action, Request.Path path, NodeId self) {
     if (action instanceof Action.RunHere && path.tried().contains(self)) {
       throw new IllegalStateException("router " + router.name() + " chose again " + self);

@@ -5,19 +5,19 @@ import io.rhizome.gossip.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node's router says to the routers of its name at peers, beside the node's load.
+ * A router payload: opaque bytes sent with a load report to a peer's routers of the same name.
  *
- * @param router its name
- * @param bytes 1 to {@value Router#MAX_WORD_BYTES}, which mean what the routers of that name agree
- *     on; nobody writes to them
+ * @param router the router's name
+ * @param bytes 1 to {@value Router#MAX_WORD_BYTES} bytes in the router's own format; must not be
+ *     modified
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
 public record RouterWord(String router, byte[] bytes) {
   /**
-   * What that router says of this node.
+   * Obtains a router's payload.
    *
-   * @return null where it says nothing
-   * @throws IllegalStateException where it says more than it may
+   * @return null if the payload is empty
+   * @throws IllegalStateException if the payload is too large
    */
   public static @Nullable RouterWord of(Router router, long nowNanos, String model, NodeId self) {
     byte[] word = router.word(nowNanos, model, self);
@@ -32,7 +32,7 @@ public record RouterWord(String router, byte[] bytes) {
     return new RouterWord(router.name(), word);
   }
 
-  /** Whether a router may have said that: what is longer, or nothing, none has. */
+  /** True if the payload is neither empty nor too large. */
   boolean isSound() {
     return bytes.length > 0 && bytes.length <= Router.MAX_WORD_BYTES;
   }

@@ -10,14 +10,14 @@ import java.util.RandomAccess;
 import java.util.TreeSet;
 
 /**
- * Ids in their order, in which one is found without touching the others: a router looks up every
- * node that it heard of among a thousand holders. Immutable.
+ * An immutable sorted list of node ids with binary search, so that a router can look up a few nodes
+ * among a thousand holders quickly.
  */
 final class SortedIds extends AbstractList<NodeId> implements RandomAccess {
   private final NodeId[] ids;
   private final long[] keys;
 
-  /** Each of these once, in whatever order they come. */
+  /** Sorts the ids and removes duplicates. */
   SortedIds(Collection<NodeId> nodes) {
     ids = new TreeSet<>(nodes).toArray(new NodeId[0]);
     keys = new long[ids.length];
@@ -26,7 +26,7 @@ final class SortedIds extends AbstractList<NodeId> implements RandomAccess {
     }
   }
 
-  /** The prefix, as unsigned numbers are ordered. */
+  /** Maps the id prefix to a signed key that sorts in unsigned order. */
   private static long key(NodeId id) {
     return id.prefix() ^ Long.MIN_VALUE;
   }
@@ -55,7 +55,7 @@ final class SortedIds extends AbstractList<NodeId> implements RandomAccess {
     if (at < 0 || ids[at].equals(id)) {
       return Math.max(-1, at);
     }
-    // Another of the same prefix.
+    // A different id has the same prefix.
     return Math.max(-1, Collections.binarySearch(this, id));
   }
 }

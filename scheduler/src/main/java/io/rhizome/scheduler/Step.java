@@ -5,47 +5,47 @@ import io.rhizome.gossip.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link Dispatch} asks its driver to do next. */
+/** An action that {@link Dispatch} asks its driver to execute. */
 public sealed interface Step {
   /**
-   * Run it on this node's executor.
+   * Run the request on the local executor.
    *
-   * @param attempt its number, to be told with how it ended
+   * @param attempt the attempt number, to be reported with the result
    * @param version the version counter to run
-   * @param timeoutNanos what is left of the deadline
-   * @param cold whether it is to be loaded first, if it is not loaded by then
+   * @param timeoutNanos the time left until the deadline
+   * @param cold true if the model may have to be loaded first
    */
   record RunHere(int attempt, long version, long timeoutNanos, boolean cold) implements Step {}
 
   /**
-   * Send it to a peer as {@link Request#forwardedBy} makes it.
+   * Forward the request to a peer; see {@link Request#forwardedBy}.
    *
-   * @param attempt its number, to be told with how it ended
-   * @param to the peer
-   * @param target the holder that the peer is to pass it to; null where the peer is to run it
-   * @param version the version that this node believes the holder has
-   * @param timeoutNanos what is left of the deadline
+   * @param attempt the attempt number, to be reported with the result
+   * @param to the next hop
+   * @param target the final holder if {@code to} is a relay, else null
+   * @param version the version that the holder is expected to have
+   * @param timeoutNanos the time left until the deadline
    */
   record Forward(int attempt, NodeId to, @Nullable NodeId target, long version, long timeoutNanos)
       implements Step {
-    /** The node that is to run it. */
+    /** The node that will run the request. */
     public NodeId holder() {
       return target == null ? to : target;
     }
   }
 
   /**
-   * Nobody waits for that attempt any more: cancel it; news of it is not wanted.
+   * Cancel an attempt and ignore its result.
    *
-   * @param attempt which
-   * @param silent whether it was given up as its holder said nothing at all since it was sent
+   * @param attempt the attempt number
+   * @param silent true if the attempt timed out and its holder has reported nothing since it began
    */
   record GiveUp(int attempt, boolean silent) implements Step {}
 
   /**
-   * Ask these nodes for their load, for the decisions to come.
+   * Probe the load of these nodes for future decisions.
    *
-   * @param router the name of the router that wants to know
+   * @param router the name of the requesting router
    */
   record Ask(List<NodeId> nodes, String router) implements Step {
     public Ask {
@@ -53,6 +53,6 @@ public sealed interface Step {
     }
   }
 
-  /** Give up and tell the caller. Nothing is running any more. */
+  /** Fail the request. No attempt is still running. */
   record Fail(DispatchError error) implements Step {}
 }

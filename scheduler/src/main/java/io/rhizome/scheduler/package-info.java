@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Where a request runs and what happens when that fails.
+ * Request routing, retries and hedging.
  *
- * <p>Start reading at {@link io.rhizome.scheduler.Router}, a pure choice over a {@link
- * io.rhizome.scheduler.ClusterView}, then {@link io.rhizome.scheduler.Dispatch}, one request's life
- * as a state machine, and {@link io.rhizome.scheduler.admission.Admission}, whether a request runs
- * here now. Imports the JDK, JSpecify and the value types of {@code io.rhizome.gossip} only.
+ * <p>Start with {@link io.rhizome.scheduler.Router}, which chooses a node from a {@link
+ * io.rhizome.scheduler.ClusterView}. {@link io.rhizome.scheduler.Dispatch} is the state machine of
+ * one request, and {@link io.rhizome.scheduler.admission.Admission} protects the local executor.
+ * Imports only the JDK, JSpecify and the value types of {@code io.rhizome.gossip}.
  */
 @NullMarked
 package io.rhizome.scheduler;

@@ -15,45 +15,48 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which requests run now on this node's executor, which wait, and which are refused.
+ * Admission control for the local executor: runs, queues or rejects each request.
  *
- * <p><b>Goals.</b> An overloaded node goes on answering as many requests as it can run, all within
- * their deadlines; whoever is refused learns it at once; urgent requests hardly notice that there
- * are others; no tenant and no model takes all.
+ * <p><b>Goals.</b> An overloaded node keeps its full throughput and meets deadlines. Rejections are
+ * immediate. Low-priority traffic barely affects high-priority requests. No tenant or model can
+ * monopolize the node.
  *
- * <p><b>Algorithm.</b> At most {@link ConcurrencyLimit} requests are with the executor. The others
- * wait by class, most urgent first, tenants of a class taking turns. A request is refused on
- * arrival if by the rate at which its class is served it would wait for more than half of the time
- * to its deadline, as the other half is for its run and for what the estimate misses: to refuse
- * early costs nothing, to run what nobody waits for any more costs a run (CoDel's and DAGOR's
- * lesson). It is refused too if the room that its class or its model may fill is full, unless
- * another makes room there: the newest of the tenant with most waiting in the least urgent class
- * below its own, or in its own class, where that tenant has more waiting than its own. While
- * requests of a more urgent class come, one in {@value #KEPT_FREE} places stays free for them, and
- * the starts of the less urgent are spread over time ({@link StartRateLimiter}): runs that began
- * together end together, and who comes just after would wait for a whole run.
+ * <p><b>Algorithm.</b> The executor has {@link ConcurrencyLimit} slots. Other requests queue by
+ * priority, round robin among the tenants of a priority. A request is rejected on arrival if its
+ * estimated wait exceeds half the time to its deadline. The other half covers execution and
+ * estimation error. Early rejection is cheap, while running an expired request wastes a run (as in
+ * CoDel and DAGOR).
  *
- * <p><b>Batches.</b> Requests never wait for others to share a call of their model. Those that wait
- * anyway for lack of a place share one, if larger calls pay for that model: a call takes one place.
+ * <p>A request is also rejected if the queue limit of its priority or model is reached, unless it
+ * can displace another. The victim is the newest request of the tenant with the longest queue, in
+ * the lowest priority below its own. Failing that, it comes from the same priority, from a tenant
+ * with a longer queue than the new request's tenant.
+ *
+ * <p>While higher-priority requests arrive, one in {@value #KEPT_FREE} slots is reserved for them,
+ * and lower-priority starts are paced ({@link StartRateLimiter}). Otherwise runs would start and
+ * end together, and a request arriving just after them would wait for a whole run.
+ *
+ * <p><b>Batching.</b> Requests are never delayed to form a batch. Requests that are queued anyway
+ * share a model call if the model benefits from batching. A call occupies one slot.
  *
  * <pre>
- * NEW      offered: past its deadline             ENDED    in {@link Change#expired}
- * NEW      offered: a place is free for its class RUNNING  in {@link Change#run}
- * NEW      offered: none is                       WAITING
- * NEW      offered: no room, or too long a wait   ENDED    in {@link Change#refused}
- * WAITING  its turn                               RUNNING  in {@link Change#run}
- * WAITING  its turn, past its deadline            ENDED    in {@link Change#expired}
- * WAITING  makes room for another                 ENDED    in {@link Change#refused}
+ * NEW      offered: deadline passed               ENDED    in {@link Change#expired}
+ * NEW      offered: slot free for its priority    RUNNING  in {@link Change#run}
+ * NEW      offered: no slot free                  WAITING
+ * NEW      offered: queue full or wait too long   ENDED    in {@link Change#refused}
+ * WAITING  dequeued                               RUNNING  in {@link Change#run}
+ * WAITING  dequeued after its deadline            ENDED    in {@link Change#expired}
+ * WAITING  displaced                              ENDED    in {@link Change#refused}
  * WAITING  cancelled                              ENDED
  * RUNNING  ended                                  ENDED
  * </pre>
  *
- * <p>Not thread-safe: the driver guards it and does what a {@link Change} says outside the guard.
+ * <p>Not thread-safe. The driver calls it under a lock and applies each {@link Change} outside it.
  *
- * @param <W> what the driver runs
+ * @param <W> the driver's representation of a request
  */
 public final class Admission<W> {
-  /** Of all places, one in so many is kept for the more urgent. */
+  /** Reserves one in this many slots for higher priorities. */
   private static final int KEPT_FREE = 16;
 
   /** The longest wait is the time to a request's deadline, divided by this. */
@@ -72,12 +75,12 @@ public final class Admission<W> {
   private final Map<Priority, ClassQueue<W>> queues = new EnumMap<>(Priority.class);
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
   private final StartRates rates = new StartRates();
-  private final StartRateLimiter spacing = new StartRateLimiter();
+  private final StartRateLimiter startLimiter = new StartRateLimiter();
   private int waiting;
   private int running;
   private final RunTimes runTimes = new RunTimes();
 
-  /** An empty node. */
+  /** Creates an idle admission controller. */
   public Admission(AdmissionConfig config) {
     this.config = config;
     this.limit = new ConcurrencyLimit(config.initialLimit(), config.maxLimit());
@@ -87,24 +90,24 @@ public final class Admission<W> {
   }
 
   /**
-   * What to do now.
+   * The actions that the driver must take.
    *
-   * @param run to be given to the executor, in order, each with all of its {@link Ticket#call}
-   * @param refused to be refused
-   * @param expired whose deadline has passed
+   * @param run tickets to submit to the executor in order, each with its whole {@link Ticket#call}
+   * @param refused tickets to reject
+   * @param expired tickets whose deadline has passed
    */
   public record Change<W>(List<Ticket<W>> run, List<Refused<W>> refused, List<Ticket<W>> expired) {}
 
   /**
-   * A request that is refused for want of room.
+   * An overload rejection.
    *
-   * @param ticket which
-   * @param why for people
-   * @param retryNanos when there may be room
+   * @param ticket the rejected request
+   * @param why the reason, for the error message
+   * @param retryNanos the suggested retry delay
    */
   public record Refused<W>(Ticket<W> ticket, String why, long retryNanos) {}
 
-  /** A request came that is to run here; {@link IllegalStateException} if it came before. */
+  /** Offers a new request. Throws {@link IllegalStateException} if it was offered before. */
   public Change<W> offer(long nowNanos, Ticket<W> ticket) {
     if (ticket.state != Ticket.State.NEW) {
       throw new IllegalStateException("offered twice");
@@ -115,8 +118,8 @@ public final class Admission<W> {
       change.expired().add(ticket);
       return change;
     }
-    if (isPlaceFree(nowNanos, ticket.priority()) && isDue(nowNanos, ticket.priority())) {
-      hand(nowNanos, ticket, change);
+    if (isSlotFree(nowNanos, ticket.priority()) && isDue(nowNanos, ticket.priority())) {
+      startCall(nowNanos, ticket, change);
       return change;
     }
     noteReached();
@@ -126,22 +129,23 @@ public final class Admission<W> {
       refuse(nowNanos, ticket, why, wait, change);
     } else if (waitingByModel.getOrDefault(ticket.model(), 0)
             >= config.roomPerModel(ticket.priority())
-        && !makeRoom(nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
+        && !displaceQueued(
+            nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
       refuse(nowNanos, ticket, "too many requests for this model wait", wait, change);
     } else if (waiting >= config.room(ticket.priority())
-        && !makeRoom(nowNanos, ticket, other -> true, change)) {
+        && !displaceQueued(nowNanos, ticket, other -> true, change)) {
       refuse(nowNanos, ticket, "the queue is full: " + waiting + " requests wait", wait, change);
     } else {
       enqueue(ticket);
-      fill(nowNanos, change);
+      fillSlots(nowNanos, change);
     }
     return change;
   }
 
   /**
-   * A request that was run ended, however it did.
+   * Records the end of an admitted request, successful or not.
    *
-   * @param ranNanos how long it ran; -1 where it did not get to run
+   * @param ranNanos the execution time; -1 if execution never began
    */
   public Change<W> onEnd(long nowNanos, Ticket<W> ticket, long ranNanos) {
     Change<W> change = new Change<>(new ArrayList<>(1), new ArrayList<>(0), new ArrayList<>(0));
@@ -164,57 +168,57 @@ public final class Admission<W> {
       runTimes.add(ranNanos / ticket.call.size());
       limit.onEnd(nowNanos, ranNanos, nowNanos - ticket.handedNanos);
     }
-    fill(nowNanos, change);
+    fillSlots(nowNanos, change);
     return change;
   }
 
-  /** Whether that one waited; it does no more. One that runs is the driver's to stop. */
+  /** Cancels a queued request; false if it is not queued. The driver cancels running requests. */
   public boolean cancel(Ticket<W> ticket) {
     if (ticket.state != Ticket.State.WAITING) {
       return false;
     }
     queue(ticket.priority()).remove(ticket);
-    leftQueue(ticket);
+    onDequeued(ticket);
     ticket.state = Ticket.State.ENDED;
     return true;
   }
 
-  /** How busy this node is, for a request of the middle class. */
+  /** Returns the node's load as seen by a request of standard priority. */
   public Load load(long nowNanos) {
     long wait =
-        isPlaceFree(nowNanos, Priority.STANDARD) ? 0 : waitNanos(nowNanos, Priority.STANDARD, "");
+        isSlotFree(nowNanos, Priority.STANDARD) ? 0 : waitNanos(nowNanos, Priority.STANDARD, "");
     return new Load(running + waiting, limit.now(), wait, Math.round(runTimes.nanos(nowNanos)));
   }
 
-  /** Requests that wait. */
+  /** The number of queued requests. */
   public int waiting() {
     return waiting;
   }
 
-  /** Requests that the executor has. */
+  /** The number of occupied executor slots. */
   public int running() {
     return running;
   }
 
-  /** Whether there is a place that one of that class would be the next to take. */
-  private boolean isPlaceFree(long nowNanos, Priority priority) {
-    return running < places(nowNanos, priority)
+  /** True if a slot is free and no request of the same or a higher priority is queued. */
+  private boolean isSlotFree(long nowNanos, Priority priority) {
+    return running < slots(nowNanos, priority)
         && (waiting == 0 || mostUrgentWaiting().compareTo(priority) > 0);
   }
 
   /**
-   * Whether the next of that class may start. Where it may not, something runs, whose end is looked
-   * at again.
+   * True if pacing allows a start. If not, a request is running, and its end triggers another
+   * check.
    */
   private boolean isDue(long nowNanos, Priority priority) {
     return running == 0
         || config.queueCapacity() == 0
         || rates.moreUrgent(nowNanos, priority) == 0
-        || spacing.isDue(nowNanos);
+        || startLimiter.isDue(nowNanos);
   }
 
-  /** How many may be with the executor where the last of them is of that class. */
-  private int places(long nowNanos, Priority priority) {
+  /** Returns the concurrency limit that applies to a priority. */
+  private int slots(long nowNanos, Priority priority) {
     int all = limit.now();
     return rates.moreUrgent(nowNanos, priority) > 0 ? all - all / KEPT_FREE : all;
   }
@@ -225,19 +229,19 @@ public final class Admission<W> {
     }
   }
 
-  private void fill(long nowNanos, Change<W> change) {
+  private void fillSlots(long nowNanos, Change<W> change) {
     while (waiting > 0) {
       Priority priority = mostUrgentWaiting();
-      if (running >= places(nowNanos, priority) || !isDue(nowNanos, priority)) {
+      if (running >= slots(nowNanos, priority) || !isDue(nowNanos, priority)) {
         return;
       }
       Ticket<W> next = queue(priority).poll().orElseThrow();
-      leftQueue(next);
+      onDequeued(next);
       if (next.deadlineNanos() - nowNanos <= 0) {
         next.state = Ticket.State.ENDED;
         change.expired().add(next);
       } else {
-        hand(nowNanos, next, change);
+        startCall(nowNanos, next, change);
       }
     }
   }
@@ -251,15 +255,15 @@ public final class Admission<W> {
     throw new IllegalStateException("waiting counts " + waiting + ", and the queues are empty");
   }
 
-  /** Gives it to the executor, together with waiting requests that may share its call. */
-  private void hand(long nowNanos, Ticket<W> ticket, Change<W> change) {
+  /** Starts a request together with the queued requests that can share its call. */
+  private void startCall(long nowNanos, Ticket<W> ticket, Change<W> change) {
     List<Ticket<W>> call =
         Stream.concat(Stream.of(ticket), sharing(nowNanos, ticket).stream()).toList();
     ticket.running = call.size();
     running++;
     runTimes.onBusy(nowNanos);
     if (rates.moreUrgent(nowNanos, ticket.priority()) > 0) {
-      spacing.onStart(nowNanos, Math.round(runTimes.nanos(nowNanos) / limit.now()));
+      startLimiter.onStart(nowNanos, Math.round(runTimes.nanos(nowNanos) / limit.now()));
     }
     for (Ticket<W> each : call) {
       each.call = call;
@@ -270,7 +274,7 @@ public final class Admission<W> {
     change.run().add(ticket);
   }
 
-  /** Takes requests of its class out of the queue for which a larger call pays. */
+  /** Dequeues requests of the same priority that can be batched with the ticket. */
   private List<Ticket<W>> sharing(long nowNanos, Ticket<W> ticket) {
     Batch batch = ticket.batch();
     if (batch == null || waitingByModel.getOrDefault(ticket.model(), 0) == 0) {
@@ -291,7 +295,7 @@ public final class Admission<W> {
                   rows[0] += own.rows();
                   return true;
                 });
-    sharing.forEach(this::leftQueue);
+    sharing.forEach(this::onDequeued);
     return sharing;
   }
 
@@ -302,26 +306,26 @@ public final class Admission<W> {
     waiting++;
   }
 
-  private void leftQueue(Ticket<W> ticket) {
+  private void onDequeued(Ticket<W> ticket) {
     waiting--;
     if (waitingByModel.merge(ticket.model(), -1, Integer::sum) <= 0) {
       waitingByModel.remove(ticket.model());
     }
   }
 
-  /** Puts one of those out of the queue that has to yield to this one; false where none has. */
-  private boolean makeRoom(
-      long nowNanos, Ticket<W> ticket, Predicate<Ticket<W>> which, Change<W> change) {
+  /** Rejects a matching queued request in favour of the ticket; false if none must yield. */
+  private boolean displaceQueued(
+      long nowNanos, Ticket<W> ticket, Predicate<Ticket<W>> filter, Change<W> change) {
     for (Priority other : LEAST_URGENT_FIRST) {
       int order = other.compareTo(ticket.priority());
       if (order < 0) {
         return false;
       }
-      // Of its own class, only one of a tenant that would still have no fewer waiting than its own.
+      // Within a priority, the victim's tenant must not end up with the shorter queue.
       int moreThan = order > 0 ? 0 : queue(other).waiting(ticket.tenant()) + 1;
-      Optional<Ticket<W>> last = queue(other).pollNewestOfLongest(moreThan, which);
+      Optional<Ticket<W>> last = queue(other).pollNewestOfLongest(moreThan, filter);
       if (last.isPresent()) {
-        leftQueue(last.get());
+        onDequeued(last.get());
         String who = order > 0 ? "more urgent request" : "request of a tenant with fewer waiting";
         long wait = waitNanos(nowNanos, other, last.get().tenant());
         refuse(nowNanos, last.get(), "a " + who + " took its place", wait, change);
@@ -335,7 +339,7 @@ public final class Admission<W> {
     return Objects.requireNonNull(queues.get(priority));
   }
 
-  /** All that were refused in the last second will come back, one after another at best. */
+  /** Rejects a request. The retry delay allows for the retries of the last second's rejections. */
   private void refuse(
       long nowNanos, Ticket<W> ticket, String why, long waitNanos, Change<W> change) {
     ticket.state = Ticket.State.ENDED;
@@ -346,7 +350,7 @@ public final class Admission<W> {
     change.refused().add(new Refused<>(ticket, why, retry));
   }
 
-  /** How long one more of that class and tenant would wait. */
+  /** Estimates the queue time of a new request. */
   private long waitNanos(long nowNanos, Priority priority, String tenant) {
     int ahead = queue(priority).ahead(tenant);
     for (Priority other : Priority.values()) {
@@ -355,7 +359,7 @@ public final class Admission<W> {
       }
     }
     double perRequest = runTimes.nanos(nowNanos) / limit.now();
-    // More urgent ones will go on coming as they do, and pass by.
+    // Higher-priority requests keep arriving at their current rate and overtake this one.
     double urgent = rates.moreUrgent(nowNanos, priority) * perRequest / NANOS_PER_SECOND;
     return Math.round((ahead + 1) * perRequest / Math.max(LEAST_SHARE, 1 - urgent));
   }

@@ -4,11 +4,11 @@ package io.rhizome.scheduler.admission;
 import io.rhizome.scheduler.Priority;
 
 /**
- * How much waits, and how long.
+ * The limits of admission control.
  *
- * @param initialLimit requests run at once at first: what the executor is built for, at least 1
- * @param maxLimit never more at once, at least {@code initialLimit}
- * @param queueCapacity requests that may wait, of all classes together, at least 0
+ * @param initialLimit the initial concurrency limit, at least 1
+ * @param maxLimit the maximum concurrency limit, at least {@code initialLimit}
+ * @param queueCapacity the maximum number of queued requests of all priorities, at least 0
  */
 public record AdmissionConfig(int initialLimit, int maxLimit, int queueCapacity) {
   private static final int PER_WORKER = 4;
@@ -21,8 +21,8 @@ public record AdmissionConfig(int initialLimit, int maxLimit, int queueCapacity)
   }
 
   /**
-   * No more than this may wait where one of that class is to join them: the more urgent find room
-   * without putting others out, which would tell those late.
+   * Returns the queue limit for a priority. Headroom lets higher priorities enter without
+   * displacing other requests, which would be rejected late.
    */
   int room(Priority priority) {
     return switch (priority) {
@@ -33,14 +33,14 @@ public record AdmissionConfig(int initialLimit, int maxLimit, int queueCapacity)
   }
 
   /**
-   * For an executor of that many workers: about one request for each, more only where an engine
-   * runs several at once.
+   * Returns limits for an executor: one request per worker at first, and more only if the engine
+   * runs several concurrently.
    */
   public static AdmissionConfig of(int workers, int queueCapacity) {
     return new AdmissionConfig(workers, PER_WORKER * workers, queueCapacity);
   }
 
-  /** Of one model no more than this, so that another finds room. */
+  /** Returns the queue limit for one model, which leaves capacity for other models. */
   int roomPerModel(Priority priority) {
     return room(priority) - room(priority) / 4;
   }

@@ -14,9 +14,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The waiting requests of one class: first come, first served within a tenant, and tenants take
- * turns, so that one that sends much waits behind itself. A tenant passes a turn for each of its
- * requests that shared the call of another. Not thread-safe.
+ * The queue of one priority class: FIFO within a tenant and round robin among tenants, so a busy
+ * tenant delays only itself. A tenant skips one turn for each of its requests that was batched out
+ * of turn. Not thread-safe.
  */
 final class ClassQueue<W> {
   /** In order of turns: the tenant at the front is next. */
@@ -26,18 +26,16 @@ final class ClassQueue<W> {
 
   /** The requests of a tenant, the oldest first. */
   private static final class Tenant<W> {
-    /**
-     * The turns to pass are bounded, as calls that others begin may go on carrying its requests.
-     */
+    /** Caps skipped turns, since other tenants' batches may keep including this one's requests. */
     private static final int MOST_TURNS = 32;
 
     final Deque<Ticket<W>> waiting = new ArrayDeque<>();
-    private int turnsToPass;
+    private int turnsToSkip;
 
-    /** Takes its oldest request out; empty if it passes this turn. */
+    /** Dequeues the tenant's oldest request; empty if the tenant skips this turn. */
     Optional<Ticket<W>> takeTurn() {
-      if (turnsToPass > 0) {
-        turnsToPass--;
+      if (turnsToSkip > 0) {
+        turnsToSkip--;
         return Optional.empty();
       }
       return Optional.ofNullable(waiting.pollFirst());
@@ -45,12 +43,12 @@ final class ClassQueue<W> {
 
     /** Notes that a request of this tenant was taken out of turn. */
     void onShared() {
-      turnsToPass = Math.min(MOST_TURNS, turnsToPass + 1);
+      turnsToSkip = Math.min(MOST_TURNS, turnsToSkip + 1);
     }
 
     /** True if there is nothing to remember of this tenant. */
-    boolean isOver() {
-      return waiting.isEmpty() && turnsToPass == 0;
+    boolean isIdle() {
+      return waiting.isEmpty() && turnsToSkip == 0;
     }
   }
 
@@ -63,7 +61,7 @@ final class ClassQueue<W> {
     size++;
   }
 
-  /** Takes the next one out; empty where none waits. */
+  /** Dequeues the next request; empty if the queue is empty. */
   Optional<Ticket<W>> poll() {
     Optional<Ticket<W>> ticket = Optional.empty();
     while (size > 0 && ticket.isEmpty()) {
@@ -73,7 +71,7 @@ final class ClassQueue<W> {
       Tenant<W> tenant = next.getValue();
       turn.remove();
       ticket = tenant.takeTurn();
-      if (!tenant.isOver()) {
+      if (!tenant.isIdle()) {
         tenants.put(name, tenant);
       }
     }
@@ -81,13 +79,13 @@ final class ClassQueue<W> {
     return ticket;
   }
 
-  /** Takes out all that pass, the oldest of each tenant first, tenants taking turns. */
-  List<Ticket<W>> pollAll(Predicate<Ticket<W>> which) {
+  /** Dequeues all matching requests, round robin among tenants, oldest first. */
+  List<Ticket<W>> pollAll(Predicate<Ticket<W>> filter) {
     List<Ticket<W>> taken = new ArrayList<>();
     List<Iterator<Ticket<W>>> turns = new ArrayList<>();
     tenants.values().forEach(tenant -> turns.add(tenant.waiting.iterator()));
     while (!turns.isEmpty()) {
-      turns.removeIf(turn -> !takeNext(turn, which, taken));
+      turns.removeIf(turn -> !takeNext(turn, filter, taken));
     }
     taken.forEach(ticket -> Objects.requireNonNull(tenants.get(ticket.tenant())).onShared());
     onTaken(taken.size());
@@ -95,10 +93,10 @@ final class ClassQueue<W> {
   }
 
   private static <W> boolean takeNext(
-      Iterator<Ticket<W>> waiting, Predicate<Ticket<W>> which, List<Ticket<W>> taken) {
+      Iterator<Ticket<W>> waiting, Predicate<Ticket<W>> filter, List<Ticket<W>> taken) {
     while (waiting.hasNext()) {
       Ticket<W> ticket = waiting.next();
-      if (which.test(ticket)) {
+      if (filter.test(ticket)) {
         waiting.remove();
         taken.add(ticket);
         return true;
@@ -107,22 +105,22 @@ final class ClassQueue<W> {
     return false;
   }
 
-  /** How many of that tenant wait. */
+  /** The number of queued requests of a tenant. */
   int waiting(String tenant) {
     Tenant<W> own = tenants.get(tenant);
     return own == null ? 0 : own.waiting.size();
   }
 
   /**
-   * Takes the newest one out that is one of those, of the tenant with most waiting that has one;
-   * empty where there is none, or no such tenant has more waiting than that.
+   * Dequeues the newest matching request from the longest tenant queue that has one. Considers only
+   * queues longer than {@code moreThan}.
    */
-  Optional<Ticket<W>> pollNewestOfLongest(int moreThan, Predicate<Ticket<W>> which) {
+  Optional<Ticket<W>> pollNewestOfLongest(int moreThan, Predicate<Ticket<W>> filter) {
     Ticket<W> found = null;
     int most = moreThan;
     for (Tenant<W> tenant : tenants.values()) {
       Deque<Ticket<W>> waiting = tenant.waiting;
-      Ticket<W> newest = waiting.size() > most ? newest(waiting, which) : null;
+      Ticket<W> newest = waiting.size() > most ? newest(waiting, filter) : null;
       if (newest != null) {
         found = newest;
         most = waiting.size();
@@ -136,22 +134,22 @@ final class ClassQueue<W> {
   }
 
   private static <W> @Nullable Ticket<W> newest(
-      Deque<Ticket<W>> waiting, Predicate<Ticket<W>> which) {
+      Deque<Ticket<W>> waiting, Predicate<Ticket<W>> filter) {
     Iterator<Ticket<W>> newestFirst = waiting.descendingIterator();
     while (newestFirst.hasNext()) {
       Ticket<W> ticket = newestFirst.next();
-      if (which.test(ticket)) {
+      if (filter.test(ticket)) {
         return ticket;
       }
     }
     return null;
   }
 
-  /** How many would be served before one more of this tenant. */
+  /** The number of requests that would be served before a new request of this tenant. */
   int ahead(String tenant) {
     Tenant<W> own = tenants.get(tenant);
     int ahead = waiting(tenant);
-    int turns = ahead + 1 + (own == null ? 0 : own.turnsToPass);
+    int turns = ahead + 1 + (own == null ? 0 : own.turnsToSkip);
     for (Map.Entry<String, Tenant<W>> other : tenants.entrySet()) {
       if (!other.getKey().equals(tenant)) {
         ahead += Math.min(turns, other.getValue().waiting.size());
@@ -160,20 +158,20 @@ final class ClassQueue<W> {
     return ahead;
   }
 
-  /** Takes that one out; false where it is not here. */
+  /** Removes a request; false if it is not queued. */
   boolean remove(Ticket<W> ticket) {
     Tenant<W> tenant = tenants.get(ticket.tenant());
     if (tenant == null || !tenant.waiting.removeLastOccurrence(ticket)) {
       return false;
     }
-    if (tenant.isOver()) {
+    if (tenant.isIdle()) {
       tenants.remove(ticket.tenant());
     }
     onTaken(1);
     return true;
   }
 
-  /** Once nothing waits, no tenant has to pass a turn for another. */
+  /** Updates the size, and resets skipped turns when the queue becomes empty. */
   private void onTaken(int count) {
     size -= count;
     if (size == 0) {

@@ -2,34 +2,33 @@
 package io.rhizome.scheduler.admission;
 
 /**
- * How many requests are given to the executor at once: as many as it can run, and hardly more, so
- * that what waits waits where it can be ordered, counted and refused.
+ * An adaptive limit on the requests in the executor. It tracks the executor's capacity, so that
+ * excess requests wait in the admission queue, where they can be ordered, counted and rejected.
  *
- * <p>The gradient form of Netflix's concurrency-limits and Envoy's adaptive concurrency, with a
- * better baseline than the least latency seen, which is no measure where run times vary: executors
- * say when a request began to run. In each window of {@value #WINDOW_NANOS} ns at least and {@value
- * #MIN_SAMPLES} requests that were given to the executor since the limit last changed,
+ * <p>Uses the gradient algorithm of Netflix's concurrency-limits and Envoy's adaptive concurrency.
+ * The baseline is the measured execution time, because minimum latency is meaningless if run times
+ * vary. A window spans at least {@value #WINDOW_NANOS} ns and {@value #MIN_SAMPLES} requests
+ * submitted since the limit last changed. After each window:
  *
  * <pre>
  * ran      = sum of run times
- * waited   = sum of times from hand-over to run, {@value #FORGIVEN_NANOS} ns of each forgiven
+ * waited   = sum of times from submission to start, less {@value #WAKE_UP_NANOS} ns each
  * gradient = (1 + {@value #TOLERANCE}) * ran / (ran + waited)
- * limit    = limit * gradient           where that is below 1: they wait in the executor
- * limit    = limit + max(1, limit / 10) where hardly any waited and the limit was reached
+ * limit    = limit * gradient           if gradient is below 1: the executor is queueing
+ * limit    = limit + max(1, limit / 10) if waiting is negligible and the limit was reached
  * </pre>
  *
- * <p>What is forgiven is what threads take to wake: else a model that runs for microseconds would
- * seem to wait for ever. A step up that is undone in the next window is tried again only after
- * twice as many windows as the last time, {@value #MAX_PAUSE} at most. Never below 1. Not
- * thread-safe.
+ * <p>Thread wake-up time is subtracted because it would dominate for models that run for
+ * microseconds. If the next window reverts an increase, the pause before the next increase doubles,
+ * up to {@value #MAX_PAUSE} windows. The limit is at least 1. Not thread-safe.
  */
 final class ConcurrencyLimit {
   private static final long WINDOW_NANOS = 100_000_000L;
   private static final int MIN_SAMPLES = 10;
-  private static final long FORGIVEN_NANOS = 500_000L;
+  private static final long WAKE_UP_NANOS = 500_000L;
   private static final double TOLERANCE = 0.1;
-  private static final double HARDLY = 0.02;
-  private static final double STEEPEST = 0.5;
+  private static final double NEGLIGIBLE_WAIT = 0.02;
+  private static final double MIN_GRADIENT = 0.5;
   private static final int STEP_SHARE = 10;
   private static final int MAX_PAUSE = 64;
 
@@ -53,25 +52,25 @@ final class ConcurrencyLimit {
     this.limit = Math.max(1, Math.min(initial, this.max));
   }
 
-  /** As of now, at least 1. */
+  /** The current limit, at least 1. */
   int now() {
     return (int) limit;
   }
 
-  /** All places were taken when a request came or ended. */
+  /** Records that all slots were occupied when a request arrived or ended. */
   void onReached() {
     reached = true;
   }
 
   /**
-   * A request ended.
+   * Records a completed request.
    *
-   * @param ranNanos from when it began to run
-   * @param tookNanos from when it was given to the executor
+   * @param ranNanos the execution time
+   * @param tookNanos the time since submission to the executor
    */
   void onEnd(long nowNanos, long ranNanos, long tookNanos) {
     if (changed && nowNanos - tookNanos - changedNanos < 0) {
-      // It met the queue that another limit made: to count it would be to correct twice.
+      // The request was submitted under the previous limit. Counting it would correct twice.
       return;
     }
     if (samples == 0) {
@@ -95,19 +94,19 @@ final class ConcurrencyLimit {
   }
 
   private void adjust() {
-    double waited = Math.max(0, took - ran - (double) samples * FORGIVEN_NANOS);
+    double waited = Math.max(0, took - ran - (double) samples * WAKE_UP_NANOS);
     double share = waited <= 0 ? 0 : waited / (ran + waited);
     double gradient = (1 + TOLERANCE) * (1 - share);
     double before = limit;
-    if (steppedUp && share >= HARDLY) {
+    if (steppedUp && share >= NEGLIGIBLE_WAIT) {
       limit = beforeStep;
       pause = Math.min(MAX_PAUSE, 2 * pause);
       windowsToWait = pause;
     } else if (gradient < 1) {
-      limit = Math.max(1, limit * Math.max(STEEPEST, gradient));
+      limit = Math.max(1, limit * Math.max(MIN_GRADIENT, gradient));
       pause = 1;
       windowsToWait = 1;
-    } else if (reached && share < HARDLY && --windowsToWait <= 0) {
+    } else if (reached && share < NEGLIGIBLE_WAIT && --windowsToWait <= 0) {
       limit = Math.min(max, limit + (steppedUp ? Math.max(1, limit / STEP_SHARE) : 1));
       pause = steppedUp ? 1 : pause;
     }

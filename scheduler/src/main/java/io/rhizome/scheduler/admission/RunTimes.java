@@ -2,17 +2,15 @@
 package io.rhizome.scheduler.admission;
 
 /**
- * How long one request runs: a smoothed mean, believed half as much after each second in which
- * nothing ran. Otherwise a node whose first runs were slow, before the code was compiled, or that
- * hung for a while, would seem slow to all, never get a request, and so never learn that it is
- * fast.
+ * A moving average of execution time that halves with each idle second. Without the decay, a node
+ * that was slow during JIT warm-up or a stall would get no requests and never correct its estimate.
  *
- * <p>While idle it says less and less. Once it runs again it says what it knew, and learns the
- * faster the longer it was idle: were one run after a pause to count alone, each short one would
- * make a slow node seem fast, and draw everybody's requests there. Not thread-safe.
+ * <p>When work resumes, the undecayed mean applies again, but it adapts faster after a longer idle
+ * period. Restarting from a single sample would let one short run make a slow node look fast and
+ * attract all traffic. Not thread-safe.
  */
 final class RunTimes {
-  /** The mean is that of about so many runs. */
+  /** The approximate number of runs in the average. */
   private static final int MAX_RUNS = 20;
 
   private static final long HALVING_NANOS = 1_000_000_000L;
@@ -22,7 +20,7 @@ final class RunTimes {
   private boolean idle = true;
   private long idleSinceNanos;
 
-  /** Something begins to run where nothing did. */
+  /** Records that a request started. */
   void onBusy(long nowNanos) {
     if (idle) {
       runs /= 1L << halvings(nowNanos);
@@ -30,19 +28,19 @@ final class RunTimes {
     }
   }
 
-  /** Nothing runs any more. */
+  /** Records that the executor became idle. */
   void onIdle(long nowNanos) {
     idle = true;
     idleSinceNanos = nowNanos;
   }
 
-  /** A request ran for that long. */
+  /** Adds an execution time. */
   void add(long ranNanos) {
     runs = Math.min(MAX_RUNS, runs + 1);
     mean += (ranNanos - mean) / runs;
   }
 
-  /** The mean in nanoseconds as believed now; 0 before the first run. */
+  /** The current estimate; 0 before the first run. */
   double nanos(long nowNanos) {
     return idle ? mean / (1L << halvings(nowNanos)) : mean;
   }

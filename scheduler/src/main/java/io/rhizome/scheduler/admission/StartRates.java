@@ -6,8 +6,8 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * How many requests of each class began to run lately, and how many were refused: in the last whole
- * window of {@value #WINDOW_NANOS} ns. Not thread-safe.
+ * Counts starts by priority, and rejections, in the last complete window of {@value #WINDOW_NANOS}
+ * ns. Not thread-safe.
  */
 final class StartRates {
   private static final long WINDOW_NANOS = 500_000_000L;
@@ -30,13 +30,13 @@ final class StartRates {
     refused++;
   }
 
-  /** Refusals a second. */
+  /** Rejections per second. */
   double refusals(long nowNanos) {
     roll(nowNanos);
     return Math.max(refused, lastRefused) * NANOS_PER_SECOND / WINDOW_NANOS;
   }
 
-  /** Starts a second of the classes more urgent than that. */
+  /** Starts per second of all priorities above the given one. */
   double moreUrgent(long nowNanos, Priority priority) {
     roll(nowNanos);
     int starts = 0;
@@ -53,8 +53,8 @@ final class StartRates {
       open = true;
       windowNanos = nowNanos;
     }
-    long over = nowNanos - windowNanos;
-    if (over < WINDOW_NANOS) {
+    long elapsed = nowNanos - windowNanos;
+    if (elapsed < WINDOW_NANOS) {
       return;
     }
     Map<Priority, Integer> free = last;
@@ -63,10 +63,10 @@ final class StartRates {
     current.clear();
     lastRefused = refused;
     refused = 0;
-    if (over >= 2 * WINDOW_NANOS) {
+    if (elapsed >= 2 * WINDOW_NANOS) {
       last.clear();
       lastRefused = 0;
     }
-    windowNanos = nowNanos - over % WINDOW_NANOS;
+    windowNanos = nowNanos - elapsed % WINDOW_NANOS;
   }
 }

@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request before the executor. Its identity counts, not its values.
+ * A request in admission control. Compared by identity.
  *
- * @param <W> what the driver runs once it is let through
+ * @param <W> the driver's representation of the request
  */
 public final class Ticket<W> {
   private final String model;
@@ -96,7 +96,7 @@ public final class Ticket<W> {
     return call;
   }
 
-  /** What to run. */
+  /** The driver's representation of the request. */
   public W work() {
     return work;
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Whether a request that is to run here may run now, waits, or is refused: the receiver decides, so
- * that it is protected from senders that know too little. A state machine; time comes in through
- * the calls, the driver runs what it lets through. Depends on the JDK. Start with {@link
+ * Admission control: runs, queues or rejects requests for the local executor. The receiver decides,
+ * which protects it from senders with stale load data. Time is passed in, and a driver runs the
+ * admitted requests. Depends on the JDK. Start with {@link
  * io.rhizome.scheduler.admission.Admission}.
  */
 @NullMarked

@@ -2,11 +2,10 @@
 package io.rhizome.scheduler.resilience;
 
 /**
- * How many extra attempts a node may make: a share of its requests and a floor per second, saved up
- * to a burst. Where peers fail, retries then add a fifth to the load, not a multiple of it (after
- * Finagle's retry budget).
+ * A token bucket for extra attempts, refilled per request and per second, as in Finagle's retry
+ * budget. When peers fail, retries add a fraction to the load instead of multiplying it.
  *
- * <p>Any thread: its lock is held for a few assignments.
+ * <p>Thread-safe.
  */
 public final class Budget {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -19,11 +18,11 @@ public final class Budget {
   private boolean started;
 
   /**
-   * A full budget.
+   * Creates a full budget.
    *
-   * @param perRequest extra attempts that each request earns, such as 0.2
-   * @param perSecond extra attempts that a second earns
-   * @param burst how many may be saved up, at least 1
+   * @param perRequest tokens added per request, such as 0.2
+   * @param perSecond tokens added per second
+   * @param burst the bucket's capacity, at least 1
    */
   public Budget(double perRequest, double perSecond, double burst) {
     if (!(perRequest >= 0 && perSecond >= 0 && burst >= 1)) {
@@ -36,18 +35,18 @@ public final class Budget {
     this.tokens = burst;
   }
 
-  /** A request began. */
+  /** Adds the tokens for a new request. */
   public synchronized void onRequest() {
     tokens = Math.min(burst, tokens + perRequest);
   }
 
-  /** Takes one extra attempt out; false where there is none left. */
+  /** Takes the token for one extra attempt; false if none is left. */
   public synchronized boolean tryTake(long nowNanos) {
     long passed = started ? nowNanos - filledNanos : 0;
     if (passed > 0) {
       tokens = Math.min(burst, tokens + passed / NANOS_PER_SECOND * perSecond);
     }
-    // Threads may come in with their readings out of order: no moment counts twice.
+    // Threads may pass clock readings out of order. Never credit an interval twice.
     if (passed > 0 || !started) {
       filledNanos = nowNanos;
       started = true;

@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * How long attempts may take, from how long answered ones took: for each model, as models differ by
- * a factor of a thousand. Any thread.
+ * Derives time-outs and hedge delays from the latencies of successful attempts. Tracks each model
+ * separately, since models differ a thousandfold. Thread-safe.
  */
 public final class Latencies {
   private static final int MAX_MODELS = 4_096;
@@ -18,7 +18,7 @@ public final class Latencies {
 
   private final ConcurrentMap<String, LatencyDistribution> models = new ConcurrentSkipListMap<>();
 
-  /** An attempt for that model was answered after that long. */
+  /** Records the latency of a successful attempt. */
   public void add(long nowNanos, String model, long nanos) {
     LatencyDistribution known = models.get(model);
     if (known == null && models.size() < MAX_MODELS) {
@@ -30,10 +30,9 @@ public final class Latencies {
   }
 
   /**
-   * After how long without an answer a node is not believed to be at work on it any more: {@value
-   * #TIMEOUT_FACTOR} times the 95th percentile, 100 ms at least; -1 where too little is known. Not
-   * the 99th: what a hung node answers once it wakes may be a hundredth of all, and would teach to
-   * wait for the next as long.
+   * Returns the attempt time-out: {@value #TIMEOUT_FACTOR} times the 95th percentile, at least 100
+   * ms; -1 with too few samples. The 99th percentile is unsuitable, because the late responses of
+   * one stalled node can make up 1% of the samples.
    */
   public long timeoutNanos(long nowNanos, String model) {
     long quantile = quantile(nowNanos, model, TIMEOUT_QUANTILE);
@@ -45,8 +44,8 @@ public final class Latencies {
   }
 
   /**
-   * After how long a second node may be asked too: the 95th percentile (J. Dean, L. A. Barroso,
-   * "The Tail at Scale", CACM 56(2), 2013); -1 where too little is known.
+   * Returns the hedge delay, the 95th percentile (J. Dean, L. A. Barroso, "The Tail at Scale", CACM
+   * 56(2), 2013); -1 with too few samples.
    */
   public long hedgeNanos(long nowNanos, String model) {
     long quantile = quantile(nowNanos, model, HEDGE_QUANTILE);

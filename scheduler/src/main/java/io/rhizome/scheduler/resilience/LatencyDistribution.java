@@ -4,15 +4,13 @@ package io.rhizome.scheduler.resilience;
 import java.util.Arrays;
 
 /**
- * How long answered attempts of one model took lately, as quantiles within 1/8.
+ * A histogram of one model's recent latencies, with a relative error of at most 1/8.
  *
- * <p>Counts by logarithm, three bits below the leading one, in two windows of {@value
- * #WINDOW_NANOS} ns: the present one and the one before, so that what was longer ago is forgotten.
- *
- * <p>Any thread: its lock is held for one walk over {@value #BUCKETS} counts at most.
+ * <p>Has {@value #BUCKETS} buckets, eight per power of two, and covers the current and the previous
+ * window of {@value #WINDOW_NANOS} ns. Thread-safe.
  */
 public final class LatencyDistribution {
-  /** Below this many answers there is no quantile to speak of. */
+  /** The minimum number of samples for a quantile. */
   public static final int MIN_SAMPLES = 20;
 
   private static final long WINDOW_NANOS = 10_000_000_000L;
@@ -27,14 +25,14 @@ public final class LatencyDistribution {
   private long windowNanos;
   private boolean open;
 
-  /** An attempt was answered after that long. */
+  /** Records a latency. */
   public synchronized void add(long nowNanos, long nanos) {
     roll(nowNanos);
     current[bucket(Math.max(0, nanos))]++;
     currentCount++;
   }
 
-  /** That quantile in nanoseconds, 0 to 1; -1 where there were too few answers lately. */
+  /** Returns a quantile (0 to 1), or -1 with too few recent samples. */
   public synchronized long quantileNanos(long nowNanos, double quantile) {
     roll(nowNanos);
     int count = currentCount + previousCount;

@@ -8,25 +8,25 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Leaves out peers whose attempts break or time out one after another (Envoy's outlier detection),
- * and lets them in again once they answer when asked for their load, not by trying requests.
+ * Ejects peers after consecutive failures, like Envoy's outlier detection. An ejected peer is
+ * readmitted when it answers a load probe, so no request is risked to test it.
  *
  * <pre>
  * state    event                                                        next
- * WELL     {@value #FAILURES} failures in a row, or one of a connection,
- *          and fewer than max(1, a tenth of the peers) are out          EJECTED
- * EJECTED  it says how busy it is                                       ON TRIAL
- * EJECTED  an answer to a request                                       WELL
- * ON TRIAL a failure, and fewer than that are out                       EJECTED
- * ON TRIAL an answer to a request                                       WELL
+ * HEALTHY  {@value #FAILURES} consecutive failures or one connection failure,
+ *          and fewer than max(1, peers / 10) are ejected                EJECTED
+ * EJECTED  reply to a load probe                                        ON TRIAL
+ * EJECTED  response to a request                                        HEALTHY
+ * ON TRIAL failure, subject to the same ejection limit                  EJECTED
+ * ON TRIAL response to a request                                        HEALTHY
  * </pre>
  *
- * <p>A rejection is an answer: a node that is full is not ill. An ejected peer is to be asked again
- * by {@link #dueForAsking}: after {@value #FIRST_ASK_NANOS} ns, then after twice as long each time,
- * at most {@value #MAX_ASK_NANOS} ns, and so it goes on for one that fails on trial: it may say how
- * busy it is, and its executor hang.
+ * <p>A rejection counts as a response, because an overloaded node is not faulty. {@link
+ * #dueForAsking} schedules load probes with exponential back-off, from {@value #FIRST_ASK_NANOS} ns
+ * to {@value #MAX_ASK_NANOS} ns. The back-off continues if a peer fails on trial, since a node can
+ * answer probes while its executor hangs.
  *
- * <p>Any thread: its lock is held for a look-up.
+ * <p>Thread-safe.
  */
 public final class OutlierDetector {
   private static final int FAILURES = 3;
@@ -40,47 +40,47 @@ public final class OutlierDetector {
 
   private static final class Peer {
     int failures;
-    boolean out;
+    boolean isEjected;
     long askNanos;
     long pauseNanos;
   }
 
-  /** A peer answered a request, if only to reject it. */
+  /** Records a response or rejection from a peer. */
   public synchronized void onAnswer(NodeId peer) {
     if (failing.isEmpty()) {
       return;
     }
     Peer known = failing.remove(peer);
-    if (known != null && known.out) {
+    if (known != null && known.isEjected) {
       ejected--;
     }
   }
 
-  /** A peer said how busy it is, which a request will have to bear out. */
+  /** Records the reply to a load probe, which puts an ejected peer on trial. */
   public synchronized void onLoad(NodeId peer) {
     Peer known = failing.get(peer);
-    if (known != null && known.out) {
-      known.out = false;
+    if (known != null && known.isEjected) {
+      known.isEjected = false;
       known.failures = FAILURES - 1;
       ejected--;
     }
   }
 
   /**
-   * An attempt there broke or timed out.
+   * Records an attempt that broke or timed out.
    *
-   * @param connection whether the connection itself broke or could not be made: once is enough
-   * @param peers how many peers there are
-   * @return whether it is left out from now on
+   * @param connection true for a connection failure, which ejects immediately
+   * @param peers the total number of peers
+   * @return true if this failure ejected the peer
    */
   public synchronized boolean onFailure(long nowNanos, NodeId peer, boolean connection, int peers) {
     Peer known = failing.computeIfAbsent(peer, id -> new Peer());
     known.failures++;
     boolean enough = connection || known.failures >= FAILURES;
-    if (known.out || !enough || ejected >= Math.max(1, peers / SHARE)) {
+    if (known.isEjected || !enough || ejected >= Math.max(1, peers / SHARE)) {
       return false;
     }
-    known.out = true;
+    known.isEjected = true;
     known.pauseNanos = Math.max(FIRST_ASK_NANOS, known.pauseNanos);
     known.askNanos = nowNanos + known.pauseNanos;
     ejected++;
@@ -93,21 +93,21 @@ public final class OutlierDetector {
     onAnswer(peer);
   }
 
-  /** Whether a peer is left out. */
+  /** True if the peer is currently ejected. */
   public synchronized boolean isEjected(NodeId peer) {
     if (ejected == 0) {
       return false;
     }
     Peer known = failing.get(peer);
-    return known != null && known.out;
+    return known != null && known.isEjected;
   }
 
-  /** The peers to ask for their load now; each is due again later. */
+  /** Returns the ejected peers that are due for a load probe, and schedules their next probe. */
   public synchronized List<NodeId> dueForAsking(long nowNanos) {
     List<NodeId> due = new ArrayList<>();
     failing.forEach(
         (id, peer) -> {
-          if (peer.out && nowNanos - peer.askNanos >= 0) {
+          if (peer.isEjected && nowNanos - peer.askNanos >= 0) {
             due.add(id);
             peer.pauseNanos = Math.min(MAX_ASK_NANOS, 2 * peer.pauseNanos);
             peer.askNanos = nowNanos + peer.pauseNanos;
@@ -116,12 +116,12 @@ public final class OutlierDetector {
     return due;
   }
 
-  /** How often a peer was left out since the start. */
+  /** The total number of ejections. */
   public synchronized long ejections() {
     return ejections;
   }
 
-  /** How many are left out now. */
+  /** The number of currently ejected peers. */
   public synchronized int ejected() {
     return ejected;
   }

@@ -2,11 +2,11 @@
 package io.rhizome.scheduler.resilience;
 
 /**
- * What all requests of one node share in how they are retried.
+ * The retry and hedging state shared by all requests of a node.
  *
- * @param retries how many attempts may be repeated that may have run
- * @param hedges how many may be made beside one that is still running
- * @param latencies how long attempts take
+ * @param retries the budget for retrying attempts that may have run
+ * @param hedges the budget for hedged attempts
+ * @param latencies recent attempt latencies
  */
 public record Resilience(Budget retries, Budget hedges, Latencies latencies) {
   private static final double RETRY_SHARE = 0.2;
@@ -17,8 +17,8 @@ public record Resilience(Budget retries, Budget hedges, Latencies latencies) {
   private static final double HEDGE_BURST = 10;
 
   /**
-   * Retries a fifth of the requests and 10 a second, as many at once as a node that dies may have
-   * held; hedges a fiftieth and 1 a second.
+   * Allows retries for 20% of requests plus 10 per second, with a burst that covers the requests
+   * lost with one node. Allows hedges for 2% of requests plus 1 per second.
    */
   public static Resilience defaults() {
     return new Resilience(

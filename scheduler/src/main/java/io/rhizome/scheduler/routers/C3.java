@@ -15,28 +15,27 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Takes the holder of least score, in which its queue counts with its third power (L. Suresh et
- * al., "C3: Cutting Tail Latency in Cloud Data Stores via Adaptive Replica Selection", NSDI 2015,
- * section 3.1). Its rate control is not here: the receiver's admission does that.
+ * Picks the holder with the lowest score, which is cubic in queue length (L. Suresh et al., "C3:
+ * Cutting Tail Latency in Cloud Data Stores via Adaptive Replica Selection", NSDI 2015, section
+ * 3.1). Admission control on the receiver replaces the paper's rate control.
  *
- * <p><b>Goals.</b> A fast node gets more, yet no long queue: ahead of a queue that is long, a node
- * three times slower is better.
+ * <p><b>Goals.</b> Fast nodes get more requests but no long queues. A node three times slower is
+ * preferred to one with a long queue.
  *
- * <p><b>Algorithm.</b> Each node's response time {@code R}, as seen here, service time {@code S}
- * and requests in flight {@code q}, as it says itself, are averaged, the newest counting for {@code
- * alpha}. Its score is {@code R - S + (1 + clients * outstanding + q)^3 * S}: each of this node's
- * requests there stands for one of every node that sends. What is not known of a node is taken from
- * what its load and distance make likely. Where there are more than {@value #MAX_LOOKED_AT}
- * holders, that many are drawn at random.
+ * <p><b>Algorithm.</b> Keeps moving averages, with weight {@code alpha} for the newest sample, of
+ * the measured response time {@code R}, the reported service time {@code S} and the reported
+ * requests in flight {@code q}. The score is {@code R - S + (1 + clients * outstanding + q)^3 * S},
+ * which assumes that every client has as many requests outstanding as this node. Missing averages
+ * are estimated from load and distance. Samples at most {@value #MAX_SAMPLED} holders.
  *
- * <p>Parameters: {@code clients}, 1 to 10,000: how many nodes send, 1; {@code alpha}, 0.01 to 1:
- * 0.9.
+ * <p>Parameters: {@code clients}, the number of sending nodes (1 to 10,000, default 1); {@code
+ * alpha} (0.01 to 1, default 0.9).
  *
- * <p>State: three averages for each holder of each model. Any thread.
+ * <p>State: three averages per holder and model. Thread-safe.
  */
 public final class C3 implements Router {
   private static final String NAME = "c3";
-  private static final int MAX_LOOKED_AT = 16;
+  private static final int MAX_SAMPLED = 16;
   private static final int MAX_CLIENTS = 10_000;
   private static final double ALPHA = 0.9;
   private static final double MIN_ALPHA = 0.01;
@@ -45,7 +44,7 @@ public final class C3 implements Router {
   private final double alpha;
   private final PerHolderState<Averages> averages = new PerHolderState<>(Averages.NONE);
 
-  /** What is known of a holder; negative where nothing is. */
+  /** A holder's moving averages; negative if there is no sample. */
   private record Averages(double responseNanos, double serviceNanos, double inFlight) {
     static final Averages NONE = new Averages(-1, -1, -1);
 
@@ -65,7 +64,7 @@ public final class C3 implements Router {
     }
   }
 
-  /** One client; an average of which the newest makes nine tenths. */
+  /** Creates the router with default parameters. */
   public C3() {
     this(1, ALPHA);
   }
@@ -96,7 +95,7 @@ public final class C3 implements Router {
     Candidates candidates = Candidates.of(request, view);
     return LeastCost.of(
         candidates,
-        candidates.draw(MAX_LOOKED_AT, random),
+        candidates.draw(MAX_SAMPLED, random),
         node -> score(request, node, view.self()),
         "higher score",
         random);
@@ -120,7 +119,7 @@ public final class C3 implements Router {
   @Override
   public void onOutcome(long nowNanos, Request request, Outcome outcome) {
     Failure.Kind failure = outcome.failure();
-    // A refusal comes fast: as a response time it would draw more requests there.
+    // Rejections are fast. Counting them as response times would attract more requests.
     if (!outcome.cold() && (failure == null || failure.mayHaveRun())) {
       averages.learn(
           request.model(),

@@ -21,53 +21,51 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * The default: among the holders whose load was heard of lately it avoids the hot ones, and takes
- * of the rest the one where the request would be answered soonest.
+ * The default router. Among the holders with a recent load report, it avoids the hot ones and picks
+ * the one with the lowest estimated latency.
  *
- * <p><b>Goals.</b> Least latency without herds, at a cost that does not grow with the number of
- * holders; work stays where it came in while that is no slower.
+ * <p><b>Goals.</b> Minimize latency without herding, at a cost independent of the number of
+ * holders. Keep a request on its entry node unless that is slower.
  *
- * <p><b>Constraints.</b> What is known of others' load is old. Whoever takes the least loaded by
- * old knowledge sends everybody's burst to one node; whoever looks at in-flight counts alone
- * ignores that nodes differ in speed and distance.
+ * <p><b>Constraints.</b> Load reports are stale, so always picking the least loaded node sends
+ * every sender's burst there. In-flight counts alone ignore differences in speed and distance.
  *
- * <p><b>Algorithm</b> (hot-cold lexicographic rule: B. Wydrowski et al., "Load is not what you
- * should balance: Introducing Prequal", NSDI 2024; network and transfer added, which they leave
- * out). Where there are at most {@value ProbePool#CAPACITY} holders, the field is all of them; else
- * this node, if it may serve, and up to {@value ProbePool#CAPACITY} whose load was heard of within
- * the last second and that got no request since, filled up to {@value #MIN_FIELD} with random ones.
- * A node is hot if its pressure, requests in flight over what it runs at once, is 1 or more and
- * above the {@code hot_quantile} of the field. Of the others the least {@code network + transfer +
- * queue + service + risk} wins. A tie goes to this node, else by chance. What was sent somewhere
- * since it was heard counts as in flight there. {@value #MAX_ASKED} random ones that were not heard
- * of for a quarter of a second are asked meanwhile.
+ * <p><b>Algorithm.</b> Extends the hot-cold lexicographic rule (B. Wydrowski et al., "Load is not
+ * what you should balance: Introducing Prequal", NSDI 2024) with network and transfer time. With at
+ * most {@value ProbePool#CAPACITY} holders, the shortlist contains all of them. Otherwise it
+ * contains this node, if eligible, and up to {@value ProbePool#CAPACITY} holders that reported
+ * within the last second and got no request since. Random holders fill it up to {@value
+ * #MIN_SHORTLIST}.
  *
- * <p><b>Risk</b> is what others may have sent there meanwhile: {@code service * min(pressure,
- * 2)^2}. By what they say of their queues, all that have a place free are alike, and whoever says
- * the shortest run time gets everybody's next request; the busier one was, the likelier it is full
- * by the time that the request arrives. (Compare the third power of C3, L. Suresh et al., NSDI
- * 2015.)
+ * <p>A node is hot if its {@link Load#pressure} is at least 1 and above the shortlist's {@code
+ * hot_quantile}. By default that takes at least seven nodes. Among the others, the lowest {@code
+ * network + transfer + queue + service + risk} wins. Ties go to this node, or else are broken
+ * randomly. Requests sent since a report count as in flight. Each decision also probes up to
+ * {@value #MAX_ASKED} random holders whose report is older than 250 ms.
  *
- * <p>So the largest of a few is never hot: it takes seven nodes for one to be above the quantile.
+ * <p><b>Risk</b> is {@code service * min(pressure, 2)^2} and accounts for requests from other
+ * senders. All nodes with a free slot report an empty queue, so the fastest would otherwise attract
+ * every sender. The busier a node was, the more likely it is full when the request arrives. Compare
+ * the cubic term of C3 (L. Suresh et al., NSDI 2015).
  *
- * <p><b>Example.</b> Of seven holders, A is 2 ms away with 10 ms of queue, B 5 ms and idle, C 1 ms
- * with 9 in flight for 4 and 2 ms of queue, the others 20 ms; 1 ms of service each, and nothing in
- * flight but at C. C has the most pressure and is hot, though it would answer in 4 ms. A takes 13
- * ms, B 6 ms: B.
+ * <p><b>Example.</b> Seven holders each have a service time of 1 ms. A is 2 ms away with a 10 ms
+ * queue. B is 5 ms away and idle. C is 1 ms away with a 2 ms queue, and is the only one with
+ * requests in flight: 9, for a limit of 4. The others are 20 ms away. C would respond in 4 ms but
+ * is hot. A takes 13 ms and B 6 ms, so B wins.
  *
- * <p>Parameter {@code hot_quantile}, 0 to 1: 0.84.
+ * <p>Parameter: {@code hot_quantile} (0 to 1, default 0.84).
  *
- * <p>State: a {@link ProbePool} for each model. Any thread.
+ * <p>State: a {@link ProbePool} per model. Thread-safe.
  */
 public final class HotCold implements Router {
   private static final String NAME = "hot_cold";
   private static final double HOT_QUANTILE = 0.84;
   private static final double FULL = Math.nextDown(1.0);
-  private static final int MIN_FIELD = 2;
+  private static final int MIN_SHORTLIST = 2;
   private static final int MAX_ASKED = 2;
   private static final int DRAWS = 6;
 
-  /** Beyond this the queue that a node says tells enough of it. */
+  /** Caps the risk term. Above this pressure, the reported queue time is penalty enough. */
   private static final double MAX_PRESSURE = 2;
 
   private static final long ASK_AGE_NANOS = 250_000_000L;
@@ -75,7 +73,7 @@ public final class HotCold implements Router {
   private final double hotQuantile;
   private final PerModelState<ProbePool> pools = new PerModelState<>(ProbePool::new);
 
-  /** With the quantile of the paper. */
+  /** Creates the router with the paper's quantile. */
   public HotCold() {
     this(HOT_QUANTILE);
   }
@@ -100,37 +98,37 @@ public final class HotCold implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
-    List<NodeView> field = field(candidates, random);
-    if (field.isEmpty()) {
+    List<NodeView> shortlist = shortlist(candidates, random);
+    if (shortlist.isEmpty()) {
       return candidates.refuse();
     }
-    Estimate[] estimates = new Estimate[field.size()];
+    Estimate[] estimates = new Estimate[shortlist.size()];
     for (int i = 0; i < estimates.length; i++) {
-      estimates[i] = field.get(i).estimate(request.bytes());
+      estimates[i] = shortlist.get(i).estimate(request.bytes());
     }
-    double hot = hotAbove(field);
-    // Beginning anywhere, so that ties go by chance.
-    int best = best(field, estimates, hot, random.nextInt(estimates.length), view.self());
+    double hot = hotAbove(shortlist);
+    // Start at a random index to break ties randomly.
+    int best = best(shortlist, estimates, hot, random.nextInt(estimates.length), view.self());
     List<Considered> others = new ArrayList<>(estimates.length);
     for (int i = 0; i < estimates.length; i++) {
       if (i != best) {
-        NodeView node = field.get(i);
+        NodeView node = shortlist.get(i);
         boolean sooner = estimates[i].totalNanos() < estimates[best].totalNanos();
         String verdict = node.load().pressure() > hot ? "hot" : sooner ? "busier" : "slower";
         others.add(new Considered(node.id(), estimates[i], verdict));
       }
     }
-    NodeView winner = field.get(best);
+    NodeView winner = shortlist.get(best);
     return candidates.choose(winner, others).asking(toAsk(candidates, winner, random));
   }
 
   private static int best(
-      List<NodeView> field, Estimate[] estimates, double hot, int from, NodeId self) {
+      List<NodeView> shortlist, Estimate[] estimates, double hot, int from, NodeId self) {
     int best = -1;
     double least = 0;
     for (int step = 0; step < estimates.length; step++) {
       int i = (from + step) % estimates.length;
-      NodeView node = field.get(i);
+      NodeView node = shortlist.get(i);
       double nanos = (double) estimates[i].totalNanos() + riskNanos(node.load());
       boolean wins = best < 0 || nanos < least || (nanos == least && node.id().equals(self));
       if (wins && node.load().pressure() <= hot) {
@@ -139,7 +137,7 @@ public final class HotCold implements Router {
       }
     }
     if (best < 0) {
-      throw new IllegalStateException("all are above the quantile of all");
+      throw new IllegalStateException("every node is above the hot quantile");
     }
     return best;
   }
@@ -149,7 +147,7 @@ public final class HotCold implements Router {
     return load.serviceNanos() * pressure * pressure;
   }
 
-  /** Drawn from all, not from the field: so whoever turned fast or idle is found. */
+  /** Draws probe targets from all candidates, to discover nodes that became fast or idle. */
   private static List<NodeId> toAsk(
       Candidates candidates, NodeView winner, RandomGenerator random) {
     List<NodeId> ask = new ArrayList<>(MAX_ASKED);
@@ -166,34 +164,34 @@ public final class HotCold implements Router {
     return ask;
   }
 
-  private List<NodeView> field(Candidates candidates, RandomGenerator random) {
+  private List<NodeView> shortlist(Candidates candidates, RandomGenerator random) {
     if (candidates.bound() <= ProbePool.CAPACITY) {
       return candidates.all();
     }
-    List<NodeView> field = new ArrayList<>(1 + ProbePool.CAPACITY);
-    candidates.here().ifPresent(field::add);
+    List<NodeView> shortlist = new ArrayList<>(1 + ProbePool.CAPACITY);
+    candidates.here().ifPresent(shortlist::add);
     NodeId self = candidates.view().self();
     ProbePool pool = pools.of(candidates.request().model());
     for (ProbePool.Entry entry : pool.fresh(candidates.view().nowNanos())) {
       if (entry.uses() == 0 && !entry.node().equals(self)) {
-        candidates.of(entry.node()).ifPresent(field::add);
+        candidates.of(entry.node()).ifPresent(shortlist::add);
       }
     }
-    // No more of these than need be: a node that nothing is known of seems idle.
-    for (int i = 0; i < DRAWS && field.size() < MIN_FIELD; i++) {
+    // Add as few random nodes as possible, because a node without a report looks idle.
+    for (int i = 0; i < DRAWS && shortlist.size() < MIN_SHORTLIST; i++) {
       candidates
           .draw(random)
-          .filter(node -> field.stream().noneMatch(there -> there.id().equals(node.id())))
-          .ifPresent(field::add);
+          .filter(node -> shortlist.stream().noneMatch(there -> there.id().equals(node.id())))
+          .ifPresent(shortlist::add);
     }
-    return field;
+    return shortlist;
   }
 
-  private double hotAbove(List<NodeView> field) {
-    double[] pressures = new double[field.size()];
+  private double hotAbove(List<NodeView> shortlist) {
+    double[] pressures = new double[shortlist.size()];
     double most = 0;
     for (int i = 0; i < pressures.length; i++) {
-      pressures[i] = field.get(i).load().pressure();
+      pressures[i] = shortlist.get(i).load().pressure();
       most = Math.max(most, pressures[i]);
     }
     if (most <= FULL) {

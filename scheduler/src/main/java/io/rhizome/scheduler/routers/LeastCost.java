@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.random.RandomGenerator;
 
-/** The step that many routers end with: of a few candidates, the one that costs least. */
+/** Picks the lowest-cost node from a sample of candidates. */
 final class LeastCost {
   private LeastCost() {}
 
   /**
-   * The decision for the one that costs least; a tie goes to this node, else by chance.
+   * Chooses the node with the lowest cost. Ties go to this node, or else are broken randomly.
    *
-   * @param verdict what is said of the others, such as {@code slower}
+   * @param verdict the verdict for the other nodes, such as {@code slower}
    */
   static RouteDecision of(
       Candidates candidates,
@@ -44,7 +44,7 @@ final class LeastCost {
     return candidates.choose(best, others(candidates, drawn, best, verdict));
   }
 
-  /** The rest, with that said of each. */
+  /** Lists the nodes that were not chosen, with the given verdict. */
   static List<Considered> others(
       Candidates candidates, List<NodeView> drawn, NodeView chosen, String verdict) {
     List<Considered> others = new ArrayList<>(drawn.size());

@@ -12,15 +12,13 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Draws a few holders at random and takes the one to which this node has the fewest requests
- * outstanding; of this node itself all that are in flight count (Envoy's {@code LEAST_REQUEST}, for
- * hosts of equal weight).
+ * Samples a few holders and picks the one with the fewest outstanding requests from this node, like
+ * Envoy's {@code LEAST_REQUEST} with equal weights. For the local node, all requests in flight
+ * count.
  *
- * <p>It believes nobody, which makes it robust, and sees only what this node itself sent, which
- * makes it blind where many nodes send. Parameter {@code choice_count}, 2 to 16: how many are
- * drawn, 2.
+ * <p>Wrong load reports cannot mislead this router, but it does not see traffic from other senders.
  *
- * <p>Stateless; any thread.
+ * <p>Parameter: {@code choice_count}, the sample size (2 to 16, default 2). Stateless.
  */
 public final class LeastRequest implements Router {
   private static final String NAME = "least_request";
@@ -28,7 +26,7 @@ public final class LeastRequest implements Router {
 
   private final int choices;
 
-  /** Draws two. */
+  /** Creates the router with a sample size of two. */
   public LeastRequest() {
     this(2);
   }
@@ -61,7 +59,7 @@ public final class LeastRequest implements Router {
         random);
   }
 
-  /** Requests of this node's that have not ended there. */
+  /** Returns the unfinished requests sent to a peer, or all in flight for the local node. */
   static int outstanding(NodeView node, NodeId self) {
     return node.id().equals(self) ? node.load().inFlight() : node.outstanding();
   }

@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of one router: each is asked for with its range, and those that nobody asked for
- * are refused. Errors are {@link IllegalArgumentException}s that name the parameter.
+ * Parses a router's parameters. An unknown or out-of-range parameter causes an {@link
+ * IllegalArgumentException} that names it.
  */
 final class Parameters {
   private final String router;
@@ -22,7 +22,7 @@ final class Parameters {
     this.given = given;
   }
 
-  /** The router that comes of these parameters. */
+  /** Builds a router and rejects any parameter that {@code make} did not read. */
   static Router read(
       String router, SortedMap<String, String> given, Function<Parameters, Router> make) {
     Parameters parameters = new Parameters(router, given);
@@ -31,7 +31,7 @@ final class Parameters {
     return made;
   }
 
-  /** A whole number of that range, or {@code absent}. */
+  /** Reads an integer in the given range, with {@code absent} as default. */
   int whole(String name, int absent, int min, int max) {
     String text = text(name);
     if (text == null) {
@@ -48,7 +48,7 @@ final class Parameters {
     throw wrong(name, text, "a whole number from " + min + " to " + max, null);
   }
 
-  /** A number of that range, or {@code absent}. */
+  /** Reads a number in the given range, with {@code absent} as default. */
   double number(String name, double absent, double min, double max) {
     String text = text(name);
     if (text == null) {

@@ -15,26 +15,26 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Draws two holders at random and takes the one with less of (time that requests took there) times
- * (requests outstanding there and this one): Finagle's {@code PeakEwma} with two choices.
+ * Samples two holders and picks the lower {@code latency * (outstanding + 1)}, like Finagle's
+ * {@code PeakEwma}.
  *
- * <p><b>Goals.</b> Away at once from a node that turns slow, back to it slowly. It needs nothing
- * that a node says of itself.
+ * <p><b>Goals.</b> Leave a node at once when it becomes slow, and return gradually. Work without
+ * load reports.
  *
- * <p><b>Constraints.</b> A node sees what it sent itself only. An attempt that fails fast must not
- * make a node look fast.
+ * <p><b>Constraints.</b> A node observes only its own requests. A fast failure must not make a
+ * holder look fast.
  *
- * <p><b>Algorithm.</b> A time above the average becomes the average; one below moves it by {@code 1
- * - exp(-age / decay)}, where age is how long ago the last was. As no time passes without being one
- * of less waiting, the average falls likewise meanwhile. A failed attempt counts as twice the
- * average, as the queue that the node says it has, or as long as it took, whichever is most; one
- * that was cancelled, expired, or would fail alike elsewhere says nothing. A node that never
- * answered costs nothing while nothing is outstanding there, and else more than any other: it is
- * tried with one request. Of this node its own estimate holds until then.
+ * <p><b>Algorithm.</b> A sample above the average replaces it. A lower sample has weight {@code 1 -
+ * exp(-age / decay)}, where age is the time since the previous sample. Between samples the average
+ * decays at the same rate. A failed attempt counts as the maximum of twice the average, the
+ * reported queue time and the elapsed time. Cancelled and expired attempts and final errors are
+ * ignored. A holder without samples costs zero while no request is outstanding, and otherwise more
+ * than any other, so it is tested with a single request. The local node uses its own estimate until
+ * it has a sample.
  *
- * <p>Parameter {@code decay_ms}, 1 to 600,000: 10,000.
+ * <p>Parameter: {@code decay_ms} (1 to 600,000, default 10,000).
  *
- * <p>State: an average for each holder of each model. Any thread.
+ * <p>State: one average per holder and model. Thread-safe.
  */
 public final class PeakEwma implements Router {
   private static final String NAME = "peak_ewma";
@@ -46,12 +46,7 @@ public final class PeakEwma implements Router {
   private final double decayNanos;
   private final PerHolderState<Average> averages = new PerHolderState<>(Average.NONE);
 
-  /**
-   * An average and when it was last moved.
-   *
-   * @param nanos as it was then
-   * @param atNanos when that was
-   */
+  /** A decaying average whose value was {@code nanos} at time {@code atNanos}. */
   private record Average(double nanos, long atNanos) {
     static final Average NONE = new Average(0, 0);
 
@@ -68,7 +63,7 @@ public final class PeakEwma implements Router {
     }
   }
 
-  /** Averages over ten seconds. */
+  /** Creates the router with a decay time of ten seconds. */
   public PeakEwma() {
     this(DECAY_MILLIS);
   }
@@ -124,7 +119,7 @@ public final class PeakEwma implements Router {
   }
 
   private double sample(long nowNanos, Outcome outcome, Average average) {
-    // Zero says that nothing is known.
+    // Zero is reserved for "no sample".
     double took = Math.max(1, outcome.elapsedNanos());
     if (outcome.failure() == null) {
       return took;

@@ -7,34 +7,33 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * What a router learnt of each holder of each model, as immutable values: for at most {@value
- * #MAX_HOLDERS} pairs, of which those that nothing was learnt of for longest are forgotten first.
+ * Immutable router state per model and holder. Keeps at most {@value #MAX_HOLDERS} entries and
+ * evicts the least recently updated.
  *
- * <p>Any thread: its lock is held for a look-up and one call of the given function.
+ * <p>Thread-safe. The update function runs under the lock.
  */
 final class PerHolderState<S> {
   static final int MAX_HOLDERS = 65_536;
 
   private final Map<Key, S> states = new LinkedHashMap<>();
-  private final S nothing;
+  private final S initial;
 
   private record Key(String model, NodeId holder) {}
 
-  /** Nothing learnt yet; {@code nothing} says so of each. */
-  PerHolderState(S nothing) {
-    this.nothing = nothing;
+  PerHolderState(S initial) {
+    this.initial = initial;
   }
 
-  /** What was learnt of that holder of that model. */
+  /** Returns the holder's state, or the initial state if it has none. */
   synchronized S of(String model, NodeId holder) {
-    return states.getOrDefault(new Key(model, holder), nothing);
+    return states.getOrDefault(new Key(model, holder), initial);
   }
 
-  /** Something was learnt of it. */
-  synchronized void learn(String model, NodeId holder, UnaryOperator<S> learnt) {
+  /** Updates the holder's state. */
+  synchronized void learn(String model, NodeId holder, UnaryOperator<S> update) {
     Key key = new Key(model, holder);
     S known = states.remove(key);
-    states.put(key, learnt.apply(known == null ? nothing : known));
+    states.put(key, update.apply(known == null ? initial : known));
     if (states.size() > MAX_HOLDERS) {
       states.remove(states.keySet().iterator().next());
     }

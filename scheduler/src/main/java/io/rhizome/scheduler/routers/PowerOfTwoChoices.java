@@ -9,11 +9,9 @@ import io.rhizome.scheduler.Router;
 import java.util.random.RandomGenerator;
 
 /**
- * Draws two holders at random and takes the one where the request would be answered sooner, on a
- * tie this node, else either (M. Mitzenmacher, "The Power of Two Choices in Randomized Load
- * Balancing", IEEE TPDS 12(10), 2001).
- *
- * <p>Stateless; any thread.
+ * Samples two holders and picks the lower estimated latency (M. Mitzenmacher, "The Power of Two
+ * Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001). Ties go to this node, or else are
+ * broken randomly. Stateless.
  */
 public final class PowerOfTwoChoices implements Router {
   @Override

@@ -20,32 +20,32 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Prequal with asynchronous probes, as published (B. Wydrowski et al., "Load is not what you should
- * balance: Introducing Prequal", NSDI 2024, section 4): what {@link HotCold} grew out of, and has
- * to beat.
+ * Prequal with asynchronous probes (B. Wydrowski et al., "Load is not what you should balance:
+ * Introducing Prequal", NSDI 2024, section 4). The origin of {@link HotCold} and its baseline.
  *
- * <p><b>Goals.</b> Low tail latency in one data centre, where servers differ and are disturbed by
- * others' work. Network and transfer do not count.
+ * <p><b>Goals.</b> Low tail latency within one data centre with heterogeneous servers and
+ * antagonist load. Network and transfer time are ignored.
  *
- * <p><b>Algorithm.</b> Each request asks {@code probes} random holders for their load, for those to
- * come. The answers form a pool of {@value ProbePool#CAPACITY}, the oldest going first, each for a
- * second at most. A holder with more requests in flight than the {@code quantile} of the last
- * answers is hot. The request goes to the cold one in the pool that says the least queue and
- * service, or, where all are hot, to the one of fewest in flight, and that counts one more. With
- * fewer than {@value #MIN_POOL} in the pool, to a random one. After each request the oldest and the
- * worst answer are removed in turn (the worst being the hot one of most in flight, else the
- * slowest). One answer serves {@code b = max(1, 2 / ((1 - 16 / holders) * probes - 1))} requests,
- * rounded up for as large a part of the answers as the fraction says.
+ * <p><b>Algorithm.</b> Each request probes the load of {@code probes} random holders for future
+ * requests. A pool keeps the latest {@value ProbePool#CAPACITY} replies for up to {@code
+ * max_age_ms}. A holder is hot if its requests in flight exceed the {@code quantile} of recent
+ * replies. The request goes to the non-hot holder with the lowest queue plus service time or, if
+ * all are hot, to the one with the fewest in flight. That holder's count is then incremented. With
+ * fewer than {@value #MIN_POOL} replies in the pool, the choice is random.
  *
- * <p><b>Where this differs.</b> A node has one answer in the pool, its newest. Nothing is removed
- * from a pool that is half empty, and answers serve without bound where {@code b} has no value:
- * there are then too few holders. Load that comes with answers to requests counts as if asked for.
- * This node is always in the pool, where it holds the model.
+ * <p>Each request removes one reply, alternately the oldest and the worst. The worst is the hot
+ * holder with the most in flight, or else the slowest. A reply is used for {@code b = max(1, 2 /
+ * ((1 - 16 / holders) * probes - 1))} requests, with randomized rounding.
  *
- * <p>Parameters: {@code quantile}, 0 to 1: 0.84; {@code probes}, 1 to 16: 3; {@code max_age_ms}, 1
- * to 60,000: 1,000.
+ * <p><b>Differences from the paper.</b> The pool keeps only the newest reply per node. Nothing is
+ * removed from a half-empty pool. Reuse is unlimited if there are too few holders for {@code b} to
+ * be defined. Load reports on responses count as probe replies. The local node is always in the
+ * pool if it holds the model.
  *
- * <p>State: a pool and 128 counts for each model. Any thread.
+ * <p>Parameters: {@code quantile} (0 to 1, default 0.84); {@code probes} (1 to 16, default 3);
+ * {@code max_age_ms} (1 to 60,000, default 1,000).
+ *
+ * <p>State: a pool and 128 counts per model. Thread-safe.
  */
 public final class Prequal implements Router {
   private static final String NAME = "prequal";
@@ -60,15 +60,15 @@ public final class Prequal implements Router {
   private final double quantile;
   private final int probes;
   private final int maxAgeMillis;
-  private final PerModelState<Heard> models;
+  private final PerModelState<LoadReports> models;
 
-  /** What was heard of one model's holders. */
-  private static final class Heard {
+  /** The recent load reports for one model. */
+  private static final class LoadReports {
     final ProbePool pool;
     final RecentCounts counts = new RecentCounts();
     private boolean worstIsNext;
 
-    Heard(long maxAgeNanos) {
+    LoadReports(long maxAgeNanos) {
       pool = new ProbePool(maxAgeNanos);
     }
 
@@ -82,10 +82,10 @@ public final class Prequal implements Router {
     }
   }
 
-  /** A holder that may be chosen, and what it said. */
+  /** A candidate and its load report. */
   private record Option(NodeView node, Entry entry) {}
 
-  /** With the parameters of the paper. */
+  /** Creates the router with the paper's parameters. */
   public Prequal() {
     this(QUANTILE, PROBES, MAX_AGE_MILLIS);
   }
@@ -94,7 +94,7 @@ public final class Prequal implements Router {
     this.quantile = quantile;
     this.probes = probes;
     this.maxAgeMillis = maxAgeMillis;
-    this.models = new PerModelState<>(() -> new Heard(maxAgeMillis * NANOS_PER_MILLI));
+    this.models = new PerModelState<>(() -> new LoadReports(maxAgeMillis * NANOS_PER_MILLI));
   }
 
   @Override
@@ -120,12 +120,12 @@ public final class Prequal implements Router {
     if (candidates.isEmpty()) {
       return candidates.refuse();
     }
-    Heard heard = models.of(request.model());
-    List<Option> options = options(candidates, heard.pool);
+    LoadReports reports = models.of(request.model());
+    List<Option> options = options(candidates, reports.pool);
     RouteDecision decision =
         options.size() < Math.min(MIN_POOL, candidates.bound())
             ? candidates.draw(random).map(candidates::choose).orElseGet(candidates::refuse)
-            : choose(candidates, options, heard.counts.quantile(quantile));
+            : choose(candidates, options, reports.counts.quantile(quantile));
     return decision.action() instanceof Action.Refuse
         ? decision
         : decision.asking(toProbe(candidates, random));
@@ -147,13 +147,13 @@ public final class Prequal implements Router {
     return options;
   }
 
-  /** How many requests an answer serves. */
+  /** Returns the number of requests for which a reply may be used. */
   private double reuse(int holders) {
     double asked = (1 - (double) ProbePool.CAPACITY / holders) * probes;
     return asked <= 1 ? Double.POSITIVE_INFINITY : Math.max(1, 2 / (asked - 1));
   }
 
-  /** That, rounded up or down at random, if always alike for one answer. */
+  /** Rounds the reuse limit pseudo-randomly, with a stable result for each reply. */
   private static double limit(Entry entry, double reuse) {
     double whole = StrictMath.floor(reuse);
     long hash = (entry.node().prefix() ^ entry.heardNanos()) * 0x9e3779b97f4a7c15L;
@@ -201,9 +201,9 @@ public final class Prequal implements Router {
   @Override
   public void onSent(long nowNanos, Request request, RouteDecision decision) {
     if (decision.action() instanceof Action.Forward forward) {
-      Heard heard = models.of(request.model());
-      heard.pool.use(forward.holder());
-      heard.removeOne(quantile);
+      LoadReports reports = models.of(request.model());
+      reports.pool.use(forward.holder());
+      reports.removeOne(quantile);
     }
   }
 
@@ -217,8 +217,8 @@ public final class Prequal implements Router {
 
   @Override
   public void onLoad(long nowNanos, String model, NodeId node, Load load) {
-    Heard heard = models.of(model);
-    heard.pool.add(nowNanos, node, load);
-    heard.counts.add(load.inFlight());
+    LoadReports reports = models.of(model);
+    reports.pool.add(nowNanos, node, load);
+    reports.counts.add(load.inFlight());
   }
 }

@@ -8,12 +8,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The few holders of one model whose load was heard of last (B. Wydrowski et al., "Load is not what
- * you should balance: Introducing Prequal", NSDI 2024, section 4): at most {@value #CAPACITY}, none
- * older than a bound.
+ * The latest load reports for one model (B. Wydrowski et al., "Load is not what you should balance:
+ * Introducing Prequal", NSDI 2024, section 4).
  *
- * <p>A node has one entry at most, its newest; the oldest makes room. Any thread: its lock is held
- * for a walk over the entries.
+ * <p>Holds at most {@value #CAPACITY} entries of bounded age, one per node, and evicts the oldest.
+ * Thread-safe.
  */
 final class ProbePool {
   static final int CAPACITY = 16;
@@ -23,15 +22,15 @@ final class ProbePool {
   private final List<Entry> entries = new ArrayList<>(CAPACITY);
 
   /**
-   * One node's load.
+   * A load report.
    *
-   * @param node who said it
-   * @param load what it said, and what was sent there since
-   * @param heardNanos when
-   * @param uses how many decisions it served
+   * @param node the reporting node
+   * @param load the reported load plus the requests sent since
+   * @param heardNanos the time of the report
+   * @param uses the number of decisions that used the report
    */
   record Entry(NodeId node, Load load, long heardNanos, int uses) {
-    /** How long a request would take there, the network left out. */
+    /** The estimated latency, excluding the network. */
     long latencyNanos() {
       long nanos = load.queueNanos() + load.serviceNanos();
       return nanos < 0 ? Long.MAX_VALUE : nanos;
@@ -47,7 +46,7 @@ final class ProbePool {
     this.maxAgeNanos = maxAgeNanos;
   }
 
-  /** A node said how busy it is. */
+  /** Adds a load report, replacing the node's previous one. */
   synchronized void add(long nowNanos, NodeId node, Load load) {
     remove(node);
     if (entries.size() == CAPACITY) {
@@ -56,7 +55,7 @@ final class ProbePool {
     entries.add(new Entry(node, load, nowNanos, 0));
   }
 
-  /** A request was sent there: one more in flight, one use more. */
+  /** Records a request sent to the node: increments its in-flight and use counts. */
   synchronized void use(NodeId node) {
     int at = indexOf(node);
     if (at >= 0) {
@@ -65,7 +64,6 @@ final class ProbePool {
     }
   }
 
-  /** What is known of that node is of no more use. */
   synchronized void remove(NodeId node) {
     int at = indexOf(node);
     if (at >= 0) {
@@ -82,7 +80,7 @@ final class ProbePool {
     return -1;
   }
 
-  /** Takes the oldest out, where more than half of the room is taken. */
+  /** Removes the oldest entry if the pool is more than half full. */
   synchronized void removeOldest() {
     if (entries.size() > CAPACITY / 2) {
       entries.remove(0);
@@ -90,8 +88,8 @@ final class ProbePool {
   }
 
   /**
-   * Takes the worst out, where more than half of the room is taken: the one of most requests in
-   * flight among those that have more than {@code hotAbove}, else the slowest.
+   * Removes the worst entry if the pool is more than half full. The worst has the most requests in
+   * flight above {@code hotAbove}, or else the highest latency.
    */
   synchronized void removeWorst(int hotAbove) {
     if (entries.size() > CAPACITY / 2) {
@@ -102,7 +100,7 @@ final class ProbePool {
     }
   }
 
-  /** The entries still young enough, oldest first. */
+  /** Returns the unexpired entries, oldest first. */
   synchronized List<Entry> fresh(long nowNanos) {
     entries.removeIf(entry -> nowNanos - entry.heardNanos() > maxAgeNanos);
     return new ArrayList<>(entries);

@@ -8,7 +8,7 @@ import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.Router;
 import java.util.random.RandomGenerator;
 
-/** Any holder, each as likely as another: what every other policy has to beat. Stateless. */
+/** Picks a holder uniformly at random. The baseline for all other routers. Stateless. */
 public final class RandomChoice implements Router {
   @Override
   public String name() {

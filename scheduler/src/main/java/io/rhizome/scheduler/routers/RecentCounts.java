@@ -3,10 +3,7 @@ package io.rhizome.scheduler.routers;
 
 import java.util.Arrays;
 
-/**
- * The quantiles of the last {@value #SIZE} counts. Any thread: its lock is held for moving {@value
- * #SIZE} numbers at most.
- */
+/** The quantiles of the last {@value #SIZE} counts. Thread-safe. */
 final class RecentCounts {
   private static final int SIZE = 128;
 
@@ -15,7 +12,7 @@ final class RecentCounts {
   private int size;
   private int next;
 
-  /** A count; of the earlier ones the oldest is forgotten. */
+  /** Adds a count, evicting the oldest if the window is full. */
   synchronized void add(int count) {
     if (size == SIZE) {
       int at = Arrays.binarySearch(sorted, 0, size, ring[next]);
@@ -31,7 +28,7 @@ final class RecentCounts {
     size++;
   }
 
-  /** That quantile, 0 to 1; {@link Integer#MAX_VALUE} where there is no count, and for 1. */
+  /** Returns a quantile (0 to 1); {@link Integer#MAX_VALUE} for 1 or an empty window. */
   synchronized int quantile(double quantile) {
     if (size == 0 || quantile >= 1) {
       return Integer.MAX_VALUE;

@@ -18,25 +18,22 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Requests of one affinity key go to one holder, wherever they enter, unless that has far more to
- * do than the others (V. Mirrokni, M. Thorup, M. Zadimoghaddam, "Consistent Hashing with Bounded
- * Loads", SODA 2018).
+ * Sends requests with the same affinity key to the same holder from any entry node, unless that
+ * holder is much busier than the others (V. Mirrokni, M. Thorup, M. Zadimoghaddam, "Consistent
+ * Hashing with Bounded Loads", SODA 2018).
  *
- * <p><b>Goals.</b> Where a holder keeps something of a session, its requests find that. Where
- * holders come or go, few keys move. No holder drowns in a popular key.
+ * <p><b>Goals.</b> Requests reach the holder that caches their session. Few keys move when holders
+ * change. A popular key overloads no holder.
  *
- * <p><b>Algorithm.</b> Each key has an order of the holders of its own ({@link Rendezvous}): as a
- * ring, but even without virtual nodes, and what a full holder passes on spreads over all others.
- * The first in that order takes the request unless it would then have more than {@code bound} times
- * its share of all that is in flight, in proportion to what it runs at once; then the next. A bound
- * is rounded up, so that an idle holder is never passed over; somebody is always below. A request
- * without key gets a random one.
+ * <p><b>Algorithm.</b> {@link Rendezvous} hashing orders the holders for each key. Unlike a ring,
+ * it balances without virtual nodes and spreads overflow across all other holders. The request goes
+ * to the first holder that stays within {@code bound} times its share of all requests in flight.
+ * Shares are proportional to concurrency limits. The bound is rounded up, so an idle holder is
+ * never skipped and some holder always qualifies. A request without a key gets a random key.
  *
- * <p><b>Cost.</b> A hash for each holder; where the first is not idle, a look at each.
+ * <p><b>Cost.</b> Hashes every holder, and inspects every holder unless the first is idle.
  *
- * <p>Parameter {@code bound}, 1.01 to 100: 1.25.
- *
- * <p>Stateless; any thread.
+ * <p>Parameter: {@code bound} (1.01 to 100, default 1.25). Stateless.
  */
 public final class RingHash implements Router {
   private static final String NAME = "ring_hash";
@@ -46,7 +43,7 @@ public final class RingHash implements Router {
 
   private final double bound;
 
-  /** Nobody has more than 1.25 times its share. */
+  /** Creates the router with the default bound. */
   public RingHash() {
     this(BOUND);
   }

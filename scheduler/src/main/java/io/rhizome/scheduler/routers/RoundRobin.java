@@ -16,15 +16,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One holder after another, in the order of their ids, for each model by itself (J. Nagle, "On
- * Packet Switches With Infinite Storage", RFC 970, 1985, took turns so among queues).
+ * Cycles through each model's holders in id order (compare J. Nagle, "On Packet Switches With
+ * Infinite Storage", RFC 970, 1985).
  *
- * <p>Knows nothing of load: right where requests and nodes are alike. Each node begins somewhere at
- * random, so that not all nodes begin with the same holder. Holders that come or go do not upset
- * the order.
+ * <p>Ignores load, so it suits uniform requests and nodes. Each node starts at a random holder to
+ * avoid synchronizing with others. Membership changes do not disturb the order.
  *
- * <p>State: for each model the holder that had the last turn. Any thread; two requests that are
- * decided at the very same moment may share a turn.
+ * <p>State: the last chosen holder per model. Thread-safe, but concurrent decisions may choose the
+ * same holder.
  */
 public final class RoundRobin implements Router {
   private final PerModelState<AtomicReference<@Nullable NodeId>> lastTurns =
@@ -58,7 +57,7 @@ public final class RoundRobin implements Router {
     return at >= 0 ? at + 1 : -(at + 1);
   }
 
-  /** What a peer sent has no turn: that peer chose. */
+  /** A forwarded request does not advance the cycle, because its sender chose the holder. */
   @Override
   public void onSent(long nowNanos, Request request, RouteDecision decision) {
     if (request.isEntering()) {

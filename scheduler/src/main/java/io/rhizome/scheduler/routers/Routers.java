@@ -11,22 +11,22 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Every router that a {@code Route} may name: those built in, and those that somebody added. The
- * driver finds the latter once:
+ * The registry of built-in and custom routers that a {@code Route} may name. The driver discovers
+ * custom routers once:
  *
  * <pre>
  * new Routers(ServiceLoader.load(Router.class).stream().toList())
  * </pre>
  *
- * <p>Immutable; any thread.
+ * <p>Immutable.
  */
 public final class Routers {
-  /** The name of the router where nobody chose one. */
+  /** The name of the default router. */
   public static final String DEFAULT = "hot_cold";
 
   /**
-   * The name of the router that chooses among engines, whose requests take long: it fills the slow
-   * ones while the fast ones still have room, for they will not when the next request comes.
+   * The name of the default router for engines, whose requests are long. It uses slow engines
+   * before the fast ones are saturated.
    */
   public static final String ENGINE_DEFAULT = "c3";
 
@@ -35,10 +35,10 @@ public final class Routers {
   private final SortedMap<String, Supplier<? extends Router>> byName = new TreeMap<>();
 
   /**
-   * Those built in and these.
+   * Registers the built-in and the given routers.
    *
-   * @param found each makes a new instance at each call
-   * @throws IllegalArgumentException where one has no proper name, or one that another has
+   * @param found factories that return a new instance on each call
+   * @throws IllegalArgumentException if a name is invalid or already taken
    */
   public Routers(Iterable<? extends Supplier<? extends Router>> found) {
     add(C3::new);
@@ -74,16 +74,16 @@ public final class Routers {
     }
   }
 
-  /** The names that there are. */
+  /** The names of all registered routers. */
   public SortedSet<String> names() {
     return Collections.unmodifiableSortedSet(new TreeSet<>(byName.keySet()));
   }
 
   /**
-   * A new router of that name with these parameters, which shares no state with any other.
+   * Creates a router that shares no state with other instances.
    *
-   * @throws IllegalArgumentException naming those that there are, or the parameter that is unknown
-   *     or out of range
+   * @throws IllegalArgumentException if the name is unknown, or a parameter is unknown or out of
+   *     range
    */
   public Router create(String name, SortedMap<String, String> parameters) {
     Supplier<? extends Router> factory = byName.get(name);

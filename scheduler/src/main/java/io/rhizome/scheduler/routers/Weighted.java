@@ -12,21 +12,18 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A random holder, each as likely as it has capacity: what it runs at once over its typical run
- * time, as it says itself. A node of twice the workers, or twice as fast, gets twice the requests.
+ * Picks a random holder with probability proportional to its reported capacity: concurrency limit
+ * divided by service time. A node with twice the workers or speed gets twice the requests.
  *
- * <p>This is weighted round robin without its bursts: turns taken by chance keep many senders from
- * moving in step (compare the "WRR" of B. Wydrowski et al., "Load is not what you should balance:
- * Introducing Prequal", NSDI 2024). It looks at what a node can do, not at what it has to do, so
- * that old knowledge does no harm and a momentary overload is not seen.
+ * <p>Unlike weighted round robin, random choice keeps senders from synchronizing (compare "WRR" in
+ * B. Wydrowski et al., "Load is not what you should balance: Introducing Prequal", NSDI 2024).
+ * Current load is ignored, so stale reports do no harm, but brief overload goes unnoticed.
  *
- * <p>A holder whose run time is not known counts as the average of the others. Where there are more
- * than {@value #MAX_LOOKED_AT}, that many drawn at random stand for all.
- *
- * <p>Stateless; any thread.
+ * <p>A holder with unknown service time gets the average weight. Samples at most {@value
+ * #MAX_SAMPLED} holders. Stateless.
  */
 public final class Weighted implements Router {
-  private static final int MAX_LOOKED_AT = 32;
+  private static final int MAX_SAMPLED = 32;
 
   @Override
   public String name() {
@@ -36,7 +33,7 @@ public final class Weighted implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
-    List<NodeView> nodes = candidates.draw(MAX_LOOKED_AT, random);
+    List<NodeView> nodes = candidates.draw(MAX_SAMPLED, random);
     if (nodes.isEmpty()) {
       return candidates.refuse();
     }

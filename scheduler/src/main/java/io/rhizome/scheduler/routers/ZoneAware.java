@@ -14,22 +14,19 @@ import java.util.SortedMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Holders of this node's site first, then those of its region, then the rest; farther away only
- * when the nearer are full (as Envoy's and Istio's locality-aware routing with failover).
+ * Prefers holders in the local site, then in the local region, then anywhere, like the
+ * locality-aware routing with failover of Envoy and Istio.
  *
- * <p><b>Goals.</b> Traffic between sites and regions, which costs money and time, stays little.
+ * <p><b>Goals.</b> Minimize traffic between sites and regions, which costs money and time.
  *
- * <p><b>Algorithm.</b> A holder is full at {@code full} requests in flight for each that it runs at
- * once. Of the nearest group that has one that is not, two of those are drawn, and the one where
- * the request would be answered sooner gets it. Where all are full, two of all are drawn. So a
- * group fills up node by node, and only what is above goes farther. This node is of its own site,
- * named or not.
+ * <p><b>Algorithm.</b> A holder is full if its pressure is at least {@code full}. The router
+ * samples two non-full holders from the nearest group that has any, and picks the lower estimated
+ * latency. If all holders are full, it samples from all. Only a group's overflow therefore travels
+ * farther. The local node always belongs to the local site, even if the site has no name.
  *
- * <p><b>Cost.</b> A look at each holder.
+ * <p><b>Cost.</b> Inspects every holder.
  *
- * <p>Parameter {@code full}, 0.1 to 100: 1.
- *
- * <p>Stateless; any thread.
+ * <p>Parameter: {@code full} (0.1 to 100, default 1). Stateless.
  */
 public final class ZoneAware implements Router {
   private static final String NAME = "zone_aware";
@@ -66,17 +63,17 @@ public final class ZoneAware implements Router {
     Candidates candidates = Candidates.of(request, view);
     Place here = view.node(view.self()).map(NodeView::place).orElse(Place.UNKNOWN);
     for (int distance = 0; distance < GROUPS; distance++) {
-      List<NodeView> roomy = new ArrayList<>();
+      List<NodeView> available = new ArrayList<>();
       for (NodeView node : candidates.all()) {
         if (distance(node, here, view) == distance && node.load().pressure() < full) {
-          roomy.add(node);
+          available.add(node);
         }
       }
-      if (!roomy.isEmpty()) {
-        return sooner(candidates, two(roomy, random), random);
+      if (!available.isEmpty()) {
+        return chooseFaster(candidates, two(available, random), random);
       }
     }
-    return sooner(candidates, two(candidates.all(), random), random);
+    return chooseFaster(candidates, two(candidates.all(), random), random);
   }
 
   private static int distance(NodeView node, Place here, ClusterView view) {
@@ -100,7 +97,7 @@ public final class ZoneAware implements Router {
     return List.of(group.get(first), group.get(second));
   }
 
-  private static RouteDecision sooner(
+  private static RouteDecision chooseFaster(
       Candidates candidates, List<NodeView> two, RandomGenerator random) {
     long bytes = candidates.request().bytes();
     return LeastCost.of(
