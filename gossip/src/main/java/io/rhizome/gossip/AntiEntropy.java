@@ -15,30 +15,29 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repairs what broadcasts lost. Two members compare hashes of ranges of what they know, then
- * digests of ranges that differ; each pulls what is newer at the other, so that any two members
- * that keep exchanging come to hold the same records, however many packets are lost on the way.
+ * Repairs lost broadcasts. Two members compare hashes of id ranges, exchange digests of the ranges
+ * that differ, and pull newer records from each other. Repeated exchanges converge despite packet
+ * loss.
  *
- * <p>A digest's claim that somebody is suspect or dead is hearsay, perhaps from before a partition
- * healed. It is not believed but put to the accused, who refutes it; if it cannot, the probes of
- * this node will tell.
+ * <p>A suspect or dead status in a digest is not adopted, since it may predate a healed partition.
+ * The member is challenged to refute it instead. If it is really down, local probes detect that.
  */
 final class AntiEntropy {
   private static final int MEMBERS_PER_RANGE = 16;
 
-  /** Most members that one exchange says something of; the next brings the next. */
+  /** Maximum number of members covered by one exchange. */
   private static final int MAX_ENTRIES = 10 * Digest.MAX_ENTRIES;
 
-  /** Most exchanges that others begin and this node answers, per second and at once. */
+  /** Maximum number of incoming exchanges answered per second. */
   private static final int MAX_ANSWERS = 16;
 
   private static final long ANSWERS_NANOS = 1_000_000_000L;
 
-  /** Most records sent in answer to one pull; the next exchange brings the rest. */
+  /** Maximum number of records sent per pull. The next exchange transfers the rest. */
   private static final int MAX_RECORDS_PER_PULL = 100;
 
-  /** A challenge is answered by now, or was lost, or cannot be answered. */
-  private static final long ANSWERED_NANOS = 2_000_000_000L;
+  /** Time to wait for the reply to a challenge. */
+  private static final long CHALLENGE_TIMEOUT_NANOS = 2_000_000_000L;
 
   private static final long FRESH_NANOS = 60_000_000_000L;
 
@@ -62,21 +61,20 @@ final class AntiEntropy {
   }
 
   /**
-   * When the next exchange is due, where nothing hurries at {@code later}: sooner where one brought
-   * hearsay that was put to the accused, for if it has not answered by then, the accusations are
-   * worth having.
+   * Returns the time of the next exchange, normally {@code later}. After a challenge it is earlier,
+   * to fetch the suspect messages if the member does not refute.
    */
   long dueNanos(long later) {
     return followsUp && followUpNanos - later < 0 ? followUpNanos : later;
   }
 
-  /** Begins an exchange: what this node knows, in one packet. */
+  /** Begins an exchange with a one-packet summary of the local state. */
   Message.Summary summary() {
     followsUp = false;
     return new Message.Summary(hashes(ranges()));
   }
 
-  /** Sends what this node knows of some ranges, drawn at random. */
+  /** Sends the digests of randomly chosen ranges. */
   void sendDigests(PacketPacker packer) {
     int ranges = ranges();
     List<Integer> all = new ArrayList<>();
@@ -86,7 +84,7 @@ final class AntiEntropy {
     sendDigests(all, ranges, packer);
   }
 
-  /** Another's summary: sends what is known here of some of the ranges where it differs. */
+  /** Replies to a summary with digests of some of the ranges that differ. */
   void onSummary(long now, Message.Summary theirs, PacketPacker packer) {
     if (!admits(now)) {
       return;
@@ -109,7 +107,7 @@ final class AntiEntropy {
       long end = highest(range, ranges);
       List<Entry> entries = range(after, end, left, owner -> true);
       left -= entries.size();
-      // What does not fit is left out of the range too: nothing is said of it.
+      // If entries were cut off, shrink the range so that it does not claim to cover them.
       for (int at = 0; at == 0 || at < entries.size(); at += Digest.MAX_ENTRIES) {
         List<Entry> page = entries.subList(at, Math.min(entries.size(), at + Digest.MAX_ENTRIES));
         boolean last = at + Digest.MAX_ENTRIES >= entries.size() && left > 0;
@@ -120,7 +118,7 @@ final class AntiEntropy {
     }
   }
 
-  /** So many that about sixteen members fall into one. */
+  /** Returns a range count that gives about sixteen members per range. */
   private int ranges() {
     int wanted = Math.max(1, (table.all().size() + 1) / MEMBERS_PER_RANGE);
     return Math.min(Message.Summary.MAX_RANGES, Integer.highestOneBit(wanted));
@@ -138,7 +136,7 @@ final class AntiEntropy {
     return Arrays.stream(sums).boxed().toList();
   }
 
-  /** Whether another exchange may be answered now; counts it where it may. */
+  /** Counts an incoming exchange; false if it exceeds the rate limit. */
   boolean admits(long now) {
     if (now - answersSinceNanos >= ANSWERS_NANOS) {
       answersSinceNanos = now;
@@ -148,9 +146,10 @@ final class AntiEntropy {
   }
 
   /**
-   * Compares a page with what is known here: pulls what is newer there, says what is newer here.
+   * Compares a digest with the local state. Pulls newer remote entries and replies with newer local
+   * ones.
    *
-   * @return how many are in use there of whom nothing is known here
+   * @return the number of usable members in the digest that are unknown locally
    */
   int onDigest(long now, Digest digest, PacketPacker packer, Consumer<Peer> challenge) {
     List<Entry> newerHere = new ArrayList<>();
@@ -158,19 +157,20 @@ final class AntiEntropy {
     for (Entry theirs : digest.entries()) {
       Entry ours = entry(theirs.owner());
       Verdict verdict = ours == null ? Verdict.ofUnknown(theirs) : Verdict.of(ours, theirs);
-      boolean accused = verdict == Verdict.ACCUSED_THERE && !putToAccused(now, theirs, challenge);
-      if (verdict.pull || accused) {
+      boolean suspect =
+          verdict == Verdict.SUSPECTED_THERE && !challengeSuspect(now, theirs, challenge);
+      if (verdict.pull || suspect) {
         pulls(theirs).forEach(packer::add);
       }
       unknown += ours == null && verdict.pull ? 1 : 0;
-      if (verdict.tell && ours != null) {
+      if (verdict.reply && ours != null) {
         newerHere.add(ours);
       }
     }
     if (!digest.answer()) {
       long[] listed = digest.entries().stream().mapToLong(Entry::owner).sorted().toArray();
-      LongPredicate isNot = owner -> Arrays.binarySearch(listed, owner) < 0;
-      for (Entry ours : range(digest.after(), digest.upTo(), Integer.MAX_VALUE, isNot)) {
+      LongPredicate unlisted = owner -> Arrays.binarySearch(listed, owner) < 0;
+      for (Entry ours : range(digest.after(), digest.upTo(), Integer.MAX_VALUE, unlisted)) {
         if (ours.status().usable()) {
           newerHere.add(ours);
         }
@@ -183,7 +183,7 @@ final class AntiEntropy {
     return unknown;
   }
 
-  /** Sends what the asker lacks of one owner. */
+  /** Sends the records of one owner that the requester lacks. */
   void onPull(Message.Pull pull, PacketPacker packer) {
     Peer peer = table.get(pull.owner());
     if (peer == null && pull.owner() != self.prefix()) {
@@ -218,7 +218,7 @@ final class AntiEntropy {
     }
   }
 
-  /** Asks for all that is known of one owner. */
+  /** Returns the pulls for all missing records of one owner. */
   List<Message.Pull> pulls(NodeId owner) {
     return pulls(new Entry(owner.prefix(), 0, Status.ALIVE, 0));
   }
@@ -229,7 +229,7 @@ final class AntiEntropy {
     List<Message.Pull> pulls = new ArrayList<>();
     List<Integer> held = new ArrayList<>();
     int after = 0;
-    // Of itself a node wants to see all: another life of it may have used the same versions.
+    // A node pulls all of its own records: another process may have used the same versions.
     Peer peer = table.get(theirs.owner());
     for (SignedRecord record : peer == null ? List.<SignedRecord>of() : peer.records.ascending()) {
       int version = (int) record.version();
@@ -245,25 +245,26 @@ final class AntiEntropy {
   }
 
   /**
-   * Tells the accused, if that was not done lately, so that it can outlive the claim. Where it was,
-   * in vain, the claim may be true.
+   * Challenges a member to refute a digest's claim, unless a challenge is pending.
+   *
+   * @return false if a recent challenge went unanswered, so the claim may be true
    */
-  private boolean putToAccused(long now, Entry claim, Consumer<Peer> challenge) {
-    Peer accused = table.get(claim.owner());
-    if (accused == null || now - accused.lastChallengedNanos < ANSWERED_NANOS) {
+  private boolean challengeSuspect(long now, Entry claim, Consumer<Peer> challenge) {
+    Peer suspect = table.get(claim.owner());
+    if (suspect == null || now - suspect.lastChallengedNanos < CHALLENGE_TIMEOUT_NANOS) {
       return true;
     }
-    boolean again = now - accused.lastChallengedNanos < FRESH_NANOS;
-    accused.lastChallengedNanos = now;
-    challenge.accept(accused);
+    boolean again = now - suspect.lastChallengedNanos < FRESH_NANOS;
+    suspect.lastChallengedNanos = now;
+    challenge.accept(suspect);
     if (!again && !followsUp) {
       followsUp = true;
-      followUpNanos = now + ANSWERED_NANOS;
+      followUpNanos = now + CHALLENGE_TIMEOUT_NANOS;
     }
     return !again;
   }
 
-  /** Those members above one id and up to another, this node among them, at most so many. */
+  /** Returns up to {@code limit} members with id prefixes in (after, upTo], including this node. */
   private List<Entry> range(long after, long upTo, int limit, LongPredicate wanted) {
     List<Entry> entries = new ArrayList<>();
     boolean selfInRange = within(self.prefix(), after, upTo) && wanted.test(self.prefix());
@@ -300,8 +301,8 @@ final class AntiEntropy {
     if (peer != null) {
       return entry(peer);
     }
-    long buried = table.buriedAt(prefix);
-    return buried < 0 ? null : new Entry(prefix, buried, Status.DEAD, 0);
+    long tombstone = table.buriedAt(prefix);
+    return tombstone < 0 ? null : new Entry(prefix, tombstone, Status.DEAD, 0);
   }
 
   private Entry entry(Peer peer) {
@@ -312,20 +313,20 @@ final class AntiEntropy {
     return new Entry(self.prefix(), own.incarnation(), Status.ALIVE, own.said().hash());
   }
 
-  /** What follows from comparing two entries of one owner. */
+  /** The result of comparing two entries of one owner. */
   private enum Verdict {
     SAME(false, false),
     NEWER_THERE(true, false),
     NEWER_HERE(false, true),
     RECORDS_DIFFER(true, true),
-    ACCUSED_THERE(false, false);
+    SUSPECTED_THERE(false, false);
 
     final boolean pull;
-    final boolean tell;
+    final boolean reply;
 
-    Verdict(boolean pull, boolean tell) {
+    Verdict(boolean pull, boolean reply) {
       this.pull = pull;
-      this.tell = tell;
+      this.reply = reply;
     }
 
     static Verdict ofUnknown(Entry theirs) {
@@ -344,7 +345,7 @@ final class AntiEntropy {
       }
       int severity = theirs.status().compareTo(ours.status());
       if (severity != 0) {
-        return severity > 0 ? ACCUSED_THERE : NEWER_HERE;
+        return severity > 0 ? SUSPECTED_THERE : NEWER_HERE;
       }
       boolean same = theirs.recordsHash() == ours.recordsHash();
       return same || ours.status() == Status.DEAD ? SAME : RECORDS_DIFFER;

@@ -10,12 +10,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes to be told to others, each a limited number of times, the least told first and the newest
- * first among equals (SWIM, 4.1). News about the same thing replaces what was queued about it.
- * Bounded: when full, the most told and oldest goes; anti-entropy repairs that.
+ * Updates awaiting broadcast, each sent a limited number of times: least sent first, then newest
+ * first (SWIM, 4.1). An update replaces a queued one on the same topic. A full queue drops the most
+ * sent, oldest update, and anti-entropy repairs the loss.
  */
 final class BroadcastQueue {
-  /** Hardly a queued message is smaller than this: a cheap end to the search for one that fits. */
+  /** Approximate minimum message size. The search stops when less space is left. */
   private static final int SMALLEST = 80;
 
   private final int capacity;
@@ -24,10 +24,10 @@ final class BroadcastQueue {
       new TreeSet<>(
           Comparator.comparingInt(Item::sent)
               .thenComparing(Comparator.comparingLong(Item::number).reversed()));
-  private final Map<NodeId, List<NodeId>> accusers = new LinkedHashMap<>();
+  private final Map<NodeId, List<NodeId>> sources = new LinkedHashMap<>();
   private long nextNumber;
 
-  /** What a change is about: a record of the subject, or what one accuser says of it. */
+  /** Identifies a record of the subject, or one source's suspicion of the subject. */
   private record Topic(NodeId subject, @Nullable RecordKey key, @Nullable NodeId accuser) {}
 
   private record Item(Topic topic, Message message, int sent, long number) {
@@ -41,17 +41,17 @@ final class BroadcastQueue {
   }
 
   /**
-   * Queues an accusation. The alive record that it is about stays queued: who missed that one could
-   * not make anything of the accusation.
+   * Queues a suspect message. The target's alive record stays queued, because receivers need it to
+   * interpret the suspicion.
    */
   void add(SuspectMessage accusation) {
     add(new Topic(accusation.target(), null, accusation.accuser()), new Message.Accuse(accusation));
-    accusers
+    sources
         .computeIfAbsent(accusation.target(), target -> new ArrayList<>())
         .add(accusation.accuser());
   }
 
-  /** Queues a record. An alive ends accusations, a leave the alive too. */
+  /** Queues a record. Alive and leave records supersede the owner's alive record and suspicions. */
   void add(SignedRecord record) {
     RecordKey key = record.key();
     if (key.equals(RecordKey.ALIVE) || key.equals(RecordKey.LEAVE)) {
@@ -61,19 +61,19 @@ final class BroadcastQueue {
     add(new Topic(record.owner(), key, null), new Message.Statement(record));
   }
 
-  /** What is said against that member is no news any more. */
-  void endAccusations(NodeId accused) {
-    List<NodeId> known = accusers.remove(accused);
+  /** Removes all queued suspect messages about a member. */
+  void endAccusations(NodeId suspect) {
+    List<NodeId> known = sources.remove(suspect);
     if (known != null) {
-      known.forEach(accuser -> remove(new Topic(accused, null, accuser)));
+      known.forEach(accuser -> remove(new Topic(suspect, null, accuser)));
     }
   }
 
   /**
-   * Fills the rest of a packet and counts what it takes as sent.
+   * Returns messages to fill a packet and counts them as sent.
    *
    * @param room bytes left in the packet
-   * @param limit how often a change is sent before it is dropped
+   * @param limit the number of transmissions after which an update is dropped
    */
   List<Message> take(int room, int limit) {
     List<Message> taken = new ArrayList<>();
@@ -125,9 +125,9 @@ final class BroadcastQueue {
   private void drop(Topic topic) {
     byTopic.remove(topic);
     NodeId accuser = topic.accuser();
-    List<NodeId> known = accusers.get(topic.subject());
+    List<NodeId> known = sources.get(topic.subject());
     if (accuser != null && known != null && known.remove(accuser) && known.isEmpty()) {
-      accusers.remove(topic.subject());
+      sources.remove(topic.subject());
     }
   }
 

@@ -22,7 +22,7 @@ public final class Bytes {
     return content.length == 0 ? EMPTY : new Bytes(content.clone());
   }
 
-  /** The next so many bytes of a buffer; {@link BufferUnderflowException} where it has fewer. */
+  /** Reads {@code count} bytes. Throws {@link BufferUnderflowException} if fewer remain. */
   public static Bytes read(ByteBuffer in, int count) {
     if (count > in.remaining()) {
       throw new BufferUnderflowException();
@@ -35,22 +35,22 @@ public final class Bytes {
     return new Bytes(content);
   }
 
-  /** Appends all to a buffer that has room. */
+  /** Appends the bytes to a buffer with enough space. */
   public void write(ByteBuffer out) {
     out.put(content);
   }
 
-  /** All, to be read and not changed. */
+  /** Returns a read-only view. */
   public ByteBuffer buffer() {
     return ByteBuffer.wrap(content).asReadOnlyBuffer();
   }
 
-  /** How many bytes. */
+  /** The number of bytes. */
   public int size() {
     return content.length;
   }
 
-  /** The last four, big-endian; 0 where there are fewer. */
+  /** The last four bytes as a big-endian integer; 0 if there are fewer. */
   int last() {
     int at = content.length - Integer.BYTES;
     return at < 0 ? 0 : ByteBuffer.wrap(content).getInt(at);

@@ -4,16 +4,15 @@ package io.rhizome.gossip;
 import java.util.List;
 
 /**
- * What an alive record says: where its owner is reached and which protocol versions it speaks.
+ * The content of an alive record: a member's addresses and protocol versions.
  *
- * @param mesh where peers reach it
- * @param api where clients reach it
- * @param cell as in {@link NodeState}
- * @param relays members, at most {@link #MAX_RELAYS}, that hold a stream which it opened to them:
- *     it is reached through one of those, since it can only dial out or its UDP is blocked; empty
- *     where it is reached itself
- * @param protocolMin the oldest gossip protocol it speaks, 1 to 255
- * @param protocolMax the newest, at least {@code protocolMin}, at most 255
+ * @param mesh the address for peers
+ * @param api the address for clients
+ * @param cell see {@link NodeState}
+ * @param relays up to {@link #MAX_RELAYS} members to which the owner keeps streams open because it
+ *     can only dial out or its UDP is blocked; empty if it is directly reachable
+ * @param protocolMin the oldest supported gossip protocol, 1 to 255
+ * @param protocolMax the newest supported gossip protocol, {@code protocolMin} to 255
  */
 record Contact(
     Endpoint mesh,
@@ -22,7 +21,6 @@ record Contact(
     List<NodeId> relays,
     int protocolMin,
     int protocolMax) {
-  /** Most relays. */
   static final int MAX_RELAYS = 3;
 
   Contact {

@@ -6,28 +6,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node has to tell others, in two lanes: what must be quick, which is whether a member is
- * there, is pushed as often as it takes ({@link BroadcastQueue}); what must be cheap, which is all
- * else that members say of themselves, is announced and fetched ({@link LazyPush}).
+ * Spreads updates in two ways. Liveness updates must be fast and are pushed eagerly ({@link
+ * BroadcastQueue}). All other records must be cheap and are announced by id, then fetched ({@link
+ * LazyPush}).
  *
- * <p>What one change costs in a mesh of N: pushed, {@code retransmits} times its size at each
- * member, some 16 x 90 bytes at N = 1,000; announced, its size plus its name {@value
- * LazyPush#ANNOUNCEMENTS} times, sent and received, whatever N. With c changes by each node and
- * second, of b bytes, a node sends and receives together about
+ * <p>In a mesh of N members, a pushed update costs each member {@code retransmits} times its size,
+ * about 16 x 90 bytes at N = 1,000. An announced update costs its size plus {@value
+ * LazyPush#ANNOUNCEMENTS} ids in each direction, independent of N. If each node makes c updates of
+ * b bytes per second, a node's traffic in both directions totals about
  *
  * <pre>
  * 2 (N c (b + 36) + w) + p   bytes per second
  * </pre>
  *
- * where w is what wants and the packets of their answers add, 340 bytes where something is new in
- * each probe and less where it is not, and p what probes cost when nothing changes, 0.6 kB/s at any
- * N. With N = 1,000, c = 1/60 and b = 115 that is 6.4 kB/s; 6.5 were measured.
+ * Here w is the overhead of wants and their reply packets, at most 340 bytes, and p is the idle
+ * probe traffic, 0.6 kB/s at any N. For N = 1,000, c = 1/60 and b = 115 the formula gives 6.4 kB/s;
+ * 6.5 were measured.
  */
 final class Dissemination {
   private static final int QUEUE_CAPACITY = 4_096;
 
-  /** While no more is to be pushed, those that start are told of in this lane too. */
-  private static final int FEW = 8;
+  /** Joins are pushed eagerly while the broadcast queue is shorter than this. */
+  private static final int MAX_EAGER_JOINS = 8;
 
   private final BroadcastQueue pushed = new BroadcastQueue(QUEUE_CAPACITY);
   private final LazyPush announced = new LazyPush();
@@ -37,24 +37,24 @@ final class Dissemination {
   }
 
   /**
-   * Tells of something that this node says of itself.
+   * Spreads a record of this node.
    *
-   * @param replaced the older record about the same, if there was one: no news any more
+   * @param replaced the superseded record, which is no longer spread; null if none
    */
   void say(SignedRecord record, @Nullable SignedRecord replaced) {
-    tell(record, replaced, announced::add);
+    enqueue(record, replaced, announced::add);
   }
 
   /**
-   * Passes on something that another member says of itself, if that is news to more than this node.
+   * Spreads another member's record, unless only this node had missed it.
    *
-   * @param replaced the older record about the same, if there was one: no news any more
+   * @param replaced the superseded record, which is no longer spread; null if none
    */
   void pass(SignedRecord record, @Nullable SignedRecord replaced) {
-    tell(record, replaced, announced::learn);
+    enqueue(record, replaced, announced::learn);
   }
 
-  private void tell(
+  private void enqueue(
       SignedRecord record, @Nullable SignedRecord replaced, Consumer<SignedRecord> announce) {
     if (replaced != null) {
       announced.end(replaced);
@@ -69,29 +69,29 @@ final class Dissemination {
     }
   }
 
-  /** Refutations and goodbyes, and the first words of a life, unless many come at once. */
+  /** Refutations and leaves are urgent. So are joins, unless many happen at once. */
   private boolean isUrgent(SignedRecord record) {
     return switch (record.key().kind()) {
       case LEAVE -> true;
-      case ALIVE -> (int) record.version() != 0 || pushed.size() < FEW;
+      case ALIVE -> (int) record.version() != 0 || pushed.size() < MAX_EAGER_JOINS;
       case LABELS, MODEL -> false;
     };
   }
 
   /**
-   * Adds what is pushed to the rest of a packet, counted as told.
+   * Fills the packet with eager updates and counts them as sent.
    *
-   * @param limit how often each is sent before it is dropped
+   * @param limit the number of transmissions after which an update is dropped
    */
   void push(PacketPacker packer, int limit) {
     pushed.take(packer.room(), limit).forEach(packer::add);
   }
 
-  /** Adds names to the rest of a packet, counted as told. */
+  /** Fills the packet with record ids and counts them as announced. */
   void announce(PacketPacker packer) {
-    List<Integer> names = announced.announce((packer.room() - Message.Have.HEADER_BYTES) / 4);
-    if (!names.isEmpty()) {
-      packer.add(new Message.Have(names));
+    List<Integer> ids = announced.announce((packer.room() - Message.Have.HEADER_BYTES) / 4);
+    if (!ids.isEmpty()) {
+      packer.add(new Message.Have(ids));
     }
   }
 
@@ -99,7 +99,7 @@ final class Dissemination {
     return announced;
   }
 
-  /** Whether something is still to be pushed. */
+  /** True if eager updates are queued. */
   boolean isUrgent() {
     return !pushed.isEmpty();
   }

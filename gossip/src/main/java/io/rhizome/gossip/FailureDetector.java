@@ -9,56 +9,57 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * Who answers: asks, answers, helps others ask, and accuses who stays silent. SWIM's probes with
- * Lifeguard's extensions; {@link ProbeSchedule} says when, {@link MemberTable} what follows.
+ * SWIM's failure detector with the Lifeguard extensions. Sends and answers direct and indirect
+ * probes, and suspects members that do not respond. {@link ProbeSchedule} times the probes, and
+ * {@link MemberTable} applies the results.
  */
 final class FailureDetector {
-  /** So many members look for themselves at once when one is accused. */
+  /** The expected number of members that immediately probe a new suspect. */
   private static final int VERIFIERS = 32;
 
-  /** Where more than one in so many is gone, the gone are knocked on more often. */
+  /** Dead members are pinged more often if there is more than one per this many usable members. */
   private static final int FEW_DEAD = 4;
 
-  /** The nonce of a ping whose answer nobody waits for. */
+  /** The nonce of a ping whose ack is ignored. */
   private static final long UNAWAITED = 0;
 
   private final GossipConfig config;
   private final NodeId self;
   private final Random random;
   private final MemberTable table;
-  private final PacketSender lines;
+  private final PacketSender sender;
   private final AntiEntropy antiEntropy;
   private final LocalHealth health;
   private final ProbeSchedule probes;
   private final RelayedProbes relayed;
-  private final RelaySelector doorway;
+  private final RelaySelector relaySelector;
   private final Vivaldi vivaldi;
-  private long nextKnockNanos;
+  private long nextDeadPingNanos;
 
   FailureDetector(
       GossipConfig config,
       NodeId self,
       Random random,
       MemberTable table,
-      PacketSender lines,
+      PacketSender sender,
       AntiEntropy antiEntropy,
-      RelaySelector doorway,
+      RelaySelector relaySelector,
       long nowNanos) {
     this.config = config;
     this.self = self;
     this.random = random;
     this.table = table;
-    this.lines = lines;
+    this.sender = sender;
     this.antiEntropy = antiEntropy;
-    this.doorway = doorway;
+    this.relaySelector = relaySelector;
     this.vivaldi = new Vivaldi(new Random(random.nextLong()));
     this.health = new LocalHealth(config.lifeguard().worstHealth());
     this.probes = new ProbeSchedule(config, random, table, health, nowNanos);
     this.relayed = new RelayedProbes(config);
-    this.nextKnockNanos = nowNanos + config.deadProbeIntervalNanos();
+    this.nextDeadPingNanos = nowNanos + config.deadProbeIntervalNanos();
   }
 
-  /** This node does not keep up, by that many pieces of evidence. */
+  /** Worsens the local health score by {@code evidence}. */
   void worse(int evidence) {
     health.worse(evidence);
   }
@@ -69,11 +70,11 @@ final class FailureDetector {
 
   void onTick(long now, SwimOutput out) {
     for (RelayedProbes.Relay relay : relayed.unanswered(now)) {
-      lines.send(PacketSender.back(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
+      sender.send(PacketSender.back(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
     }
-    probes.onTick(now, new Acts(now, out));
-    if (doorway.isKeepDue(now)) {
-      for (NodeId relay : doorway.relays()) {
+    probes.onTick(now, new ProbeActions(now, out));
+    if (relaySelector.isKeepDue(now)) {
+      for (NodeId relay : relaySelector.relays()) {
         Peer peer = table.get(relay);
         if (peer != null) {
           out.stream(relay, peer.contact.mesh(), List.of(new Message.Ping(UNAWAITED, relay)));
@@ -83,8 +84,8 @@ final class FailureDetector {
   }
 
   long nextDeadlineNanos() {
-    long next = Math.min(probes.nextDeadlineNanos(), doorway.nextDeadlineNanos());
-    next = Math.min(next, nextKnockNanos);
+    long next = Math.min(probes.nextDeadlineNanos(), relaySelector.nextDeadlineNanos());
+    next = Math.min(next, nextDeadPingNanos);
     return relayed.nextDeadlineNanos(next);
   }
 
@@ -93,17 +94,18 @@ final class FailureDetector {
     probes.start(now, peer);
   }
 
-  /** Now and then, a ping to one of the dead, of which no answer is waited for. */
+  /** Periodically pings a random dead member, without waiting for an ack. */
   void knockOnDead(long now, SwimOutput out) {
-    if (now - nextKnockNanos < 0) {
+    if (now - nextDeadPingNanos < 0) {
       return;
     }
-    // Many dead at once are the other side of a partition rather than dead.
+    // Many simultaneous deaths suggest a partition.
     boolean many = table.all().size() - table.inUse().size() > table.usableCount() / FEW_DEAD;
-    nextKnockNanos = now + (many ? config.probeIntervalNanos() : config.deadProbeIntervalNanos());
+    nextDeadPingNanos =
+        now + (many ? config.probeIntervalNanos() : config.deadProbeIntervalNanos());
     Peer dead = table.sampleDead(random);
     if (dead != null) {
-      lines.send(lines.to(now, dead, out), ping(dead, UNAWAITED));
+      sender.send(sender.to(now, dead, out), ping(dead, UNAWAITED));
     }
   }
 
@@ -112,7 +114,7 @@ final class FailureDetector {
       return;
     }
     if (from.link() == PacketSource.Link.DATAGRAM) {
-      doorway.onPing();
+      relaySelector.onPing();
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
     Message objection = table.objection(from.id());
@@ -132,8 +134,8 @@ final class FailureDetector {
           long sent = probe.sentNanos(ack.nonce());
           onRoundTrip(probe.peer, now - sent, from.link(), ack.coordinate());
         }
-        doorway.onAnswer();
-        lines.onAnswer(from.link());
+        relaySelector.onAnswer();
+        sender.onAnswer(from.link());
         table.onAnswer(now, probe.peer, from.link(), out);
       } else {
         probes.onRelayed(now, probe, from.id());
@@ -141,7 +143,7 @@ final class FailureDetector {
     }
     RelayedProbes.Relay relay = relayed.end(now, from.id(), ack.nonce());
     if (relay != null) {
-      lines.send(
+      sender.send(
           PacketSender.back(relay.asker(), out),
           List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
     }
@@ -156,7 +158,7 @@ final class FailureDetector {
     table.onRoundTrip(peer, nanos);
   }
 
-  /** Where this node is. */
+  /** The local node's network coordinate. */
   Coordinate coordinate() {
     return vivaldi.coordinate();
   }
@@ -170,7 +172,7 @@ final class FailureDetector {
     if (target != null && target.status != Member.Status.LEFT) {
       long nonce = random.nextLong();
       relayed.begin(now, nonce, from, request.nonce(), target.id);
-      lines.send(lines.to(now, target, out), ping(target, nonce));
+      sender.send(sender.to(now, target, out), ping(target, nonce));
     }
   }
 
@@ -184,7 +186,7 @@ final class FailureDetector {
     }
   }
 
-  /** A ping that carries what is held against the target, so that it can refute at once. */
+  /** Builds a ping that includes any suspicion of the target, so that it can refute at once. */
   private List<Message> ping(Peer target, long nonce) {
     List<Message> messages = new ArrayList<>();
     messages.add(new Message.Ping(nonce, target.id));
@@ -195,12 +197,12 @@ final class FailureDetector {
     return messages;
   }
 
-  /** What probes ask for, at one moment. */
-  private final class Acts implements ProbeSchedule.Steps {
+  /** Executes probe steps during one tick. */
+  private final class ProbeActions implements ProbeSchedule.Steps {
     private final long now;
     private final SwimOutput out;
 
-    Acts(long now, SwimOutput out) {
+    ProbeActions(long now, SwimOutput out) {
       this.now = now;
       this.out = out;
     }
@@ -208,13 +210,13 @@ final class FailureDetector {
     @Override
     public void ask(Probe probe) {
       Peer peer = probe.peer;
-      if (!lines.isOpen(now, peer)) {
+      if (!sender.isOpen(now, peer)) {
         askOthers(probe);
         return;
       }
       List<Message> ping = ping(peer, probe.pingNonce());
-      lines.send(packet -> out.send(peer.contact.mesh(), packet), ping);
-      if (lines.isStreamed(peer) || !peer.contact.relays().isEmpty()) {
+      sender.send(packet -> out.send(peer.contact.mesh(), packet), ping);
+      if (sender.isStreamed(peer) || !peer.contact.relays().isEmpty()) {
         out.stream(peer.id, peer.contact.mesh(), ping);
       }
     }
@@ -237,13 +239,13 @@ final class FailureDetector {
       if (peer.contact.relays().isEmpty()) {
         Predicate<Peer> other =
             helper -> helper != peer && helper.suspicion == null && !helpers.contains(helper);
-        helpers.addAll(lines.partners(now, random, config.indirectProbes(), other));
+        helpers.addAll(sender.partners(now, random, config.indirectProbes(), other));
       }
       Message request = new Message.PingRequest(probe.nonce, peer.id);
       for (Peer helper : helpers) {
-        lines.send(lines.to(now, helper, out), List.of(request));
+        sender.send(sender.to(now, helper, out), List.of(request));
       }
-      if (lines.isOpen(now, peer)) {
+      if (sender.isOpen(now, peer)) {
         List<Message> ping = ping(peer, probe.pingNonce());
         out.send(peer.contact.mesh(), ping);
         if (!probe.isHelped()) {

@@ -2,26 +2,26 @@
 package io.rhizome.gossip;
 
 /**
- * How fast the failure detector and the dissemination run.
+ * Timing and limits of failure detection and dissemination.
  *
  * @param probeIntervalMillis one member is probed per interval; an unanswered probe ends with it
- * @param probeTimeoutMillis then others are asked to probe; below {@code probeIntervalMillis}
- * @param indirectProbes how many others are asked
+ * @param probeTimeoutMillis the wait before indirect probes; below {@code probeIntervalMillis}
+ * @param indirectProbes the number of members asked to probe indirectly
  * @param suspicionMultiplier a suspect has this times log10(members) probe intervals to refute
- * @param gossipIntervalMillis between rounds of dissemination
- * @param gossipFanout members told per round
- * @param announceIntervalMillis between packets that only say which records are new; such names
- *     ride on pings and their answers too, and alone there while neither few nor very many
- * @param retransmitMultiplier a change is sent this times log10(members) times by each member
- * @param syncIntervalMillis between digest exchanges with one random member, in a small mesh
- * @param deadProbeIntervalMillis between attempts to reach one of the dead, so that a healed
- *     partition is noticed
- * @param forgetAfterMillis how long the dead and the departed stay in view
- * @param joinBackoffMinMillis first pause between attempts to reach a seed while alone
- * @param joinBackoffMaxMillis longest pause, and the interval at which seeds that are not members
- *     are tried while not alone
- * @param maxMembers most members kept, this node not counted
- * @param lifeguard what bounds the harm of members that are slow themselves
+ * @param gossipIntervalMillis the interval between dissemination rounds
+ * @param gossipFanout the number of recipients per round
+ * @param announceIntervalMillis the interval between dedicated announcement packets, which are sent
+ *     if very few or very many record ids are pending; ids are also piggybacked on probes
+ * @param retransmitMultiplier each member sends an update this times log10(members) times
+ * @param syncIntervalMillis the anti-entropy interval in a small mesh
+ * @param deadProbeIntervalMillis the interval between pings to dead members, which detect a healed
+ *     partition
+ * @param forgetAfterMillis the time that dead and departed members stay in the view
+ * @param joinBackoffMinMillis the first delay between join attempts of an isolated node
+ * @param joinBackoffMaxMillis the longest such delay, and the interval at which a joined node
+ *     contacts seeds that are not members
+ * @param maxMembers the maximum number of members, excluding this node
+ * @param lifeguard settings that limit false suspicions by slow members
  */
 public record GossipConfig(
     long probeIntervalMillis,
@@ -40,17 +40,17 @@ public record GossipConfig(
     int maxMembers,
     Lifeguard lifeguard) {
   /**
-   * The extensions of A. Dadgar, J. Phillips, J. Currey, "Lifeguard: Local Health Awareness for
-   * More Accurate Failure Detection", DSN-W 2018; their names there: S, K, beta.
+   * The parameters S, K and beta of A. Dadgar, J. Phillips, J. Currey, "Lifeguard: Local Health
+   * Awareness for More Accurate Failure Detection", DSN-W 2018.
    *
-   * @param worstHealth a node that does not keep up stretches its probes by up to this plus 1; 0
-   *     for plain SWIM
-   * @param confirmations so many more members must suspect the same until a suspect has no more
-   *     time than plain SWIM gives it; 0 for plain SWIM
-   * @param unconfirmedFactor an unconfirmed suspect has so many times as long; 1 for plain SWIM
+   * @param worstHealth a slow node multiplies its probe times by up to this plus 1; 0 for plain
+   *     SWIM
+   * @param confirmations the confirmations that reduce the suspicion time-out to that of plain
+   *     SWIM; 0 for plain SWIM
+   * @param unconfirmedFactor the time-out multiplier for an unconfirmed suspicion; 1 for plain SWIM
    */
   public record Lifeguard(int worstHealth, int confirmations, int unconfirmedFactor) {
-    /** As published. */
+    /** The values from the paper. */
     public static final Lifeguard ON = new Lifeguard(8, 3, 6);
 
     public Lifeguard {
@@ -130,8 +130,8 @@ public record GossipConfig(
   }
 
   /**
-   * Between digest exchanges that one node begins in a mesh of that many members: above {@value
-   * #FEW_MEMBERS}, one interval more with each doubling, since there is more to say each time.
+   * Returns the anti-entropy interval. Above {@value #FEW_MEMBERS} members, each doubling adds one
+   * base interval, because exchanges get larger.
    */
   long syncNanos(int members) {
     int doublings = Integer.SIZE - Integer.numberOfLeadingZeros((members - 1) / FEW_MEMBERS);
@@ -154,13 +154,13 @@ public record GossipConfig(
     return joinBackoffMaxMillis * NANOS_PER_MILLI;
   }
 
-  /** How long a suspect has to refute, in a mesh of that many members, once others confirm it. */
+  /** Returns the time-out of a fully confirmed suspicion. */
   long suspicionNanos(int members) {
     double scale = StrictMath.max(1.0, StrictMath.log10(StrictMath.max(1, members)));
     return (long) (suspicionMultiplier * scale * probeIntervalNanos());
   }
 
-  /** How often each member sends one change in a mesh of that many members. */
+  /** Returns the number of times that each member sends an update. */
   int retransmits(int members) {
     return retransmitMultiplier * (int) StrictMath.ceil(StrictMath.log10(members + 1.0));
   }

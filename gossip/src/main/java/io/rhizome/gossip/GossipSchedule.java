@@ -4,43 +4,40 @@ package io.rhizome.gossip;
 import java.util.List;
 import java.util.Random;
 
-/**
- * What comes round again and again: pushing urgent news to a few, saying which records are new to
- * one, and comparing all that is known with one.
- */
+/** Schedules the periodic gossip tasks: eager push, record announcements and anti-entropy. */
 final class GossipSchedule {
-  /** Where one in so many began a life or ended one between two exchanges, the next follow soon. */
-  private static final int MANY = 8;
+  /** Anti-entropy speeds up if one in this many members joined or left between two exchanges. */
+  private static final int CHURN_DIVISOR = 8;
 
   private static final long QUICK_NANOS = 20_000_000_000L;
 
   private final GossipConfig config;
   private final Random random;
   private final MemberTable table;
-  private final PacketSender lines;
-  private final Dissemination news;
+  private final PacketSender sender;
+  private final Dissemination dissemination;
   private final AntiEntropy antiEntropy;
   private long nextGossipNanos;
   private long nextAnnounceNanos;
   private int announceTo = 1;
   private long nextSyncNanos;
-  private long countedLives;
-  private long learntLives;
+  private long churnAtLastSync;
+  private long churnAtLastCatchUp;
   private long quickUntilNanos;
 
   GossipSchedule(
       GossipConfig config,
       Random random,
       MemberTable table,
-      PacketSender lines,
-      Dissemination news,
+      PacketSender sender,
+      Dissemination dissemination,
       AntiEntropy antiEntropy,
       long nowNanos) {
     this.config = config;
     this.random = random;
     this.table = table;
-    this.lines = lines;
-    this.news = news;
+    this.sender = sender;
+    this.dissemination = dissemination;
     this.antiEntropy = antiEntropy;
     this.nextGossipNanos = nowNanos + random.nextLong(config.gossipIntervalNanos());
     this.nextAnnounceNanos = nextGossipNanos;
@@ -48,12 +45,12 @@ final class GossipSchedule {
     this.quickUntilNanos = nowNanos;
   }
 
-  /** Something urgent is to be told: the next push is due now. */
+  /** Makes the next eager push due immediately. */
   void hurry(long now) {
     nextGossipNanos = Math.min(nextGossipNanos, now);
   }
 
-  /** This node says something new of itself: the next announcement is due now, and goes to some. */
+  /** Makes a push and an announcement with full fan-out due, after a local record changed. */
   void say(long now) {
     hurry(now);
     nextAnnounceNanos = Math.min(nextAnnounceNanos, now);
@@ -61,38 +58,38 @@ final class GossipSchedule {
   }
 
   /**
-   * There is more to learn than one exchange brings: the next is due soon. Only while members come
-   * in by that: one whom this node cannot take in would be asked for without end.
+   * Brings the next exchange forward because members are still missing. Does so only while
+   * exchanges add members, or a member that cannot be admitted would be pulled endlessly.
    */
   void syncSoon(long now) {
-    if (table.inUse().lives() != learntLives) {
-      learntLives = table.inUse().lives();
+    if (table.inUse().lives() != churnAtLastCatchUp) {
+      churnAtLastCatchUp = table.inUse().lives();
       nextSyncNanos = Math.min(nextSyncNanos, now + config.gossipIntervalNanos());
     }
   }
 
   /**
-   * Does what is due.
+   * Runs the tasks that are due.
    *
-   * @param leaving then only urgent news goes out
+   * @param leaving true to send only eager updates
    */
   void onTick(long now, boolean leaving, SwimOutput out) {
     if (!leaving) {
-      noteLives(now);
+      checkChurn(now);
       if (now - antiEntropy.dueNanos(nextSyncNanos) >= 0) {
         sync(now, out);
       }
     }
-    if ((leaving || news.isUrgent()) && now - nextGossipNanos >= 0) {
+    if ((leaving || dissemination.isUrgent()) && now - nextGossipNanos >= 0) {
       nextGossipNanos = now + config.gossipIntervalNanos();
-      if (news.isUrgent()) {
+      if (dissemination.isUrgent()) {
         push(now, config.gossipFanout(), out);
       }
     }
-    if (!leaving && news.announced().isPressing() && now - nextAnnounceNanos >= 0) {
+    if (!leaving && dissemination.announced().isPressing() && now - nextAnnounceNanos >= 0) {
       nextAnnounceNanos = now + config.announceIntervalNanos();
-      for (Peer peer : lines.partners(now, random, announceTo, other -> true)) {
-        lines.send(lines.to(now, peer, out), List.of());
+      for (Peer peer : sender.partners(now, random, announceTo, other -> true)) {
+        sender.send(sender.to(now, peer, out), List.of());
       }
       announceTo = 1;
     }
@@ -103,22 +100,22 @@ final class GossipSchedule {
       return nextGossipNanos;
     }
     long next = antiEntropy.dueNanos(nextSyncNanos);
-    if (news.isUrgent()) {
+    if (dissemination.isUrgent()) {
       next = Math.min(next, nextGossipNanos);
     }
-    return news.announced().isPressing() ? Math.min(next, nextAnnounceNanos) : next;
+    return dissemination.announced().isPressing() ? Math.min(next, nextAnnounceNanos) : next;
   }
 
-  /** Tells so many members what is urgent. */
+  /** Pushes eager updates to the given number of random members. */
   void push(long now, int members, SwimOutput out) {
-    for (Peer peer : lines.partners(now, random, members, other -> true)) {
-      lines.push(lines.to(now, peer, out));
+    for (Peer peer : sender.partners(now, random, members, other -> true)) {
+      sender.push(sender.to(now, peer, out));
     }
   }
 
-  private void noteLives(long now) {
-    if ((table.inUse().lives() - countedLives) * MANY >= table.usableCount()) {
-      countedLives = table.inUse().lives();
+  private void checkChurn(long now) {
+    if ((table.inUse().lives() - churnAtLastSync) * CHURN_DIVISOR >= table.usableCount()) {
+      churnAtLastSync = table.inUse().lives();
       if (now - quickUntilNanos >= 0) {
         long soon = now + random.nextLong(config.probeIntervalNanos());
         nextSyncNanos = Math.min(nextSyncNanos, soon);
@@ -128,12 +125,12 @@ final class GossipSchedule {
   }
 
   private void sync(long now, SwimOutput out) {
-    countedLives = table.inUse().lives();
+    churnAtLastSync = table.inUse().lives();
     boolean quick = now - quickUntilNanos < 0;
     nextSyncNanos =
         now + (quick ? config.probeIntervalNanos() : config.syncNanos(table.usableCount()));
-    for (Peer partner : lines.partners(now, random, 1, peer -> true)) {
-      lines.to(now, partner, out).send(List.of(antiEntropy.summary()));
+    for (Peer partner : sender.partners(now, random, 1, peer -> true)) {
+      sender.to(now, partner, out).send(List.of(antiEntropy.summary()));
     }
   }
 }

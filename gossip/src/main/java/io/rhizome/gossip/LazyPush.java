@@ -12,49 +12,54 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that travel by name first: {@link Message.Have} says which are new, {@link Message.Want}
- * asks for those that are missing, so that each record crosses to each member about once, where
- * pushing it would bring it there {@code retransmits} times (lazy push; J. Leitao, J. Pereira, L.
- * Rodrigues, "Epidemic Broadcast Trees", SRDS 2007). Names ride on pings and their answers, and so
- * do the wants that follow from them.
+ * Lazy push (J. Leitao, J. Pereira, L. Rodrigues, "Epidemic Broadcast Trees", SRDS 2007). {@link
+ * Message.Have} announces the ids of new records, and {@link Message.Want} requests the missing
+ * ones. Each member thus receives a record about once instead of {@code retransmits} times. Both
+ * messages are piggybacked on pings and acks.
  *
- * <p>Each record is announced {@value #ANNOUNCEMENTS} times by each member that holds it: with
- * partners drawn at random, one in 3,000 deliveries is then missed and left to anti-entropy. All
- * bounded: the oldest give way.
+ * <p>Each member announces a record {@value #ANNOUNCEMENTS} times. With random partners, one in
+ * 3,000 deliveries is missed and left to anti-entropy. All collections are bounded and evict their
+ * oldest entry.
  */
 final class LazyPush {
   static final int ANNOUNCEMENTS = 8;
 
-  /** A want that was not answered by now was lost. */
+  /** An unanswered want is considered lost after this time. */
   private static final long LOST_NANOS = 1_000_000_000L;
 
-  /** So few shall be known soon: packets of their own carry them. */
+  /** Up to this many pending ids are announced in dedicated packets, for low latency. */
   private static final int FEW = 16;
 
-  /** Records no longer announced, but still known as such. */
-  private static final int MAX_TOLD = 512;
+  /** Maximum number of records remembered after their last announcement. */
+  private static final int MAX_FINISHED = 512;
 
   private static final int MAX_HOT = 8_192;
   private static final int MAX_WANTED = 8_192;
 
-  private final IntObjectMap<Told> told = new IntObjectHashMap<>();
-  /* All that are in told, the oldest first. */
-  private final Deque<Told> order = new ArrayDeque<>();
-  /* In the order in which they are announced next; those that are over are left out then. */
-  private final Deque<Told> queue = new ArrayDeque<>();
-  /* When it was asked for, by id, the longest ago first. */
+  private final IntObjectMap<Entry> entries = new IntObjectHashMap<>();
+  /*
+   * All entries, oldest first.
+   */
+  private final Deque<Entry> order = new ArrayDeque<>();
+  /*
+   * Entries in announcement order. Finished entries are removed lazily.
+   */
+  private final Deque<Entry> queue = new ArrayDeque<>();
+  /*
+   * The request time of each wanted record id, oldest first.
+   */
   private final Map<Integer, Long> wanted = new LinkedHashMap<>();
   private int hot;
 
-  private static final class Told {
+  private static final class Entry {
     final int id;
 
-    /** Null once something newer was said of the same. */
+    /** Null once the record is superseded. */
     @Nullable SignedRecord record;
 
     int times;
 
-    Told(SignedRecord record) {
+    Entry(SignedRecord record) {
       this.id = record.id();
       this.record = record;
     }
@@ -66,32 +71,32 @@ final class LazyPush {
 
   /** Announces a record from now on. */
   void add(SignedRecord record) {
-    Told item = new Told(record);
+    Entry item = new Entry(record);
     hot++;
     queue.addLast(item);
     if (queue.size() > MAX_HOT) {
-      cool(queue.removeFirst());
+      stopAnnouncing(queue.removeFirst());
     }
     remember(item);
   }
 
   /**
-   * Another's record is held from now on. It is news where it was asked for, since then it was
-   * announced; what came by anti-entropy was missed here alone.
+   * Stores another member's record, and announces it if it was wanted. A record from anti-entropy
+   * is not announced, because only this node had missed it.
    */
   void learn(SignedRecord record) {
     if (wanted.containsKey(record.id())) {
       add(record);
     } else {
-      Told item = new Told(record);
+      Entry item = new Entry(record);
       item.times = ANNOUNCEMENTS;
       remember(item);
     }
   }
 
-  /** A record came from its owner itself, which is as good as if it had been asked for. */
+  /** Treats a record received directly from its owner as wanted, so that it gets announced. */
   void onFirstHand(long now, SignedRecord record) {
-    if (!told.containsKey(record.id())) {
+    if (!entries.containsKey(record.id())) {
       await(record.id(), now);
     }
   }
@@ -104,29 +109,29 @@ final class LazyPush {
     }
   }
 
-  private void remember(Told item) {
+  private void remember(Entry item) {
     wanted.remove(item.id);
-    told.put(item.id, item);
+    entries.put(item.id, item);
     order.addLast(item);
-    while (order.size() > hot + MAX_TOLD) {
-      Told oldest = order.removeFirst();
-      cool(oldest);
-      if (told.get(oldest.id) == oldest) {
-        told.remove(oldest.id);
+    while (order.size() > hot + MAX_FINISHED) {
+      Entry oldest = order.removeFirst();
+      stopAnnouncing(oldest);
+      if (entries.get(oldest.id) == oldest) {
+        entries.remove(oldest.id);
       }
     }
   }
 
-  /** Something newer was said of the same: this record is news no more. */
+  /** Stops announcing a superseded record. */
   void end(SignedRecord record) {
-    Told item = told.get(record.id());
+    Entry item = entries.get(record.id());
     if (item != null && record.equals(item.record)) {
-      cool(item);
+      stopAnnouncing(item);
       item.record = null;
     }
   }
 
-  private void cool(Told item) {
+  private void stopAnnouncing(Entry item) {
     if (item.isHot()) {
       item.times = ANNOUNCEMENTS;
       hot--;
@@ -134,19 +139,19 @@ final class LazyPush {
   }
 
   /**
-   * Whether names shall not wait for the packets of probes: while they are few, as they are quickly
-   * known then, and while they are more than such a packet carries.
+   * True if ids should be sent in dedicated packets: either so few are pending that this is cheap,
+   * or more than a probe packet can carry.
    */
   boolean isPressing() {
     return hot > 0 && (hot <= FEW || hot > Message.Have.MAX_RECORDS);
   }
 
-  /** Names of news that fit, those that waited longest first, counted as told. */
+  /** Returns up to {@code room} ids, longest waiting first, and counts them as announced. */
   List<Integer> announce(int room) {
     int count = Math.min(Math.min(room, Message.Have.MAX_RECORDS), hot);
     List<Integer> ids = new ArrayList<>(Math.max(0, count));
     while (ids.size() < count) {
-      Told item = queue.removeFirst();
+      Entry item = queue.removeFirst();
       if (item.isHot()) {
         ids.add(item.id);
         item.times++;
@@ -160,17 +165,17 @@ final class LazyPush {
     return ids;
   }
 
-  /** The record of that name, if it was news lately and still holds. */
+  /** Returns a recent record by id; null if it is unknown or superseded. */
   @Nullable SignedRecord get(int id) {
-    Told item = told.get(id);
+    Entry item = entries.get(id);
     return item == null ? null : item.record;
   }
 
-  /** A member has these: those among them that it is now to be asked for. */
+  /** Returns the announced ids to request, and marks them as wanted. */
   List<Integer> onHave(long now, List<Integer> ids) {
     List<Integer> missing = new ArrayList<>();
     for (int id : ids) {
-      if (!told.containsKey(id)) {
+      if (!entries.containsKey(id)) {
         Long asked = wanted.get(id);
         if (asked == null || now - asked > LOST_NANOS) {
           await(id, now);

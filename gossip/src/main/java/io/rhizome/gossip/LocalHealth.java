@@ -2,37 +2,36 @@
 package io.rhizome.gossip;
 
 /**
- * How well this node itself keeps up, by its own evidence (A. Dadgar, J. Phillips, J. Currey,
- * "Lifeguard: Local Health Awareness for More Accurate Failure Detection", DSN-W 2018, section
- * IV.A): 0 is well. A node that is slow misses acks that were there to be had, and would accuse the
- * healthy; the worse it is, the longer it waits and the more rarely it probes.
+ * The local health multiplier (A. Dadgar, J. Phillips, J. Currey, "Lifeguard: Local Health
+ * Awareness for More Accurate Failure Detection", DSN-W 2018, section IV.A). A slow node misses
+ * acks and would suspect healthy members, so a higher score lengthens its probe time-outs and
+ * intervals. A score of 0 is healthy.
  *
- * <p>Evidence against it: a probe that failed though helpers that owed a word, ack or nack, sent
- * none; an accusation of itself that it had to refute; a tick that came late, as garbage collection
- * and a starved scheduler make it. For it: a probe that was answered in time, and, unlike there, a
- * nack that came in time: else the many failed probes of a partition, some of whose helpers are on
- * the other side, would slow down for minutes the very node that has to notice it.
+ * <p>The score rises if a helper of a failed probe sends neither ack nor nack, if this node has to
+ * refute a suspicion, or if a tick is late, as after a GC pause or CPU starvation. It falls with
+ * each timely ack and, unlike in the paper, each timely nack. Otherwise the failed probes during a
+ * partition, with some helpers on the other side, would slow detection for minutes.
  */
 final class LocalHealth {
   private final int worst;
   private int score;
 
-  /** Begins well; at its worst, times are that plus 1 times as long. */
+  /** Starts healthy. The maximum multiplier is {@code worst + 1}. */
   LocalHealth(int worst) {
     this.worst = worst;
   }
 
-  /** Evidence that this node keeps up. */
+  /** Lowers the score by one. */
   void better() {
     score = Math.max(0, score - 1);
   }
 
-  /** So many pieces of evidence that it does not. */
+  /** Raises the score by {@code evidence}. */
   void worse(int evidence) {
     score = Math.min(worst, score + evidence);
   }
 
-  /** A time-out or an interval as this node should use it now. */
+  /** Scales a time-out or interval by the current multiplier. */
   long stretched(long nanos) {
     return nanos * (score + 1);
   }

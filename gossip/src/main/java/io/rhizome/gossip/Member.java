@@ -5,15 +5,15 @@ import io.rhizome.gossip.coordinate.Coordinate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member as this node sees it now.
+ * A snapshot of one member as seen by this node.
  *
- * @param id who
- * @param status what the failure detector says
- * @param incarnation boot epoch in the upper 32 bits, counter in the lower: newer wins
- * @param state what the member last said of itself
- * @param rttNanos smoothed round-trip time of probes to it, 0 for this node, -1 where not yet known
- * @param reachability whether it answers this node now
- * @param coordinate where it is, from its last answer; null where it has not answered yet
+ * @param id the member's id
+ * @param status the failure detector's verdict
+ * @param incarnation boot epoch in the upper 32 bits, counter in the lower; higher wins
+ * @param state the state that the member last advertised
+ * @param rttNanos smoothed probe round-trip time; 0 for this node, -1 if unknown
+ * @param reachability the current path to the member
+ * @param coordinate the network coordinate from its last ack; null before the first
  */
 public record Member(
     NodeId id,
@@ -23,12 +23,12 @@ public record Member(
     long rttNanos,
     Reachability reachability,
     @Nullable Coordinate coordinate) {
-  /** A member that answers this node itself, whose coordinate is not known. */
+  /** Creates a directly reachable member with an unknown coordinate. */
   public Member(NodeId id, Status status, long incarnation, NodeState state, long rttNanos) {
     this(id, status, incarnation, state, rttNanos, Reachability.DIRECT, null);
   }
 
-  /** The same with other words of its own. */
+  /** Returns a copy with the given advertised state. */
   public Member withState(NodeState other) {
     return new Member(id, status, incarnation, other, rttNanos, reachability, coordinate);
   }
@@ -41,10 +41,10 @@ public record Member(
     SUSPECT,
     /** Confirmed dead. */
     DEAD,
-    /** Said goodbye. */
+    /** Left voluntarily. */
     LEFT;
 
-    /** Whether requests may still be sent to it. */
+    /** True if requests may be sent to a member with this status. */
     public boolean usable() {
       return this == ALIVE || this == SUSPECT;
     }

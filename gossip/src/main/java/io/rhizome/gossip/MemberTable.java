@@ -11,52 +11,50 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other members and the status of each. {@code i} is the newest incarnation known of it:
+ * The other members and their status transitions. {@code i} is a member's latest known incarnation:
  *
  * <pre>
  * from            on                                              to
- * unknown         alive, genuine, not buried at its incarnation   ALIVE
- * ALIVE           accused(i) by enough distinct members           SUSPECT
- * SUSPECT         a minute without an open accusation             ALIVE
- * SUSPECT, ALIVE  time to refute is over, accused(i) by enough,   DEAD
- *                 and it has not answered this node meanwhile
+ * unknown         valid alive record, newer than any tombstone    ALIVE
+ * ALIVE           suspect(i) from enough distinct members         SUSPECT
+ * SUSPECT         one minute without an open suspicion            ALIVE
+ * SUSPECT, ALIVE  suspicion times out, suspect(i) from enough     DEAD
+ *                 members, and no direct ack in the meantime
  * DEAD, LEFT      alive(&gt; i)                                      ALIVE
  * ALIVE, SUSPECT, leave(&gt;= i)                                     LEFT
  *   DEAD
- * DEAD, LEFT      forgetAfterMillis in that status, or the table  unknown, buried at i
- *                 is full and a new member comes
+ * DEAD, LEFT      forgetAfterMillis in that status, or the table  unknown, tombstone at i
+ *                 is full and a new member joins
  * </pre>
  *
- * <p>Enough are two, as long as this node hears anybody else: one member's word, whether it is
- * slow, badly linked or hostile, never ends another's membership, nor shows in the view. What a
- * single member says does count at once for {@link PeerLink}, as far as {@link
- * UnconfirmedSuspicions} believes it: routing around costs little. A member that is accused and
- * refutes again and again stays SUSPECT, which is in use, so that it does not make the view flap
- * (after the cut detection of L. Suresh et al., "Stable and Consistent Membership at Scale with
- * Rapid", ATC 2018, without its quorum, which split edges do not have).
+ * <p>Two distinct suspicion sources are required, unless this node receives packets from no other
+ * member. So one slow, badly connected or hostile member cannot change another's status. A single
+ * source does affect {@link PeerLink} at once, within the limits of {@link UnconfirmedSuspicions},
+ * because routing around a member is cheap. A member that keeps refuting suspicions stays SUSPECT
+ * and usable, so the view does not flap. This follows the cut detection of L. Suresh et al.,
+ * "Stable and Consistent Membership at Scale with Rapid", ATC 2018, without its quorum, which a
+ * partitioned edge site lacks.
  *
- * <p>Everything else changes nothing: accusations of another incarnation are about another life,
- * accusations of the departed are pointless, and an alive of the incarnation that is dead or buried
- * is answered with a challenge, so that its owner can outlive it.
- *
- * <p>An alive of a higher boot epoch replaces the member's old self with all that it said.
+ * <p>Suspicions of another incarnation or of a departed member are ignored. An alive record of a
+ * dead or tombstoned incarnation is answered with a challenge, so that its owner can refute. An
+ * alive record with a higher boot epoch discards all earlier records of the member.
  */
 final class MemberTable {
-  /** As long must a suspect be without an open accusation to be ALIVE again. */
+  /** The time without an open suspicion after which a suspect becomes ALIVE again. */
   static final long CALM_NANOS = 60_000_000_000L;
 
   private final GossipConfig config;
   private final NodeId self;
   private final RecordAuthority authority;
   private final RecordVerifier verifier;
-  private final Dissemination news;
-  private final MutableSwimCounters tally;
+  private final Dissemination dissemination;
+  private final MutableSwimCounters counters;
   private final PeerIndex peers = new PeerIndex();
   private final UsableMembers inUse = new UsableMembers();
   private final Set<Peer> watched = new LinkedHashSet<>();
-  private final MemberTombstones buried = new MemberTombstones();
-  private final RecentSenders company = new RecentSenders();
-  private final UnconfirmedSuspicions loneWords = new UnconfirmedSuspicions();
+  private final MemberTombstones tombstones = new MemberTombstones();
+  private final RecentSenders recentSenders = new RecentSenders();
+  private final UnconfirmedSuspicions unconfirmed = new UnconfirmedSuspicions();
   private long nextNanos;
   private boolean nextKnown;
   private long changes;
@@ -66,14 +64,14 @@ final class MemberTable {
       NodeId self,
       RecordAuthority authority,
       RecordVerifier verifier,
-      Dissemination news,
-      MutableSwimCounters tally) {
+      Dissemination dissemination,
+      MutableSwimCounters counters) {
     this.config = config;
     this.self = self;
     this.authority = authority;
     this.verifier = verifier;
-    this.news = news;
-    this.tally = tally;
+    this.dissemination = dissemination;
+    this.counters = counters;
   }
 
   @Nullable Peer get(NodeId id) {
@@ -81,7 +79,7 @@ final class MemberTable {
     return peer != null && peer.id.equals(id) ? peer : null;
   }
 
-  /** The member whose id begins so; null where there is none. */
+  /** Returns the member with this id prefix, or null. */
   @Nullable Peer get(long prefix) {
     return peers.get(prefix);
   }
@@ -91,17 +89,17 @@ final class MemberTable {
     return peers;
   }
 
-  /** The members in use. */
+  /** The alive and suspect members. */
   UsableMembers inUse() {
     return inUse;
   }
 
-  /** How many members are in use, this node included. */
+  /** The number of usable members, including this node. */
   int usableCount() {
     return inUse.size() + 1;
   }
 
-  /** One of the dead, drawn at random; null where there is none. */
+  /** Returns a random dead member, or null if there is none. */
   @Nullable Peer sampleDead(Random random) {
     List<Peer> dead = new ArrayList<>();
     for (Peer peer : watched) {
@@ -112,49 +110,48 @@ final class MemberTable {
     return dead.isEmpty() ? null : dead.get(random.nextInt(dead.size()));
   }
 
-  /** Grows with every visible change. */
+  /** A counter that increases with every change to the view. */
   long changes() {
     return changes;
   }
 
-  /** The incarnation at which a forgotten member was last dead or gone; -1 where there is none. */
+  /** Returns the incarnation in a member's tombstone, or -1 if it has none. */
   long buriedAt(long prefix) {
-    return buried.incarnation(prefix);
+    return tombstones.incarnation(prefix);
   }
 
-  /** What that member should hear of itself, if anything: a challenge or its own goodbye. */
+  /** Returns the challenge or leave record that a member needs to refute, or null. */
   @Nullable Message objection(NodeId id) {
     Peer peer = get(id);
     if (peer == null) {
       long incarnation = buriedAt(id.prefix());
       return incarnation < 0 ? null : new Message.Challenge(id, incarnation);
     }
-    SignedRecord goodbye = peer.leave();
+    SignedRecord leave = peer.leave();
     if (peer.status == Status.LEFT) {
-      return goodbye == null ? null : new Message.Statement(goodbye);
+      return leave == null ? null : new Message.Statement(leave);
     }
     return peer.suspicion == null ? null : new Message.Challenge(id, peer.incarnation());
   }
 
   /**
-   * What the sender of a stale alive record should hear: of the same incarnation, what is held
-   * against it; of an older one, where the owner is gone or in a later life, the newest that it
-   * said itself. A node that lost its boot epoch learns from that, and only from that, since no
-   * unsigned word may push it on.
+   * Returns the reply to a stale alive record, or null. For the current incarnation this is any
+   * open challenge. For an older one it is the owner's latest record, if the owner is unusable or
+   * has a later boot epoch. Only such a signed record can make a node raise a lost boot epoch.
    */
   private @Nullable Message objection(SignedRecord stale, @Nullable Peer peer) {
-    SignedRecord last = peer == null ? buried.get(stale.owner()) : peer.lastWord();
+    SignedRecord last = peer == null ? tombstones.get(stale.owner()) : peer.lastWord();
     if (last == null || stale.version() == last.version()) {
       return objection(stale.owner());
     }
-    boolean gone = peer == null || !peer.status.usable();
-    return gone || stale.epoch() < last.epoch() ? new Message.Statement(last) : null;
+    boolean unusable = peer == null || !peer.status.usable();
+    return unusable || stale.epoch() < last.epoch() ? new Message.Statement(last) : null;
   }
 
   /**
-   * Another member's alive record.
+   * Applies another member's alive record.
    *
-   * @return what its sender should hear of it, if anything
+   * @return a reply for the sender, or null
    */
   @Nullable Message onAlive(long now, SignedRecord record, SwimOutput out) {
     Peer peer = get(record.owner());
@@ -169,7 +166,7 @@ final class MemberTable {
     try {
       contact = RecordFormat.readAlive(record.value());
     } catch (IllegalArgumentException e) {
-      tally.recordsRejected++;
+      counters.recordsRejected++;
       return null;
     }
     if (peer == null) {
@@ -182,14 +179,14 @@ final class MemberTable {
 
   private void admit(long now, SignedRecord record, Contact contact, SwimOutput out) {
     if (peers.get(record.owner().prefix()) != null) {
-      tally.recordsRejected++;
+      counters.recordsRejected++;
       return;
     }
-    if (peers.size() >= config.maxMembers() && !forgetOneGone()) {
-      tally.recordsOverCap++;
+    if (peers.size() >= config.maxMembers() && !forgetOldestUnusable()) {
+      counters.recordsOverCap++;
       return;
     }
-    buried.remove(record.owner());
+    tombstones.remove(record.owner());
     Peer peer = new Peer(record, contact, now);
     peers.add(peer);
     inUse.add(peer);
@@ -199,8 +196,8 @@ final class MemberTable {
 
   private void renew(long now, Peer peer, SignedRecord record, Contact contact, SwimOutput out) {
     Status before = peer.status;
-    boolean newLife = record.epoch() != peer.epoch();
-    if (newLife) {
+    boolean restarted = record.epoch() != peer.epoch();
+    if (restarted) {
       peer.records = new OwnerRecords();
       peer.rttNanos = -1;
       peer.shownRttNanos = -1;
@@ -213,21 +210,21 @@ final class MemberTable {
     peer.suspicion = null;
     peer.link.onRefuted();
     peer.lastSuspectedNanos = now;
-    if (!before.usable() || newLife) {
-      move(now, peer, Status.ALIVE);
+    if (!before.usable() || restarted) {
+      setStatus(now, peer, Status.ALIVE);
     }
     inUse.onSaid(peer);
-    changed(peer);
+    updateWatched(peer);
     spread(record, replaced);
     showReachability(peer, out);
-    if (before == Status.SUSPECT && newLife) {
+    if (before == Status.SUSPECT && restarted) {
       out.happened(new SwimEvent.Cleared(peer.id));
     } else if (!before.usable()) {
       out.happened(new SwimEvent.Joined(peer.id, contact.mesh()));
     }
   }
 
-  /** Another member's leave record. */
+  /** Applies another member's leave record. */
   void onLeave(long now, SignedRecord record, SwimOutput out) {
     Peer peer = get(record.owner());
     if (peer == null || peer.status == Status.LEFT || record.version() < peer.incarnation()) {
@@ -238,16 +235,16 @@ final class MemberTable {
     }
     peer.saidLeave(record);
     peer.suspicion = null;
-    move(now, peer, Status.LEFT);
-    changed(peer);
+    setStatus(now, peer, Status.LEFT);
+    updateWatched(peer);
     spread(record, peer.alive());
     out.happened(new SwimEvent.Departed(peer.id));
   }
 
   /**
-   * A member's word against another, neither of them this node.
+   * Applies a suspect message whose source and target are both other members.
    *
-   * @return whether this node had nothing against that incarnation before
+   * @return true if the message opened a new suspicion
    */
   boolean onAccusation(long now, SuspectMessage accusation, SwimOutput out) {
     Peer peer = get(accusation.target());
@@ -263,22 +260,22 @@ final class MemberTable {
       return false;
     }
     Peer accuser = get(accusation.accuser());
-    if (before == null && !loneWords.believes(accusation.accuser(), usableCount())) {
-      tally.accusationsDoubted++;
-    } else if (accuser != null && !loneWords.discredits(accuser, usableCount())) {
+    if (before == null && !unconfirmed.believes(accusation.accuser(), usableCount())) {
+      counters.accusationsDoubted++;
+    } else if (accuser != null && !unconfirmed.discredits(accuser, usableCount())) {
       peer.link.onAccused(now, config.probeIntervalNanos());
       showReachability(peer, out);
     }
-    hold(now, peer, accusation, out);
-    news.add(accusation);
+    addSuspicion(now, peer, accusation, out);
+    dissemination.add(accusation);
     return before == null;
   }
 
   /**
-   * This node's own word against a member that did not answer it; nothing where it refuted what
-   * others said just before, so that one that is badly reached costs the mesh little.
+   * Suspects a member that failed a local probe. Does nothing if the member just refuted a
+   * suspicion, which limits the traffic caused by a badly connected member.
    *
-   * @param spread whether others shall hear it
+   * @param spread true to gossip the suspicion
    */
   void accuse(long now, Peer peer, boolean spread, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
@@ -288,41 +285,41 @@ final class MemberTable {
       return;
     }
     SuspectMessage own = SuspectMessage.sign(peer.id, peer.incarnation(), self, authority);
-    hold(now, peer, own, out);
+    addSuspicion(now, peer, own, out);
     if (spread) {
-      news.add(own);
+      dissemination.add(own);
     }
   }
 
-  private void hold(long now, Peer peer, SuspectMessage accusation, SwimOutput out) {
+  private void addSuspicion(long now, Peer peer, SuspectMessage accusation, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (suspicion == null) {
       suspicion = Suspicion.raise(now, config, usableCount());
       peer.suspicion = suspicion;
     }
     suspicion.add(accusation);
-    if (suspicion.accusers() >= enough(now, peer)) {
+    if (suspicion.accusers() >= requiredSources(now, peer)) {
       peer.lastSuspectedNanos = now;
       if (peer.status == Status.ALIVE) {
-        move(now, peer, Status.SUSPECT);
+        setStatus(now, peer, Status.SUSPECT);
         out.happened(new SwimEvent.Suspected(peer.id, accusation.accuser()));
       }
     }
-    changed(peer);
+    updateWatched(peer);
   }
 
-  /** How many must accuse it: two, while this node hears anybody else. */
-  private int enough(long now, Peer accused) {
+  /** Two sources are required, unless only the suspect has recently sent packets to this node. */
+  private int requiredSources(long now, Peer suspect) {
     long since = now - config.suspicionNanos(usableCount());
-    return usableCount() > 2 && company.heardSince(since, accused.id) ? 2 : 1;
+    return usableCount() > 2 && recentSenders.heardSince(since, suspect.id) ? 2 : 1;
   }
 
   /**
-   * Ends the suspicions whose time is over, forgets the long gone.
+   * Expires suspicions and removes members that died or left long ago.
    *
-   * @param call puts an open suspicion to the accused
+   * @param challenge sends a challenge to a suspect
    */
-  void onTick(long now, Consumer<Peer> call, SwimOutput out) {
+  void onTick(long now, Consumer<Peer> challenge, SwimOutput out) {
     if (now - nextDeadlineNanos(Long.MAX_VALUE) < 0) {
       return;
     }
@@ -333,40 +330,40 @@ final class MemberTable {
           forget(peer);
         }
       } else if (suspicion != null) {
-        judge(now, peer, suspicion, call, out);
+        advanceSuspicion(now, peer, suspicion, challenge, out);
       } else if (now - peer.lastSuspectedNanos >= CALM_NANOS) {
         if (peer.status == Status.SUSPECT) {
-          move(now, peer, Status.ALIVE);
+          setStatus(now, peer, Status.ALIVE);
           out.happened(new SwimEvent.Cleared(peer.id));
         }
-        changed(peer);
+        updateWatched(peer);
       }
     }
     nextKnown = false;
   }
 
-  private void judge(
-      long now, Peer peer, Suspicion suspicion, Consumer<Peer> call, SwimOutput out) {
+  private void advanceSuspicion(
+      long now, Peer peer, Suspicion suspicion, Consumer<Peer> challenge, SwimOutput out) {
     suspicion.heard(peer.link.answeredNanos());
     if (suspicion.isOver(now)) {
-      if (suspicion.accusers() >= enough(now, peer)) {
-        move(now, peer, Status.DEAD);
-        changed(peer);
-        tally.membersDied++;
+      if (suspicion.accusers() >= requiredSources(now, peer)) {
+        setStatus(now, peer, Status.DEAD);
+        updateWatched(peer);
+        counters.membersDied++;
         out.happened(new SwimEvent.Died(peer.id));
       } else {
         peer.suspicion = null;
         peer.link.onRefuted();
         showReachability(peer, out);
-        changed(peer);
+        updateWatched(peer);
       }
     } else if (suspicion.isCallDue(now)) {
       suspicion.called();
-      call.accept(peer);
+      challenge.accept(peer);
     }
   }
 
-  /** When {@link #onTick} next has something to do, if the table does not change. */
+  /** The time at which {@link #onTick} is due, unless the table changes. */
   long nextDeadlineNanos(long fallback) {
     if (!nextKnown) {
       nextNanos = Long.MAX_VALUE;
@@ -385,11 +382,11 @@ final class MemberTable {
     return Math.min(fallback, nextNanos);
   }
 
-  /** Something genuine came from that member, if it is one. */
+  /** Records an authenticated packet if its sender is a member. */
   void onHeard(long now, PacketSource from) {
     Peer peer = get(from.id());
     if (peer != null) {
-      company.onHeard(now, peer.id);
+      recentSenders.onHeard(now, peer.id);
       if (from.link() == PacketSource.Link.STREAM) {
         peer.link.onStreamSeen(now);
       }
@@ -424,7 +421,7 @@ final class MemberTable {
     }
   }
 
-  /** Another member's labels or model record. */
+  /** Applies another member's labels or model record. */
   void onRecord(SignedRecord record) {
     Peer peer = get(record.owner());
     if (peer == null || record.epoch() != peer.epoch() || !verifier.accepts(record, peer.records)) {
@@ -434,14 +431,14 @@ final class MemberTable {
     try {
       replaced = peer.records.put(record);
     } catch (IllegalArgumentException e) {
-      tally.recordsRejected++;
+      counters.recordsRejected++;
       return;
     }
     inUse.onSaid(peer);
     spread(record, replaced);
   }
 
-  private void move(long now, Peer peer, Status to) {
+  private void setStatus(long now, Peer peer, Status to) {
     if (peer.status != to) {
       peer.status = to;
       peer.sinceNanos = now;
@@ -454,9 +451,9 @@ final class MemberTable {
     changes++;
   }
 
-  /** Keeps the set of those that {@link #onTick} must look at. */
-  private void changed(Peer peer) {
-    loneWords.update(peer);
+  /** Updates the set of members that {@link #onTick} must check. */
+  private void updateWatched(Peer peer) {
+    unconfirmed.update(peer);
     boolean calm = peer.status == Status.ALIVE && peer.suspicion == null;
     if (calm || peers.get(peer.prefix) == null) {
       watched.remove(peer);
@@ -467,11 +464,11 @@ final class MemberTable {
   }
 
   private void spread(SignedRecord record, @Nullable SignedRecord replaced) {
-    news.pass(record, replaced);
+    dissemination.pass(record, replaced);
     changes++;
   }
 
-  private boolean forgetOneGone() {
+  private boolean forgetOldestUnusable() {
     Peer oldest = null;
     for (Peer peer : watched) {
       if (!peer.status.usable() && (oldest == null || peer.sinceNanos < oldest.sinceNanos)) {
@@ -487,8 +484,8 @@ final class MemberTable {
   private void forget(Peer peer) {
     peers.remove(peer);
     inUse.remove(peer);
-    changed(peer);
-    buried.add(peer.lastWord());
+    updateWatched(peer);
+    tombstones.add(peer.lastWord());
     changes++;
   }
 }

@@ -5,30 +5,30 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The last words of members that were forgotten, so that those raise nobody from the dead. */
+/** The last records of removed members, kept so that stale gossip cannot resurrect them. */
 final class MemberTombstones {
-  private static final int MAX_BURIED = 4_096;
+  private static final int MAX_TOMBSTONES = 4_096;
 
-  private final Map<Long, SignedRecord> lastWords = new LinkedHashMap<>();
+  private final Map<Long, SignedRecord> records = new LinkedHashMap<>();
 
-  void add(SignedRecord lastWord) {
-    lastWords.put(lastWord.owner().prefix(), lastWord);
-    if (lastWords.size() > MAX_BURIED) {
-      lastWords.remove(lastWords.keySet().iterator().next());
+  void add(SignedRecord record) {
+    records.put(record.owner().prefix(), record);
+    if (records.size() > MAX_TOMBSTONES) {
+      records.remove(records.keySet().iterator().next());
     }
   }
 
   void remove(NodeId id) {
-    lastWords.remove(id.prefix());
+    records.remove(id.prefix());
   }
 
   @Nullable SignedRecord get(NodeId id) {
-    return lastWords.get(id.prefix());
+    return records.get(id.prefix());
   }
 
-  /** The incarnation at which it was last dead or gone; -1 where it is not buried. */
+  /** Returns the incarnation at which a member died or left; -1 if it has no tombstone. */
   long incarnation(long prefix) {
-    SignedRecord last = lastWords.get(prefix);
+    SignedRecord last = records.get(prefix);
     return last == null ? -1 : last.version();
   }
 }

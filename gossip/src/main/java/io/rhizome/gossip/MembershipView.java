@@ -35,8 +35,8 @@ public record MembershipView(NodeId self, long version, SortedMap<NodeId, Member
   }
 
   /**
-   * The round trip between any two members, from their coordinates; empty where one of them has
-   * none yet. Between this node and a member, {@link Member#rttNanos()} is measured.
+   * Estimates the round-trip time between two members from their coordinates; empty if either has
+   * none. {@link Member#rttNanos()} has the measured value from this node.
    */
   public Optional<RttEstimate> estimate(NodeId one, NodeId other) {
     Member first = members.get(one);
@@ -46,7 +46,7 @@ public record MembershipView(NodeId self, long version, SortedMap<NodeId, Member
     return from == null || to == null ? Optional.empty() : Optional.of(from.estimate(to));
   }
 
-  /** Whether that node answers this one now; {@link Reachability#NONE} where it is not known. */
+  /** Returns a node's current reachability; {@link Reachability#NONE} if the node is unknown. */
   public Reachability reachability(NodeId id) {
     Member member = members.get(id);
     return member == null ? Reachability.NONE : member.reachability();

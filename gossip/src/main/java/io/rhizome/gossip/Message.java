@@ -5,21 +5,21 @@ import io.rhizome.gossip.coordinate.Coordinate;
 import java.util.List;
 
 /**
- * What members say to each other. Several messages travel in one packet; a message never spans two.
- * Members that the receiver must know already are named by {@link NodeId#prefix()}.
+ * A gossip message. A packet carries several messages, and a message never spans packets. Members
+ * that the receiver must already know are identified by {@link NodeId#prefix()}.
  */
 public sealed interface Message {
-  /** Most bytes of messages in one packet: 1,200 less the seal's header and tag. */
+  /** Maximum bytes of messages per packet: 1,200 minus the seal's header and tag. */
   int PACKET_BYTES = 1125;
 
   /** Size on the wire in bytes, the type included. */
   int bytes();
 
   /**
-   * Are you there? Answered with {@link Ack}.
+   * A direct probe, answered with {@link Ack}.
    *
-   * @param nonce echoed in the answer; drawn at random, so that only who got the ping can answer
-   * @param target whom the sender means: an address may have changed hands
+   * @param nonce a random value echoed in the ack, so only the ping's receiver can answer
+   * @param target the intended receiver, since addresses can be reassigned
    */
   record Ping(long nonce, NodeId target) implements Message {
     @Override
@@ -29,13 +29,13 @@ public sealed interface Message {
   }
 
   /**
-   * The answer to {@link Ping} and, through the helper, to {@link PingRequest}.
+   * The reply to a {@link Ping} or, through the helper, to a {@link PingRequest}.
    *
-   * @param nonce of the question
-   * @param coordinate where the sender is
+   * @param nonce the nonce of the request
+   * @param coordinate the sender's network coordinate
    */
   record Ack(long nonce, Coordinate coordinate) implements Message {
-    /** The answer of one that has measured nothing yet. */
+    /** Creates an ack with the initial coordinate. */
     public Ack(long nonce) {
       this(nonce, Coordinate.ORIGIN);
     }
@@ -47,10 +47,10 @@ public sealed interface Message {
   }
 
   /**
-   * Ping that member for me and pass its answer on.
+   * An indirect probe: asks the receiver to ping a member and relay the ack.
    *
-   * @param nonce echoed in the answer
-   * @param target whom to ping
+   * @param nonce echoed in the reply
+   * @param target the member to ping
    */
   record PingRequest(long nonce, NodeId target) implements Message {
     @Override
@@ -60,9 +60,9 @@ public sealed interface Message {
   }
 
   /**
-   * I pinged that member for you and have no answer so far.
+   * Reports that the target of an indirect probe has not answered yet.
    *
-   * @param nonce of the {@link PingRequest}
+   * @param nonce the nonce of the {@link PingRequest}
    */
   record Nack(long nonce) implements Message {
     @Override
@@ -71,7 +71,7 @@ public sealed interface Message {
     }
   }
 
-  /** That member did not answer. */
+  /** Reports that a member failed a probe. */
   record Accuse(SuspectMessage accusation) implements Message {
     @Override
     public int bytes() {
@@ -85,11 +85,11 @@ public sealed interface Message {
   }
 
   /**
-   * Somebody holds that incarnation of you against you: outlive it. Said to the accused itself and
-   * to nobody else, so it proves nothing and needs no signature.
+   * Asks a suspect to refute a suspicion. Needs no signature, because it is sent only to the
+   * suspect and is not evidence.
    *
-   * @param target the accused
-   * @param incarnation of the accused
+   * @param target the suspect
+   * @param incarnation the suspected incarnation
    */
   record Challenge(NodeId target, long incarnation) implements Message {
     @Override
@@ -98,7 +98,7 @@ public sealed interface Message {
     }
   }
 
-  /** Something that its owner says of itself. */
+  /** Carries a signed record. */
   record Statement(SignedRecord record) implements Message {
     @Override
     public int bytes() {
@@ -107,7 +107,7 @@ public sealed interface Message {
   }
 
   /**
-   * Let me in. Answered with {@link Digest}s.
+   * A request to join, answered with {@link Digest}s.
    *
    * @param alive the joiner's alive record
    */
@@ -119,14 +119,14 @@ public sealed interface Message {
   }
 
   /**
-   * I hold these records, which are news.
+   * Announces new records.
    *
    * @param records the {@link SignedRecord#id()} of each, 1 to {@link #MAX_RECORDS}
    */
   record Have(List<Integer> records) implements Message {
     static final int HEADER_BYTES = 1 + 1;
 
-    /** Most records in one message. */
+    /** Maximum number of records per message. */
     public static final int MAX_RECORDS = 255;
 
     public Have {
@@ -140,7 +140,7 @@ public sealed interface Message {
   }
 
   /**
-   * Send me these records.
+   * Requests announced records.
    *
    * @param records the {@link SignedRecord#id()} of each, 1 to {@link Have#MAX_RECORDS}
    */
@@ -156,13 +156,13 @@ public sealed interface Message {
   }
 
   /**
-   * What the sender knows, in a few bytes: the owners, ordered by {@link NodeId#prefix()}, fall
-   * into 2^k ranges of equal width. Answered with {@link Digest}s of ranges that differ.
+   * Hashes of the sender's state, over 2^k equal ranges of {@link NodeId#prefix()}. Answered with
+   * {@link Digest}s of the ranges that differ.
    *
-   * @param hashes one for each range, 1 to {@link #MAX_RANGES}, a power of two
+   * @param hashes one per range; a power of two, up to {@link #MAX_RANGES}
    */
   record Summary(List<Integer> hashes) implements Message {
-    /** Most ranges. */
+    /** Maximum number of ranges. */
     public static final int MAX_RANGES = 256;
 
     public Summary {
@@ -180,19 +180,18 @@ public sealed interface Message {
   }
 
   /**
-   * One page of what the sender knows. The receiver pulls what is newer there and, unless this is
-   * an answer, answers with a page of what is newer here. Owners are named and ordered by {@link
-   * NodeId#prefix()}, unsigned.
+   * A page of the sender's member list, in unsigned order of {@link NodeId#prefix()}. The receiver
+   * pulls newer entries and, unless this is a reply, replies with its own newer entries.
    *
-   * @param answer whether this answers a digest: then only the entries count, not the range
-   * @param after the page covers owners above this one
-   * @param upTo and up to this one, which is included
-   * @param entries the owners in that range whom the sender knows
+   * @param answer true for a reply, whose range is ignored
+   * @param after the start of the range, exclusive
+   * @param upTo the end of the range, inclusive
+   * @param entries the members in the range that the sender knows
    */
   record Digest(boolean answer, long after, long upTo, List<Entry> entries) implements Message {
     static final int HEADER_BYTES = 1 + 1 + 2 * 8 + 1;
 
-    /** Most entries in one message. */
+    /** Maximum number of entries per message. */
     public static final int MAX_ENTRIES = (PACKET_BYTES - HEADER_BYTES) / Entry.BYTES;
 
     public Digest {
@@ -205,12 +204,12 @@ public sealed interface Message {
     }
 
     /**
-     * What the sender knows of one owner.
+     * The sender's state for one member.
      *
-     * @param owner who
-     * @param incarnation the newest seen
-     * @param status what the sender thinks of it: a claim, never proof
-     * @param recordsHash equal hashes, equal sets of labels and model records
+     * @param owner the member's id prefix
+     * @param incarnation the latest known incarnation
+     * @param status the status according to the sender, unverified
+     * @param recordsHash a hash of the member's labels and model records
      */
     public record Entry(long owner, long incarnation, Member.Status status, int recordsHash) {
       static final int BYTES = 8 + 8 + 1 + 4;
@@ -218,19 +217,19 @@ public sealed interface Message {
   }
 
   /**
-   * Send me what you hold of this owner and I do not.
+   * Requests the records of one owner that the sender lacks. Versions omit the boot epoch.
    *
-   * @param owner whose records
-   * @param incarnation the newest that the sender knows of the owner; 0 where it knows none
-   * @param after only records whose version, without its epoch, is above this
-   * @param upTo and at most this
-   * @param held the versions in that range, without their epoch, that the sender holds
+   * @param owner the owner's id prefix
+   * @param incarnation the latest incarnation that the sender knows; 0 if none
+   * @param after the start of the version range, exclusive
+   * @param upTo the end of the version range, inclusive
+   * @param held the versions in the range that the sender already has
    */
   record Pull(long owner, long incarnation, int after, int upTo, List<Integer> held)
       implements Message {
     static final int HEADER_BYTES = 1 + 8 + 8 + 4 + 4 + 2;
 
-    /** Most versions in one message. */
+    /** Maximum number of versions per message. */
     public static final int MAX_HELD = (PACKET_BYTES - HEADER_BYTES) / 4;
 
     public Pull {

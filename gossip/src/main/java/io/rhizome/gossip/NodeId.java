@@ -75,8 +75,8 @@ public final class NodeId implements Comparable<NodeId> {
   }
 
   /**
-   * The first eight bytes, which is what packets carry of an id that the receiver is known to hold:
-   * to make another key with the same takes 2^64 tries.
+   * The first eight bytes, used in packets if the receiver already knows the id. Finding another
+   * key with the same prefix takes 2^64 tries.
    */
   public long prefix() {
     return prefix;
@@ -87,7 +87,7 @@ public final class NodeId implements Comparable<NodeId> {
     return bytes.clone();
   }
 
-  /** The first eight characters: enough for people, never for protocols. */
+  /** The first eight characters, for display only. */
   public String shortName() {
     return toString().substring(0, SHORT_LENGTH);
   }

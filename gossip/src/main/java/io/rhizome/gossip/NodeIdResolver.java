@@ -3,9 +3,9 @@ package io.rhizome.gossip;
 
 import org.jspecify.annotations.Nullable;
 
-/** Finds the id behind its first eight bytes, which is all that most messages carry of it. */
+/** Resolves the eight-byte id prefixes that most messages carry. */
 @FunctionalInterface
 public interface NodeIdResolver {
-  /** The id of a known node, this one included, that begins so; null where there is none. */
+  /** Returns the known id with this prefix, which may be the local id, or null. */
   @Nullable NodeId find(long prefix);
 }

@@ -8,15 +8,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a node says of itself to all others, slowly changing. Load is not here: it rides on
- * responses and rejections, fresher than gossip could make it.
+ * The slowly changing state that a node advertises. Load is reported on responses and rejections
+ * instead, which is fresher than gossip.
  *
- * @param mesh where peers reach its mesh port over TCP (gRPC with mutual TLS) and UDP (gossip)
- * @param api where clients reach its public gRPC port
- * @param cell the group of at most about 1,000 nodes that see all of each other, usually a region;
- *     empty while there is only one
- * @param labels free labels such as {@code name}, {@code site}, {@code region}, {@code tier}
- * @param models what it holds, ordered by model name then version
+ * @param mesh the address for peers, over TCP (gRPC with mutual TLS) and UDP (gossip)
+ * @param api the public gRPC address
+ * @param cell a group of up to about 1,000 nodes with full mutual membership, usually a region;
+ *     empty if there is only one
+ * @param labels free-form labels such as {@code name}, {@code site}, {@code region}, {@code tier}
+ * @param models the models held, sorted by name and version
  */
 public record NodeState(
     Endpoint mesh,
@@ -36,7 +36,7 @@ public record NodeState(
     }
   }
 
-  /** The same with other labels. */
+  /** Returns a copy with the given labels. */
   public NodeState withLabels(SortedMap<String, String> other) {
     return new NodeState(mesh, api, cell, other, models);
   }

@@ -4,27 +4,27 @@ package io.rhizome.gossip;
 import java.util.List;
 
 /**
- * The incarnation of this node, which only grows. A refutation raises it by one, so that it
- * outlives an accusation. A record of this node that another process signed raises its boot epoch:
- * this happens once after the epoch's file was lost or restored, and again and again while another
- * process runs with the same key. Each change is announced to the mesh.
+ * Manages this node's incarnation, which only increases. A refutation increments it. A record of
+ * this node signed by another process raises the boot epoch. That happens once after the epoch file
+ * is lost or restored, and repeatedly while another process runs with the same key. Each change is
+ * announced to the mesh.
  */
 final class OwnIncarnation {
-  /** Two processes with one key outrank each other for ever; they shall do so slowly. */
+  /** Slows down two processes with the same key, which outrank each other endlessly. */
   private static final long EPOCH_PAUSE_NANOS = 5_000_000_000L;
 
-  /** Between refutations that nobody asked for. */
-  private static final long UNHEARD_NANOS = 3_000_000_000L;
+  /** Minimum interval between pre-emptive refutations. */
+  private static final long PREEMPTIVE_INTERVAL_NANOS = 3_000_000_000L;
 
   private final OwnRecords own;
   private final RecordVerifier verifier;
   private final long probeIntervalNanos;
   private final Announcer announcer;
-  private long lastOutlivedNanos;
+  private long lastRefutedNanos;
   private long lastRaisedNanos;
   private int timesRaised;
 
-  /** Passes new records of this node on to the mesh, in a hurry. */
+  /** Gossips new records of this node immediately. */
   @FunctionalInterface
   interface Announcer {
     void announce(long nowNanos, List<SignedRecord> records);
@@ -40,36 +40,36 @@ final class OwnIncarnation {
     this.verifier = verifier;
     this.probeIntervalNanos = probeIntervalNanos;
     this.announcer = announcer;
-    this.lastOutlivedNanos = nowNanos - probeIntervalNanos;
+    this.lastRefutedNanos = nowNanos - probeIntervalNanos;
     this.lastRaisedNanos = nowNanos - EPOCH_PAUSE_NANOS;
   }
 
   /**
-   * Whether an accusation may be refuted now. Each refutation costs every member a verification, so
-   * an accuser in a hurry is answered no faster.
+   * True if a suspicion may be refuted now. Refutations are rate-limited, because each costs every
+   * member a signature check.
    */
   boolean mayRefute(long nowNanos) {
-    return nowNanos - lastOutlivedNanos >= probeIntervalNanos;
+    return nowNanos - lastRefutedNanos >= probeIntervalNanos;
   }
 
-  /** Outlives all accusations of the current incarnation. */
+  /** Refutes all suspicions of the current incarnation. */
   void outlive(long nowNanos, SwimOutput out) {
-    lastOutlivedNanos = nowNanos;
+    lastRefutedNanos = nowNanos;
     announcer.announce(nowNanos, List.of(own.outlive(own.incarnation())));
     out.happened(new SwimEvent.Refuted(own.incarnation()));
   }
 
-  /** Outlives accusations that may be on their way, while no member answers this node. */
+  /** Refutes suspicions pre-emptively while no member answers this node. */
   void outliveUnheard(long nowNanos, SwimOutput out) {
-    if (nowNanos - lastOutlivedNanos >= UNHEARD_NANOS) {
+    if (nowNanos - lastRefutedNanos >= PREEMPTIVE_INTERVAL_NANOS) {
       outlive(nowNanos, out);
     }
   }
 
   /**
-   * Begins a higher boot epoch if another process signed this record of this node.
+   * Raises the boot epoch if another process signed this record of this node.
    *
-   * @return whether it did
+   * @return true if the epoch was raised
    */
   boolean outrank(long nowNanos, SignedRecord record, SwimOutput out) {
     if (nowNanos - lastRaisedNanos < EPOCH_PAUSE_NANOS

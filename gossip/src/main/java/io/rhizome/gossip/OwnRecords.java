@@ -11,16 +11,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node says of itself: keeps its incarnation and versions, and signs a record for each
- * change.
+ * The records that this node advertises. Tracks incarnation and versions, and signs a record for
+ * each change.
  *
- * <p>An unloaded model leaves a tombstone, since a peer may have missed the news. Tombstones go in
- * two steps: every {@value #TOMBSTONES} of them, the records that still live are said anew above a
- * mark, and the mark of the time before becomes the floor below which all members drop records. By
- * then everyone has long seen what was said anew.
+ * <p>A removed model leaves a tombstone for peers that missed the update. Tombstones are compacted
+ * in two steps. After every {@value #TOMBSTONES} tombstones, the live records are signed again
+ * above a version mark. The previous mark becomes the floor below which all members drop records.
+ * By then, the records above that mark have long since spread.
  */
 final class OwnRecords {
-  /** Most models one node advertises: even if all are replaced twice, the records fit the bound. */
+  /** Maximum advertised models. The records fit their limit even if all are replaced twice. */
   static final int MAX_MODELS = 512;
 
   static final int TOMBSTONES = 100;
@@ -55,7 +55,9 @@ final class OwnRecords {
     this.alive = signAlive();
   }
 
-  /** {@link IllegalArgumentException} where a state is too large for gossip, naming the part. */
+  /**
+   * Throws {@link IllegalArgumentException}, naming the part, if a state is too large to gossip.
+   */
   static void check(NodeState state) {
     RecordFormat.labels(0, state.labels());
     if (state.models().size() > MAX_MODELS) {
@@ -85,7 +87,7 @@ final class OwnRecords {
     return new Contact(state.mesh(), state.api(), state.cell(), relays, PROTOCOL, PROTOCOL);
   }
 
-  /** The first labels and model records, after the alive record that the constructor signed. */
+  /** Signs the initial labels and model records. The constructor signs the alive record. */
   List<SignedRecord> announce() {
     List<SignedRecord> records = new ArrayList<>();
     records.add(signLabels());
@@ -93,7 +95,7 @@ final class OwnRecords {
     return records;
   }
 
-  /** Signs what differs from what was said before, the alive record included. */
+  /** Signs a record for each changed part of the state, including the alive record. */
   List<SignedRecord> publish(NodeState next) {
     check(next);
     List<SignedRecord> records = new ArrayList<>();
@@ -111,39 +113,40 @@ final class OwnRecords {
       records.add(signLabels());
     }
     if (tombstones.size() >= TOMBSTONES) {
-      sayAnew(records);
+      compactTombstones(records);
     }
     return records;
   }
 
-  /** Says through whom this node is reached. */
+  /** Signs an alive record with the given relays. */
   SignedRecord reachedThrough(List<NodeId> others) {
     relays = List.copyOf(others);
     return outlive(incarnation);
   }
 
-  /** Outlives an accusation of that incarnation. */
-  SignedRecord outlive(long accused) {
-    incarnation = Math.max(incarnation, accused) + 1;
+  /** Signs an alive record with an incarnation above the suspected one. */
+  SignedRecord outlive(long suspected) {
+    incarnation = Math.max(incarnation, suspected) + 1;
     alive = signAlive();
     return alive;
   }
 
-  /** What others than gossip see of this node, which is there. */
+  /** Returns this node's entry for the membership view. */
   Member member(boolean left, Coordinate coordinate) {
     Member.Status status = left ? Member.Status.LEFT : Member.Status.ALIVE;
     NodeState shown = said.state(contact());
     return new Member(self, status, incarnation, shown, 0, Reachability.DIRECT, coordinate);
   }
 
-  /** What this life has said, as others hold it. */
+  /** The labels and model records published in this boot epoch. */
   OwnerRecords said() {
     return said;
   }
 
   /**
-   * Whether this record of this node, if genuine, was signed by another life of it that outranks or
-   * equals this one: its boot epoch was lost or restored, or another process runs with its key.
+   * True if this record of the local node, assuming a valid signature, comes from another process
+   * with an equal or higher boot epoch. Either the epoch file was lost or restored, or the key is
+   * in use twice.
    */
   boolean isForeign(SignedRecord record) {
     if (record.epoch() != epoch()) {
@@ -156,15 +159,16 @@ final class OwnRecords {
       case LEAVE -> true;
       case LABELS, MODEL -> {
         SignedRecord mine = said.ofVersion(record.version());
-        boolean neverSaid = mine == null && !said.has(record.key()) && record.version() >= floor;
+        boolean neverPublished =
+            mine == null && !said.has(record.key()) && record.version() >= floor;
         yield record.version() > lastVersion
             || (mine != null && !mine.equals(record))
-            || (neverSaid && record.value().size() > 0);
+            || (neverPublished && record.value().size() > 0);
       }
     };
   }
 
-  /** Begins a life above that epoch; all that is said of this node is said anew. */
+  /** Starts a boot epoch above the given one and signs all records again. */
   List<SignedRecord> startEpochAbove(int foreign) {
     incarnation = ((long) Math.max(epoch(), foreign) + 1) << 32;
     lastVersion = incarnation;
@@ -191,9 +195,9 @@ final class OwnRecords {
   private void publishModels(NodeState next, List<SignedRecord> records) {
     NavigableMap<RecordKey, Residency> wanted = new TreeMap<>();
     next.models().forEach(model -> wanted.put(RecordKey.of(model), model));
-    List<RecordKey> gone = new ArrayList<>(held.keySet());
-    gone.removeAll(wanted.keySet());
-    for (RecordKey key : gone) {
+    List<RecordKey> removed = new ArrayList<>(held.keySet());
+    removed.removeAll(wanted.keySet());
+    for (RecordKey key : removed) {
       held.remove(key);
       tombstones.add(key);
       records.add(sign(key, Bytes.EMPTY));
@@ -208,7 +212,7 @@ final class OwnRecords {
         });
   }
 
-  /** Signs what is new of a model; an eviction is a record beside the one that says READY. */
+  /** Signs a model's changes. An eviction is a separate record beside the READY record. */
   private void signModel(
       RecordKey key, Residency model, @Nullable Residency before, List<SignedRecord> records) {
     boolean evicted = model.state() == Residency.State.EVICTED;
@@ -220,7 +224,7 @@ final class OwnRecords {
     }
   }
 
-  private void sayAnew(List<SignedRecord> records) {
+  private void compactTombstones(List<SignedRecord> records) {
     tombstones.clear();
     floor = nextFloor;
     nextFloor = lastVersion + 1;

@@ -10,19 +10,21 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current labels and model records of one owner, of one boot epoch. A mesh of a thousand holds
- * a million of these in one simulation, so it keeps what it must and reads the rest when asked.
+ * The current labels and model records of one owner in one boot epoch. Values are decoded lazily to
+ * save memory: simulating 1,000 nodes takes a million instances.
  */
 final class OwnerRecords {
   private static final SignedRecord[] NONE = {};
 
-  /* Ordered by key; no longer than it must be. */
+  /*
+   * Sorted by key, without spare capacity.
+   */
   private SignedRecord[] records = NONE;
   private long floor;
   private long hash;
   private @Nullable NodeState state;
 
-  /** Whether this record would change anything. */
+  /** True if the record is newer than the stored one and not below the floor. */
   boolean isNews(SignedRecord record) {
     int at = find(record.key());
     return record.version() >= floor && (at < 0 || records[at].version() < record.version());
@@ -37,9 +39,10 @@ final class OwnerRecords {
   }
 
   /**
-   * Takes a record that is news; {@link IllegalArgumentException} where its value is malformed.
+   * Stores a newer record.
    *
-   * @return the one that it replaces, if there was one
+   * @return the replaced record, or null
+   * @throws IllegalArgumentException if the value is malformed
    */
   @Nullable SignedRecord put(SignedRecord record) {
     SignedRecord replaced;
@@ -64,7 +67,7 @@ final class OwnerRecords {
     return Collections.unmodifiableList(Arrays.asList(sorted));
   }
 
-  /** The record of that version; null where there is none. */
+  /** Returns the record with this version, or null. */
   @Nullable SignedRecord ofVersion(long version) {
     for (SignedRecord record : records) {
       if (record.version() == version) {
@@ -74,12 +77,12 @@ final class OwnerRecords {
     return null;
   }
 
-  /** Equal for equal sets of records, whatever the order in which they came. */
+  /** A hash of the records that is independent of their arrival order. */
   int hash() {
     return Long.hashCode(hash);
   }
 
-  /** What the owner, reached there, says of itself; made anew only when it says something new. */
+  /** Returns the owner's advertised state, cached until a record or the contact changes. */
   NodeState state(Contact contact) {
     NodeState known = state;
     if (known == null
@@ -99,7 +102,7 @@ final class OwnerRecords {
         : RecordFormat.readLabels(records[at].value()).labels();
   }
 
-  /** What the owner holds, ordered by model name then version. */
+  /** The owner's models, sorted by name and version. */
   List<Residency> models() {
     List<Residency> models = new ArrayList<>();
     for (SignedRecord record : records) {
@@ -169,7 +172,7 @@ final class OwnerRecords {
 
   /** The finalizer of SplitMix64 (Steele, Lea, Flood, 2014): spreads counters over 64 bits. */
   private static long mix(SignedRecord record) {
-    // The signature too: a node that lost its boot epoch may have given a version twice.
+    // Include the signature: a node that lost its boot epoch may have reused a version.
     long z = 31 * record.version() + record.id() + 0x9e3779b97f4a7c15L;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
     z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;

@@ -6,12 +6,12 @@ import java.util.List;
 
 /** Packs messages to one receiver into as few packets as their order allows. */
 final class PacketPacker {
-  private final PacketSink line;
+  private final PacketSink sink;
   private final List<Message> packet = new ArrayList<>();
   private int bytes;
 
-  PacketPacker(PacketSink line) {
-    this.line = line;
+  PacketPacker(PacketSink sink) {
+    this.sink = sink;
   }
 
   void add(Message message) {
@@ -32,10 +32,10 @@ final class PacketPacker {
     return Message.PACKET_BYTES - bytes;
   }
 
-  /** Sends what is left. */
+  /** Sends the buffered messages, if any. */
   void flush() {
     if (!packet.isEmpty()) {
-      line.send(List.copyOf(packet));
+      sink.send(List.copyOf(packet));
       packet.clear();
       bytes = 0;
     }

@@ -6,58 +6,58 @@ import java.util.Random;
 import java.util.function.Predicate;
 
 /**
- * Chooses how a packet goes: by datagram as a rule, over a stream to a member that answers over
- * none but streams, or that opened one since it cannot be reached otherwise; and over streams alone
- * once this node finds that no datagram of its own is ever answered.
+ * Chooses the transport for each packet and piggybacks updates. Datagrams are the default. A stream
+ * is used for a member that answers only over streams, or that opened one because it is otherwise
+ * unreachable. If no datagram of this node is answered, all packets use streams.
  */
 final class PacketSender {
   /** A stream in use within that time is taken to be open. */
   private static final long OPEN_NANOS = 30_000_000_000L;
 
-  /** So many answers in a row over streams, and none by datagram: they are blocked. */
+  /** UDP is considered blocked after this many consecutive acks over streams. */
   private static final int BLOCKED = 3;
 
   private final GossipConfig config;
   private final MemberTable table;
-  private final Dissemination news;
+  private final Dissemination dissemination;
   private int streamAnswers;
 
-  PacketSender(GossipConfig config, MemberTable table, Dissemination news) {
+  PacketSender(GossipConfig config, MemberTable table, Dissemination dissemination) {
     this.config = config;
     this.table = table;
-    this.news = news;
+    this.dissemination = dissemination;
   }
 
-  /** The way to a member now. */
+  /** Returns a sink for a member, using the transport that currently works. */
   PacketSink to(long now, Peer peer, SwimOutput out) {
-    boolean stream = isStreamed(peer) || (hidden(peer) && peer.link.hasStream(now, OPEN_NANOS));
+    boolean stream = isStreamed(peer) || (usesRelays(peer) && peer.link.hasStream(now, OPEN_NANOS));
     return stream
         ? packet -> out.stream(peer.id, peer.contact.mesh(), packet)
         : packet -> out.send(peer.contact.mesh(), packet);
   }
 
-  /** The way back to whom a packet came from. */
+  /** Returns a sink for replies to a packet. */
   static PacketSink back(PacketSource from, SwimOutput out) {
     return from.link() == PacketSource.Link.STREAM
         ? packet -> out.stream(from.id(), from.address(), packet)
         : packet -> out.send(from.address(), packet);
   }
 
-  /** Whether datagrams to that member are known to be in vain. */
+  /** True if datagrams are known not to reach the member. */
   boolean isStreamed(Peer peer) {
     return streamAnswers >= BLOCKED || peer.link.isStreamed();
   }
 
-  /** Whether packets to that member may arrive: not where it is reached through others alone. */
+  /** False if the member is reachable only through relays. */
   boolean isOpen(long now, Peer peer) {
-    return !hidden(peer) || peer.link.hasStream(now, OPEN_NANOS);
+    return !usesRelays(peer) || peer.link.hasStream(now, OPEN_NANOS);
   }
 
   /**
-   * Members to gossip with, drawn at random: of those that answer this node, if there are any; else
-   * of all, since they may hear it all the same.
+   * Samples gossip partners from the directly reachable members. If there are none, includes the
+   * others, which may still receive packets.
    *
-   * @param fits whom else it must be
+   * @param fits an additional filter
    */
   List<Peer> partners(long now, Random random, int count, Predicate<Peer> fits) {
     List<Peer> near =
@@ -75,36 +75,36 @@ final class PacketSender {
         : near;
   }
 
-  private static boolean hidden(Peer peer) {
+  private static boolean usesRelays(Peer peer) {
     return !peer.contact.relays().isEmpty();
   }
 
-  /** A member answered a ping over that link. */
+  /** Records the transport on which an ack arrived. */
   void onAnswer(PacketSource.Link how) {
     streamAnswers = how == PacketSource.Link.STREAM ? Math.min(BLOCKED, streamAnswers + 1) : 0;
   }
 
-  /** Sends these messages and fills the packet with news; nothing where there is neither. */
-  void send(PacketSink line, List<Message> messages) {
-    PacketPacker packer = new PacketPacker(line);
+  /** Sends messages with piggybacked updates. Sends nothing if there are neither. */
+  void send(PacketSink sink, List<Message> messages) {
+    PacketPacker packer = new PacketPacker(sink);
     messages.forEach(packer::add);
     send(packer);
   }
 
-  /** Sends what is packed and fills the last packet with news. */
+  /** Fills the last packet with updates and sends it. */
   void send(PacketPacker packer) {
-    news.push(packer, config.retransmits(table.usableCount()));
-    news.announce(packer);
+    dissemination.push(packer, config.retransmits(table.usableCount()));
+    dissemination.announce(packer);
     packer.flush();
   }
 
   /**
-   * Sends what is urgent. Names do not ride along: they go out often enough, and each that is new
-   * there costs two packets more.
+   * Sends eager updates only. Record ids are announced often enough elsewhere, and each unknown id
+   * costs two more packets.
    */
-  void push(PacketSink line) {
-    PacketPacker packer = new PacketPacker(line);
-    news.push(packer, config.retransmits(table.usableCount()));
+  void push(PacketSink sink) {
+    PacketPacker packer = new PacketPacker(sink);
+    dissemination.push(packer, config.retransmits(table.usableCount()));
     packer.flush();
   }
 }

@@ -3,7 +3,7 @@ package io.rhizome.gossip;
 
 import java.util.List;
 
-/** The way to one member, or back to whom a packet came from. */
+/** Sends packets to one destination. */
 @FunctionalInterface
 interface PacketSink {
   /** Sends one packet of at most {@link Message#PACKET_BYTES}; it may be lost. */

@@ -2,15 +2,15 @@
 package io.rhizome.gossip;
 
 /**
- * Whom a packet came from.
+ * The origin of a packet.
  *
- * @param id who says it sealed it: all who have the mesh key could have, so nothing may rest on two
- *     senders being two members
- * @param address where it came from, which is where a direct answer goes
- * @param link how it came, which is how a direct answer goes
+ * @param id the claimed sender; any holder of the mesh key can forge it, so two ids do not prove
+ *     two members
+ * @param address the source address, used for replies
+ * @param link the transport, used for replies
  */
 public record PacketSource(NodeId id, Endpoint address, Link link) {
-  /** The two ways between members. */
+  /** The transports between members. */
   public enum Link {
     /** Sealed UDP: may be lost, reordered, duplicated. */
     DATAGRAM,

@@ -4,11 +4,11 @@ package io.rhizome.gossip;
 import io.rhizome.gossip.coordinate.Coordinate;
 import org.jspecify.annotations.Nullable;
 
-/** What this node knows of one other member; {@link MemberTable} alone changes its status. */
+/** The local state for one other member. Only {@link MemberTable} changes the status. */
 final class Peer {
   final NodeId id;
 
-  /** That of its id: whoever looks for a member among many need not look at its id. */
+  /** The id prefix, cached for fast searches. */
   final long prefix;
 
   final PeerLink link = new PeerLink();
@@ -17,41 +17,41 @@ final class Peer {
   private long incarnation;
   Contact contact;
 
-  /** What else it said in its present boot epoch. */
+  /** The labels and model records of the current boot epoch. */
   OwnerRecords records = new OwnerRecords();
 
   Member.Status status = Member.Status.ALIVE;
   long sinceNanos;
   long rttNanos = -1;
 
-  /** Where it said that it is, when it last answered a ping; null before. */
+  /** The coordinate from the last ack; null before the first. */
   @Nullable Coordinate coordinate;
 
-  /** The round trip at the last change of the view that one made. */
+  /** The round-trip time that last triggered a view change. */
   long shownRttNanos = -1;
 
-  /** The reachability at the last change of the view that one made. */
+  /** The reachability published in the view. */
   Reachability shownReachability = Reachability.DIRECT;
 
-  /** Its place among the members in use; -1 where it is not in use. */
+  /** The index in {@link UsableMembers}; -1 if the member is not usable. */
   int place = -1;
 
-  /** What it adds to {@link RangeSums}. */
+  /** The member's contribution to {@link RangeSums}. */
   int summed;
 
-  /** What is held against its incarnation: open, or, once it is dead, what it died of. */
+  /** The open suspicion or, for a dead member, the one that timed out. */
   @Nullable Suspicion suspicion;
 
-  /** Who accuses it alone, as {@link UnconfirmedSuspicions} has counted. */
+  /** The only suspicion source, as counted by {@link UnconfirmedSuspicions}. */
   @Nullable NodeId loneAccuser;
 
-  /** When it was last accused by enough; it stays suspect for a while. */
+  /** The time of the last confirmed suspicion. The member stays suspect for a while after it. */
   long lastSuspectedNanos;
 
-  /** When its newest incarnation came here, in place of another of the same life. */
+  /** The time at which the incarnation last increased within a boot epoch. */
   long refutedNanos = Long.MIN_VALUE / 2;
 
-  /** When this node last put to it what others hold against it. */
+  /** The time at which anti-entropy last challenged the member. */
   long lastChallengedNanos = Long.MIN_VALUE / 2;
 
   Peer(SignedRecord alive, Contact contact, long nowNanos) {
@@ -68,41 +68,41 @@ final class Peer {
     return incarnation;
   }
 
-  /** Its newest alive record. */
+  /** The latest alive record. */
   SignedRecord alive() {
     return alive;
   }
 
-  /** Its goodbye, if it has said one since. */
+  /** The leave record received after the latest alive record, or null. */
   @Nullable SignedRecord leave() {
     return leave;
   }
 
-  /** It says that it is alive, in an incarnation above all before. */
-  void saidAlive(SignedRecord record, Contact where) {
+  /** Stores an alive record with a higher incarnation. */
+  void saidAlive(SignedRecord record, Contact newContact) {
     alive = record;
     leave = null;
     incarnation = record.version();
-    contact = where;
+    contact = newContact;
   }
 
-  /** It says goodbye. */
+  /** Stores a leave record. */
   void saidLeave(SignedRecord record) {
     leave = record;
     incarnation = Math.max(incarnation, record.version());
   }
 
-  /** Its newest alive record, or the goodbye that ended that. */
+  /** The latest alive or leave record. */
   SignedRecord lastWord() {
-    SignedRecord goodbye = leave;
-    return goodbye == null || goodbye.version() < alive.version() ? alive : goodbye;
+    SignedRecord leaveRecord = leave;
+    return leaveRecord == null || leaveRecord.version() < alive.version() ? alive : leaveRecord;
   }
 
   int epoch() {
     return alive.epoch();
   }
 
-  /** What others than gossip see of it. */
+  /** Returns the member's entry for the membership view. */
   Member member() {
     return new Member(
         id,

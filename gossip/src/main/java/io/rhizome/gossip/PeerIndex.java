@@ -8,14 +8,12 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * All other members, found by the prefix of their id and kept in its order; no two have the same.
- */
+/** All other members, indexed and sorted by their unique id prefix. */
 final class PeerIndex {
   private final LongObjectMap<Peer> byPrefix = new LongObjectHashMap<>();
   private final List<Peer> ordered = new ArrayList<>();
 
-  /** The member whose id begins so; null where there is none. */
+  /** Returns the member with this id prefix, or null. */
   @Nullable Peer get(long prefix) {
     return byPrefix.get(prefix);
   }
@@ -24,12 +22,12 @@ final class PeerIndex {
     return ordered.size();
   }
 
-  /** All, ordered by prefix, unsigned. */
+  /** All members in unsigned prefix order. */
   List<Peer> ordered() {
     return Collections.unmodifiableList(ordered);
   }
 
-  /** The place in {@link #ordered} of the first whose prefix is not below that one. */
+  /** Returns the first index in {@link #ordered} whose prefix is at least the given one. */
   int firstFrom(long prefix) {
     int low = 0;
     int high = ordered.size();

@@ -4,27 +4,27 @@ package io.rhizome.gossip;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way from this node to one member, by the newest evidence: its own answers, the answers that
- * another member passed on, silence, and what others say. A pure record of times in nanoseconds.
+ * Derives one member's reachability from the latest evidence: direct acks, relayed acks, time-outs
+ * and suspicions by other members.
  */
 final class PeerLink {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private long answeredNanos = NEVER;
   private long silentNanos = NEVER;
-  private long accusedNanos = NEVER;
+  private long suspectedNanos = NEVER;
   private @Nullable NodeId relay;
   private boolean streamed;
   private long streamSeenNanos = NEVER;
 
-  /** It answered this node itself. */
+  /** Records a direct ack. */
   void onAnswer(long now, PacketSource.Link how) {
     answeredNanos = now;
     relay = null;
     streamed = how == PacketSource.Link.STREAM;
   }
 
-  /** It answered that helper, and not this node, since then. */
+  /** Records an ack relayed by a helper, unless a direct ack arrived since {@code sinceNanos}. */
   void onRelayed(long sinceNanos, long now, NodeId helper) {
     if (answeredNanos < sinceNanos) {
       silentNanos = now;
@@ -32,7 +32,7 @@ final class PeerLink {
     }
   }
 
-  /** It has answered neither this node nor any helper since then. */
+  /** Records a probe time-out, unless a direct ack arrived since {@code sinceNanos}. */
   void onSilence(long sinceNanos, long now) {
     if (answeredNanos < sinceNanos) {
       silentNanos = now;
@@ -40,29 +40,29 @@ final class PeerLink {
     }
   }
 
-  /** Others say that it is silent; this node's own evidence of the last while outweighs them. */
+  /** Records another member's suspicion, unless a recent direct ack contradicts it. */
   void onAccused(long now, long freshNanos) {
     if (now - answeredNanos > freshNanos) {
-      accusedNanos = now;
+      suspectedNanos = now;
     }
   }
 
-  /** It answered the accusers. */
+  /** Clears the suspicion. */
   void onRefuted() {
-    accusedNanos = NEVER;
+    suspectedNanos = NEVER;
   }
 
-  /** Something came from it over a stream, which so is open. */
+  /** Records a packet received over a stream, which shows that the stream is open. */
   void onStreamSeen(long now) {
     streamSeenNanos = now;
   }
 
-  /** Whether it answered over a stream, and over none but streams of late. */
+  /** True if the last direct ack arrived over a stream. */
   boolean isStreamed() {
     return streamed;
   }
 
-  /** Whether a stream with it was in use within that time. */
+  /** True if a packet arrived over a stream within the given time. */
   boolean hasStream(long now, long withinNanos) {
     return now - streamSeenNanos <= withinNanos;
   }
@@ -71,22 +71,22 @@ final class PeerLink {
     return answeredNanos >= nanos;
   }
 
-  /** When it last answered this node itself; far in the past where it never did. */
+  /** The time of the last direct ack; far in the past if there was none. */
   long answeredNanos() {
     return answeredNanos;
   }
 
-  /** The helper that reached it last, while this node does not. */
+  /** The helper that last reached the member while direct probes fail, or null. */
   @Nullable NodeId relay() {
     return relay;
   }
 
   Reachability reachability() {
-    if (answeredNanos >= silentNanos && answeredNanos >= accusedNanos) {
+    if (answeredNanos >= silentNanos && answeredNanos >= suspectedNanos) {
       return Reachability.DIRECT;
     }
     NodeId helper = relay;
-    return helper == null || accusedNanos > silentNanos
+    return helper == null || suspectedNanos > silentNanos
         ? Reachability.NONE
         : new Reachability.Via(helper);
   }

@@ -7,36 +7,36 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member being probed:
+ * The state machine of one probe:
  *
  * <pre>
- * from     on                              to        does
- * DIRECT   ack                             (ended)   it answers
- * DIRECT   time-out                        HELPED    ask helpers and a stream too, ping again
- * HELPED   ack                             (ended)   it answers
- * HELPED   time-out, and a helper had one  (ended)   it answers that helper
- * HELPED   time-out                        HELPED    ping again, ask other helpers
- * HELPED   three times the time-out        SILENT    nothing reaches it: route around it
- * SILENT   ack                             (ended)   as above
- * SILENT   time-out                        SILENT    ping again, ask other helpers
- * any      the end                         (ended)   accuse it
+ * from      on                             to        action
+ * DIRECT    ack                            (ended)   mark as directly reachable
+ * DIRECT    time-out                       INDIRECT  ask helpers; ping again, also by stream
+ * INDIRECT  ack                            (ended)   mark as directly reachable
+ * INDIRECT  time-out after a relayed ack   (ended)   mark as reachable through the helper
+ * INDIRECT  time-out                       INDIRECT  ping again, ask other helpers
+ * INDIRECT  three time-outs                SILENT    mark as unreachable
+ * SILENT    ack                            (ended)   as above
+ * SILENT    time-out                       SILENT    ping again, ask other helpers
+ * any       end of the probe               (ended)   suspect the member
  * </pre>
  *
- * <p>A member that says itself that it is reached through relays begins HELPED.
+ * <p>A member that advertises relays is probed indirectly from the start.
  */
 final class Probe {
-  /** So many pings are told apart, a power of two; hardly any probe has more. */
+  /** The number of distinguishable pings per probe, a power of two. Probes rarely send more. */
   private static final int PINGS = 16;
 
   final Peer peer;
 
-  /** Without the low bits, which number its pings. */
+  /** The probe's nonce. The low bits are zero and reserved for the ping number. */
   final long nonce;
 
   final long startedNanos;
   private final long timeoutNanos;
   private final long endNanos;
-  private final Set<NodeId> owing = new TreeSet<>();
+  private final Set<NodeId> awaitedHelpers = new TreeSet<>();
   private boolean helped;
   private @Nullable NodeId relayedBy;
   private Phase phase;
@@ -48,28 +48,30 @@ final class Probe {
   private enum Phase {
     BEGUN,
     DIRECT,
-    HELPED,
+    INDIRECT,
     SILENT
   }
 
-  /** What to do next. */
+  /** The next action of a probe. */
   enum Step {
-    /** Ping it, for the first time. */
+    /** Send the first ping. */
     ASK,
-    /** Ping it again, the first time over a stream too, and ask others to ping it. */
+    /** Send indirect probes and ping again, the first time also over a stream. */
     ASK_OTHERS,
-    /** It answered a helper and, given as much time again, not this node. */
+    /** A helper relayed an ack, and no direct ack arrived within the time-out. */
     RELAYED,
-    /** Neither it nor a helper has answered. */
+    /** Neither a direct nor a relayed ack has arrived. */
     SILENT,
-    /** That was all the time it had. */
+    /** The probe ended without an ack. */
     FAILED
   }
 
   /**
-   * @param nonce random
-   * @param timeoutNanos a direct answer takes no longer
-   * @param lengthNanos the probe takes no longer
+   * Creates a probe.
+   *
+   * @param nonce a random value
+   * @param timeoutNanos the time-out for a direct ack
+   * @param lengthNanos the duration of the probe, extended to at least six time-outs
    */
   Probe(Peer peer, long nonce, long now, long timeoutNanos, long lengthNanos) {
     this.peer = peer;
@@ -81,7 +83,7 @@ final class Probe {
     this.nextNanos = now;
   }
 
-  /** The next thing to do now; null where there is nothing left. Call until it returns null. */
+  /** Returns the next due step, or null. Call until it returns null. */
   @Nullable Step next(long now) {
     if (now - nextNanos < 0) {
       return null;
@@ -99,9 +101,9 @@ final class Probe {
       return Step.ASK;
     }
     if (phase == Phase.DIRECT) {
-      phase = Phase.HELPED;
+      phase = Phase.INDIRECT;
       silentNanos = now + 3 * timeoutNanos;
-    } else if (phase == Phase.HELPED && now - silentNanos >= 0) {
+    } else if (phase == Phase.INDIRECT && now - silentNanos >= 0) {
       phase = Phase.SILENT;
       return Step.SILENT;
     }
@@ -110,57 +112,57 @@ final class Probe {
     return Step.ASK_OTHERS;
   }
 
-  /** Those were asked to ping it too; each owes an ack or a nack. */
+  /** Records the helpers of an indirect probe. Each must send an ack or a nack. */
   void onAsked(List<NodeId> helpers) {
-    owing.addAll(helpers);
+    awaitedHelpers.addAll(helpers);
     helped = true;
   }
 
-  /** Whether others were asked already. */
+  /** True if indirect probes were sent. */
   boolean isHelped() {
     return helped;
   }
 
-  /** A helper had an answer; this node may still get one of its own. */
+  /** Records a relayed ack. A direct ack may still follow. */
   void onRelayed(NodeId helper) {
     relayedBy = helper;
   }
 
-  /** The helper that had an answer, if one had. */
+  /** The helper that relayed an ack, or null. */
   @Nullable NodeId relayedBy() {
     return relayedBy;
   }
 
-  /** A helper says that it does not answer it either; whether that one was asked. */
+  /** Records a nack; false if no reply was expected from its sender. */
   boolean onNack(NodeId from) {
-    return owing.remove(from);
+    return awaitedHelpers.remove(from);
   }
 
-  /** Evidence against this node itself, in pieces: helpers without a word, or no helper at all. */
+  /** The local health penalty: the number of helpers that sent no nack, or 1 if none was asked. */
   int missing() {
-    return helped ? owing.size() : 1;
+    return helped ? awaitedHelpers.size() : 1;
   }
 
   private void ping(long now) {
     sentNanos[pings++ % PINGS] = now;
   }
 
-  /** What a ping sent now asks to be answered with: the answer tells which ping it answers. */
+  /** The nonce of the latest ping, which matches an ack to that ping. */
   long pingNonce() {
     return nonce | ((pings - 1) & (PINGS - 1));
   }
 
-  /** The probe that a ping of that nonce belongs to, by {@link #nonce}. */
+  /** Returns the {@link #nonce} of the probe that a ping belongs to. */
   static long of(long pingNonce) {
     return pingNonce & -PINGS;
   }
 
-  /** When the ping of that nonce was sent. */
+  /** Returns the send time of a ping. */
   long sentNanos(long pingNonce) {
     return sentNanos[(int) (pingNonce & (PINGS - 1))];
   }
 
-  /** Whether the first ping is the only one so far. */
+  /** True if exactly one ping was sent. */
   boolean pingedOnce() {
     return pings == 1;
   }

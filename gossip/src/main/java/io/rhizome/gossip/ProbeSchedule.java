@@ -10,19 +10,20 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom to probe and when: every member once per round, in an order shuffled anew each round, so
- * that the time until a failure is first noticed is bounded (SWIM, 4.3); beside that, one of those
- * that do not answer, so that it is soon known when one does again; and whom others accuse. Each
- * goes its own way as a {@link Probe}, under a random nonce that only its receiver learns.
+ * Schedules probes. Each round visits every member once in a new random order, which bounds the
+ * detection time (SWIM, 4.3). Each interval also probes one unreachable member, to notice recovery
+ * quickly. Members that others suspect are probed on demand. Every {@link Probe} runs
+ * independently, with a random nonce.
  *
- * <p>A time-out follows the round trips seen: three of them, in bounds; a probe lasts one interval,
- * or six time-outs. All are stretched by {@link LocalHealth}, which learns from what comes of each.
+ * <p>The time-out is three round-trip times, within bounds. A probe lasts one interval or six
+ * time-outs, whichever is longer. {@link LocalHealth} scales these times and is updated by each
+ * result.
  */
 final class ProbeSchedule {
-  /** Most probes under way. */
-  private static final int MAX_UNDER_WAY = 64;
+  /** Maximum number of concurrent probes. */
+  private static final int MAX_ACTIVE = 64;
 
-  /** Answers may come so many probes late and still tell of the link. */
+  /** The number of finished probes kept so that late acks still update reachability. */
   private static final int MAX_ENDED = 128;
 
   private static final int ROUND_TRIPS = 3;
@@ -32,18 +33,18 @@ final class ProbeSchedule {
   private final MemberTable table;
   private final LocalHealth health;
   private final List<NodeId> order = new ArrayList<>();
-  private final Map<Long, Probe> underWay = new LinkedHashMap<>();
+  private final Map<Long, Probe> active = new LinkedHashMap<>();
   private final Map<Long, Probe> ended = new LinkedHashMap<>();
   private long nextRoundNanos;
-  private long lastWordNanos;
+  private long lastReplyNanos;
   private long typicalNanos = -1;
-  private int unheard;
+  private int probesWithoutReply;
 
-  /** Does what a probe asks for. */
+  /** Executes the steps of a probe. */
   interface Steps {
     void ask(Probe probe);
 
-    /** Asks others; tells the probe whom. */
+    /** Sends indirect probes and records the helpers in the probe. */
     void askOthers(Probe probe);
 
     void silent(Probe probe);
@@ -51,9 +52,9 @@ final class ProbeSchedule {
     void relayed(Probe probe);
 
     /**
-     * All its time is over.
+     * Handles a probe that ended without an ack.
      *
-     * @param heard whether this node had a word of anybody while the probe lasted
+     * @param heard true if any ack or nack reached this node during the probe
      */
     void failed(Probe probe, boolean heard);
   }
@@ -64,11 +65,11 @@ final class ProbeSchedule {
     this.random = random;
     this.table = table;
     this.health = health;
-    this.lastWordNanos = nowNanos;
+    this.lastReplyNanos = nowNanos;
     this.nextRoundNanos = nowNanos + random.nextLong(config.probeIntervalNanos());
   }
 
-  /** Does what is due. */
+  /** Starts and advances the probes that are due. */
   void onTick(long now, Steps steps) {
     if (now - nextRoundNanos >= 0) {
       nextRoundNanos = now + health.stretched(config.probeIntervalNanos());
@@ -81,14 +82,14 @@ final class ProbeSchedule {
         start(now, unreached);
       }
     }
-    for (Probe probe : new ArrayList<>(underWay.values())) {
+    for (Probe probe : new ArrayList<>(active.values())) {
       advance(now, probe, steps);
     }
   }
 
   private void advance(long now, Probe probe, Steps steps) {
     if (!probe.peer.status.usable()) {
-      underWay.remove(probe.nonce);
+      active.remove(probe.nonce);
       return;
     }
     for (Probe.Step step = probe.next(now); step != null; step = probe.next(now)) {
@@ -103,8 +104,8 @@ final class ProbeSchedule {
         }
         case FAILED -> {
           health.worse(probe.missing());
-          boolean heard = lastWordNanos - probe.startedNanos >= 0;
-          unheard = heard ? 0 : unheard + 1;
+          boolean heard = lastReplyNanos - probe.startedNanos >= 0;
+          probesWithoutReply = heard ? 0 : probesWithoutReply + 1;
           end(probe);
           steps.failed(probe, heard);
           return;
@@ -115,14 +116,14 @@ final class ProbeSchedule {
 
   /** Probes that member now, unless it is being probed or too many are. */
   void start(long now, Peer peer) {
-    if (underWay.size() >= MAX_UNDER_WAY
-        || underWay.values().stream().anyMatch(probe -> probe.peer == peer)) {
+    if (active.size() >= MAX_ACTIVE
+        || active.values().stream().anyMatch(probe -> probe.peer == peer)) {
       return;
     }
     long timeout = health.stretched(timeoutNanos(peer.rttNanos));
     long length = health.stretched(config.probeIntervalNanos());
     Probe probe = new Probe(peer, random.nextLong(), now, timeout, length);
-    underWay.put(probe.nonce, probe);
+    active.put(probe.nonce, probe);
   }
 
   private long timeoutNanos(long rttNanos) {
@@ -131,61 +132,61 @@ final class ProbeSchedule {
     return rtt < 0 ? usual : Math.max(usual / 4, Math.min(usual * 4, ROUND_TRIPS * rtt));
   }
 
-  /** A round trip to any member: what is expected of one that was not measured yet. */
+  /** Updates the typical round-trip time, which is assumed for unmeasured members. */
   void onRoundTrip(long nanos) {
     typicalNanos = typicalNanos < 0 ? nanos : typicalNanos + (nanos - typicalNanos) / 8;
   }
 
-  /** The probe of that nonce, under way or ended a while ago, if there is one. */
+  /** Returns the active or recently finished probe for a nonce, or null. */
   @Nullable Probe find(long pingNonce) {
-    Probe probe = underWay.get(Probe.of(pingNonce));
+    Probe probe = active.get(Probe.of(pingNonce));
     return probe != null ? probe : ended.get(Probe.of(pingNonce));
   }
 
-  /** A helper that was asked says that it has no answer either. */
+  /** Records a helper's nack. */
   void onNack(long now, NodeId from, long nonce) {
-    Probe probe = underWay.get(Probe.of(nonce));
+    Probe probe = active.get(Probe.of(nonce));
     if (probe != null && probe.onNack(from)) {
       health.better();
-      lastWordNanos = now;
+      lastReplyNanos = now;
     }
   }
 
-  /** A helper of that probe had an answer. */
+  /** Records an ack relayed by a helper. */
   void onRelayed(long now, Probe probe, NodeId helper) {
-    heard(now);
+    recordReply(now);
     probe.onRelayed(helper);
   }
 
   /** The probed member answered. */
   void onAnswered(long now, Probe probe) {
-    heard(now);
-    if (underWay.containsKey(probe.nonce)) {
+    recordReply(now);
+    if (active.containsKey(probe.nonce)) {
       health.better();
       end(probe);
     }
   }
 
-  private void heard(long now) {
-    lastWordNanos = now;
-    unheard = 0;
+  private void recordReply(long now) {
+    lastReplyNanos = now;
+    probesWithoutReply = 0;
   }
 
-  /** Whether nobody at all answers this node of late: then it is itself what is cut off. */
+  /** True if no member has replied recently, which suggests that this node is isolated. */
   boolean isUnheard(long now) {
-    return unheard >= 2 && now - lastWordNanos >= 3 * config.probeIntervalNanos();
+    return probesWithoutReply >= 2 && now - lastReplyNanos >= 3 * config.probeIntervalNanos();
   }
 
   long nextDeadlineNanos() {
     long next = nextRoundNanos;
-    for (Probe probe : underWay.values()) {
+    for (Probe probe : active.values()) {
       next = Math.min(next, probe.nextNanos());
     }
     return next;
   }
 
   private void end(Probe probe) {
-    underWay.remove(probe.nonce);
+    active.remove(probe.nonce);
     ended.put(probe.nonce, probe);
     if (ended.size() > MAX_ENDED) {
       ended.remove(ended.keySet().iterator().next());

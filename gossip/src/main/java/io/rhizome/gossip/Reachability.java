@@ -2,19 +2,17 @@
 package io.rhizome.gossip;
 
 /**
- * Whether a member answers this node now, from probes and traffic, sub-second: a reason to route
- * around it, never a verdict that it is dead.
+ * The current path from this node to a member, updated within a second from probes and traffic.
+ * Used to route around a member, never to declare it dead.
  */
 public sealed interface Reachability {
-  /** It answers this node itself. */
+  /** The member answers this node directly. */
   record Direct() implements Reachability {}
 
-  /**
-   * It does not answer this node, but it answers that member, which passes on what is meant for it.
-   */
+  /** The member answers only through a relay. */
   record Via(NodeId relay) implements Reachability {}
 
-  /** It answers neither this node nor any that was asked to try. */
+  /** The member answers neither direct nor indirect probes. */
   record None() implements Reachability {}
 
   /** The one {@link Direct}. */

@@ -3,7 +3,7 @@ package io.rhizome.gossip;
 
 import org.jspecify.annotations.Nullable;
 
-/** The two distinct members that this node heard last: whether it is alone with its opinion. */
+/** The last two distinct packet senders. Shows whether any member could confirm a suspicion. */
 final class RecentSenders {
   private @Nullable NodeId last;
   private @Nullable NodeId other;
@@ -20,7 +20,7 @@ final class RecentSenders {
     lastNanos = now;
   }
 
-  /** Whether anything came from somebody else than that one since then. */
+  /** True if a member other than {@code exceptFor} sent a packet since the given time. */
   boolean heardSince(long nanos, NodeId exceptFor) {
     return (last != null && !last.equals(exceptFor) && lastNanos >= nanos)
         || (other != null && !other.equals(exceptFor) && otherNanos >= nanos);

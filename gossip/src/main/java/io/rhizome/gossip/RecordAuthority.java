@@ -2,17 +2,16 @@
 package io.rhizome.gossip;
 
 /**
- * Says who is admitted, signs this node's own records and checks those of others. Pure: no IO, no
- * blocking, no clock. Called on the gossip thread only; {@link #verify} only when a record is new
- * to this node.
+ * Checks admission, signs local records and verifies remote ones. Must not block, do IO or read a
+ * clock. Called only on the gossip thread; {@link #verify} is called only for new records.
  */
 public interface RecordAuthority {
-  /** Whether that node is heard at all. */
+  /** True if packets from the node are accepted. */
   boolean admits(NodeId sender);
 
-  /** A signature by this node's key over these bytes, of at most 80 bytes. */
+  /** Signs the bytes with this node's key. The signature has at most 80 bytes. */
   byte[] sign(byte[] record);
 
-  /** Whether {@code owner} is admitted to the mesh and made this signature over these bytes. */
+  /** True if {@code owner} is admitted to the mesh and signed these bytes. */
   boolean verify(NodeId owner, byte[] record, byte[] signature);
 }

@@ -19,12 +19,7 @@ import java.util.function.Function;
 final class RecordFormat {
   private static final int MANIFEST_BYTES = 32;
 
-  /**
-   * The labels of a node, with the version below which all its older records are void.
-   *
-   * @param floor records below it count no more
-   * @param labels the labels
-   */
+  /** A node's labels, and the version floor below which its records are obsolete. */
   record Labels(long floor, SortedMap<String, String> labels) {}
 
   private RecordFormat() {}

@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * What a signed record is about. An owner has at most one current record per key.
+ * The key of a signed record. An owner has at most one current record per key.
  *
- * @param kind what the value holds
+ * @param kind the type of the value
  * @param model the model's name, 1 to {@link #MAX_MODEL_BYTES} bytes of UTF-8; empty unless {@code
  *     MODEL}
  * @param modelVersion the model's version; 0 unless {@code MODEL}
@@ -23,13 +23,13 @@ public record RecordKey(Kind kind, String model, long modelVersion)
 
   /** The kinds of record. */
   public enum Kind {
-    /** Where the owner is reached; the version is its incarnation. */
+    /** The owner's addresses. The version is its incarnation. */
     ALIVE(1),
-    /** The owner's goodbye; the version is the incarnation that leaves. */
+    /** A voluntary leave. The version is the incarnation that leaves. */
     LEAVE(2),
     /** The owner's labels, and the version below which its older records are void. */
     LABELS(3),
-    /** One model version held; an empty value says that it is no longer held. */
+    /** A model version that the owner holds. An empty value is a tombstone. */
     MODEL(4);
 
     private static final List<Kind> ALL = List.of(values());
@@ -45,7 +45,7 @@ public record RecordKey(Kind kind, String model, long modelVersion)
       return code;
     }
 
-    /** The kind of that code; {@link IllegalArgumentException} where there is none. */
+    /** The kind of that code; {@link IllegalArgumentException} if there is none. */
     public static Kind of(int code) {
       for (Kind kind : ALL) {
         if (kind.code == code) {
@@ -81,7 +81,7 @@ public record RecordKey(Kind kind, String model, long modelVersion)
     return text.length();
   }
 
-  /** The key of all that is not about a model. */
+  /** Returns the key for any kind except {@code MODEL}. */
   public static RecordKey of(Kind kind) {
     return switch (kind) {
       case ALIVE -> ALIVE;
@@ -96,9 +96,9 @@ public record RecordKey(Kind kind, String model, long modelVersion)
   }
 
   /**
-   * The key of the record that says that a model version is evicted. Its value is empty, and it is
-   * valid until the version's own record is signed anew. Older releases take it for the tombstone
-   * of a model that they never heard of.
+   * Returns the key of the record that marks this model version as evicted. The record is empty and
+   * applies until the version's own record is signed again. Older releases read it as the tombstone
+   * of an unknown model.
    */
   RecordKey ofEviction() {
     return new RecordKey(kind, model, -modelVersion);

@@ -2,48 +2,48 @@
 package io.rhizome.gossip;
 
 /**
- * Takes nobody's word for what another said. A record is verified when it is news and never again;
- * one whose signature fails changes nothing and is counted.
+ * Verifies the signatures of records and suspect messages, once, when they are new. Invalid ones
+ * are ignored and counted.
  */
 final class RecordVerifier {
-  /** Most records kept per owner: live ones and tombstones. */
+  /** Maximum number of records per owner, including tombstones. */
   static final int MAX_RECORDS_PER_OWNER = 2_048;
 
   private final RecordAuthority authority;
-  private final MutableSwimCounters tally;
+  private final MutableSwimCounters counters;
 
-  RecordVerifier(RecordAuthority authority, MutableSwimCounters tally) {
+  RecordVerifier(RecordAuthority authority, MutableSwimCounters counters) {
     this.authority = authority;
-    this.tally = tally;
+    this.counters = counters;
   }
 
-  /** Whether an admitted owner signed this record. */
+  /** True if an admitted owner signed the record. */
   boolean isGenuine(SignedRecord record) {
     return counted(record.isVerifiedBy(authority));
   }
 
-  /** Whether an admitted member signed this accusation. */
+  /** True if an admitted member signed the suspect message. */
   boolean isGenuine(SuspectMessage accusation) {
     return counted(accusation.isVerifiedBy(authority));
   }
 
   /**
-   * Whether a labels or model record adds to what is held of its owner, of the same boot epoch: it
-   * is news, there is room, and it is genuine.
+   * True if a labels or model record of the current boot epoch is new, within the owner's limit and
+   * validly signed.
    */
   boolean accepts(SignedRecord record, OwnerRecords held) {
     if (!held.isNews(record)) {
       return false;
     }
     if (!held.has(record.key()) && held.size() >= MAX_RECORDS_PER_OWNER) {
-      tally.recordsOverCap++;
+      counters.recordsOverCap++;
       return false;
     }
     return isGenuine(record);
   }
 
   private boolean counted(boolean genuine) {
-    tally.recordsRejected += genuine ? 0 : 1;
+    counters.recordsRejected += genuine ? 0 : 1;
     return genuine;
   }
 }

@@ -6,16 +6,15 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Whether others reach this node, and whom they reach it through where they do not: behind a NAT,
- * or a firewall that lets it dial out only, its own probes are answered while nobody's ping arrives
- * and accusations come instead. Then it opens streams to a few members, keeps them open, and says
- * in its alive record that those are its relays.
+ * Detects that this node cannot be reached, and selects relays for it. Behind a NAT or an
+ * outbound-only firewall, its probes succeed, but it receives no pings and keeps being suspected.
+ * The node then keeps streams open to a few members and lists them as relays in its alive record.
  */
 final class RelaySelector {
   private static final long WATCH_NANOS = 20_000_000_000L;
-  private static final long KEEP_NANOS = 5_000_000_000L;
+  private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
 
-  /** Where all reach it, about one ping comes per probe interval. */
+  /** A reachable node receives about one ping per probe interval. */
   private static final int FEW_PINGS = 3;
 
   private static final int REFUTATIONS = 2;
@@ -27,13 +26,13 @@ final class RelaySelector {
   private int refutations;
   private int answers;
   private long watchNanos;
-  private long keepNanos;
+  private long keepAliveNanos;
 
   RelaySelector(MemberTable table, Random random, long nowNanos) {
     this.table = table;
     this.random = random;
     this.watchNanos = nowNanos + WATCH_NANOS;
-    this.keepNanos = nowNanos + KEEP_NANOS;
+    this.keepAliveNanos = nowNanos + KEEP_ALIVE_NANOS;
   }
 
   /** A ping came by datagram. */
@@ -41,7 +40,7 @@ final class RelaySelector {
     pings++;
   }
 
-  /** This node had to refute an accusation. */
+  /** Records that this node refuted a suspicion. */
   void onRefuted() {
     refutations++;
   }
@@ -51,27 +50,27 @@ final class RelaySelector {
     answers++;
   }
 
-  /** Judges what was counted; whether the {@link #relays()} have changed. */
+  /** Evaluates the observation window if it has ended; true if {@link #relays()} changed. */
   boolean onTick(long now) {
     if (now - watchNanos < 0) {
       return false;
     }
-    boolean hidden = refutations >= REFUTATIONS && pings < FEW_PINGS && answers > pings;
-    boolean found = !relays.isEmpty() && pings >= 2 * FEW_PINGS;
+    boolean unreachable = refutations >= REFUTATIONS && pings < FEW_PINGS && answers > pings;
+    boolean reachable = !relays.isEmpty() && pings >= 2 * FEW_PINGS;
     pings = 0;
     refutations = 0;
     answers = 0;
     watchNanos = now + WATCH_NANOS;
     List<NodeId> before = relays;
-    if (found) {
+    if (reachable) {
       relays = List.of();
-    } else if (hidden || !relays.isEmpty()) {
+    } else if (unreachable || !relays.isEmpty()) {
       relays = chosen();
     }
     return !relays.equals(before);
   }
 
-  /** Those that still answer, and others in the place of those that do not. */
+  /** Keeps the reachable relays and replaces the others. */
   private List<NodeId> chosen() {
     List<NodeId> chosen = new ArrayList<>();
     for (NodeId relay : relays) {
@@ -94,12 +93,12 @@ final class RelaySelector {
         && peer.link.reachability().equals(Reachability.DIRECT);
   }
 
-  /** Whether the streams to the relays need a word to stay open. */
+  /** True if a keep-alive to the relays is due. Schedules the next one. */
   boolean isKeepDue(long now) {
-    if (relays.isEmpty() || now - keepNanos < 0) {
+    if (relays.isEmpty() || now - keepAliveNanos < 0) {
       return false;
     }
-    keepNanos = now + KEEP_NANOS;
+    keepAliveNanos = now + KEEP_ALIVE_NANOS;
     return true;
   }
 
@@ -108,6 +107,6 @@ final class RelaySelector {
   }
 
   long nextDeadlineNanos() {
-    return relays.isEmpty() ? watchNanos : Math.min(watchNanos, keepNanos);
+    return relays.isEmpty() ? watchNanos : Math.min(watchNanos, keepAliveNanos);
   }
 }

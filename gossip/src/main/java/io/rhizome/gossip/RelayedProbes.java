@@ -8,15 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pings that this node sent for others, until they are answered. Bounded: the oldest give way, and
- * none is older than one probe interval when it is used.
+ * The pending indirect probes that this node runs for other members. The oldest is evicted when the
+ * table is full. Acks later than two probe intervals are not relayed.
  */
 final class RelayedProbes {
   private static final int MAX_PENDING = 256;
 
-  /**
-   * A nack is sent after 4/5 of a probe's time-out, so that it is there before the asker gives up.
-   */
+  /** A nack is sent after 4/5 of the probe time-out, to arrive before the requester gives up. */
   private static final int NACK_SHARE = 4;
 
   private static final int NACK_DIVISOR = 5;
@@ -26,7 +24,7 @@ final class RelayedProbes {
   private final Map<Long, Relay> pending = new LinkedHashMap<>();
   private final Map<Long, Relay> silent = new LinkedHashMap<>();
 
-  /** Who asked, under which nonce. */
+  /** An indirect probe with its requester and the requester's nonce. */
   record Relay(PacketSource asker, long nonce, NodeId target, long sentNanos) {}
 
   RelayedProbes(GossipConfig config) {
@@ -34,7 +32,7 @@ final class RelayedProbes {
     this.nackNanos = config.probeTimeoutNanos() / NACK_DIVISOR * NACK_SHARE;
   }
 
-  /** Remembers who asked; {@code own} is the nonce of this node's own ping. */
+  /** Registers an indirect probe. {@code own} is the nonce of this node's ping. */
   void begin(long now, long own, PacketSource asker, long nonce, NodeId target) {
     if (pending.size() >= MAX_PENDING) {
       long oldest = pending.keySet().iterator().next();
@@ -46,10 +44,7 @@ final class RelayedProbes {
     silent.put(own, relay);
   }
 
-  /**
-   * Those whose asker should hear by now that the target does not answer; each is returned once. An
-   * ack that still comes is passed on all the same.
-   */
+  /** Returns the probes that are due for a nack, each once. A later ack is still relayed. */
   List<Relay> unanswered(long now) {
     List<Relay> found = new ArrayList<>();
     var oldest = silent.values().iterator();
@@ -64,14 +59,14 @@ final class RelayedProbes {
     return found;
   }
 
-  /** When {@link #unanswered} has something to return, if nothing comes before. */
+  /** The time at which the next nack is due, or {@code fallback} if that is earlier. */
   long nextDeadlineNanos(long fallback) {
     return silent.isEmpty()
         ? fallback
         : Math.min(fallback, silent.values().iterator().next().sentNanos() + nackNanos);
   }
 
-  /** Whom to pass this ack on to, if it answers a relayed ping in time. */
+  /** Completes the indirect probe for an ack; null if there is none or the ack is too late. */
   @Nullable Relay end(long now, NodeId from, long nonce) {
     Relay relay = pending.get(nonce);
     if (relay == null || !relay.target().equals(from)) {

@@ -2,21 +2,21 @@
 package io.rhizome.gossip;
 
 /**
- * One model version that a node advertises. Gossip carries it; it does not know what a model is.
+ * A model version that a node advertises. Gossip treats it as opaque data.
  *
  * @param model the model's name
  * @param version the version counter of its manifest, at least 1
  * @param manifest the manifest's SHA-256 as 64 lower-case hexadecimal characters
- * @param state how far this node is with it
+ * @param state the version's state on the node
  */
 public record Residency(String model, long version, String manifest, State state) {
-  /** What a holder can do with the version. */
+  /** The state of a model version on its holder. */
   public enum State {
-    /** On disk and verified: peers may fetch it, nobody may run it here. */
+    /** On disk and verified. Peers may fetch it, but it serves no requests. */
     STORED,
     /**
-     * On disk, and loaded again as soon as a request asks for it: other models needed its memory.
-     * Nodes of older releases take it for {@link #READY}.
+     * Unloaded to free memory, and reloaded from disk on the next request. Older releases see it as
+     * {@link #READY}.
      */
     EVICTED,
     /** Loaded and warm: requests may be sent here. */

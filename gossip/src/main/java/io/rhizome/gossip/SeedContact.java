@@ -11,9 +11,9 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * When to ask which seeds to be let in. While this node is alone, all of them, again and again with
- * a pause that doubles up to a bound, for ever. While it is not, now and then one that is not the
- * address of a member in use, so that the sides of a long partition find each other again.
+ * Schedules join requests to seeds. An isolated node retries its seeds indefinitely with capped
+ * exponential back-off. A joined node occasionally contacts a seed that is not a usable member, so
+ * that the sides of a long partition merge again.
  */
 final class SeedContact {
   private static final int MAX_SEEDS_AT_ONCE = 8;
@@ -28,11 +28,11 @@ final class SeedContact {
   private long nextNanos = Long.MAX_VALUE;
 
   /**
-   * What to do now.
+   * A join attempt.
    *
-   * @param seeds whom to ask
-   * @param nobodyAnswered whether an earlier attempt while alone was in vain
-   * @param retryNanos pause until the next attempt
+   * @param seeds the seeds to contact
+   * @param nobodyAnswered true if the node is still isolated after an earlier attempt
+   * @param retryNanos the delay until the next attempt
    */
   record Attempt(List<Endpoint> seeds, boolean nobodyAnswered, long retryNanos) {}
 
@@ -44,18 +44,18 @@ final class SeedContact {
 
   void join(long now, List<Endpoint> newSeeds) {
     given = List.copyOf(newSeeds);
-    ask(now, given);
+    resetSeeds(now, given);
   }
 
-  /** Begins as {@link #join} did, and asks these too, which were members before. */
+  /** Restarts joining, with former members as additional seeds. */
   void joinAgain(long now, List<Endpoint> before) {
     Set<Endpoint> all = new LinkedHashSet<>(given);
     all.addAll(before);
-    ask(now, List.copyOf(all));
+    resetSeeds(now, List.copyOf(all));
   }
 
-  private void ask(long now, List<Endpoint> whom) {
-    seeds = whom;
+  private void resetSeeds(long now, List<Endpoint> addresses) {
+    seeds = addresses;
     members.clear();
     nextNanos = seeds.isEmpty() ? Long.MAX_VALUE : now;
     pauseNanos = config.joinBackoffMinNanos();
@@ -70,7 +70,7 @@ final class SeedContact {
     return nextNanos;
   }
 
-  /** Asks whom it is time to ask, while those members are in use. */
+  /** Sends join requests if an attempt is due. */
   void onTick(long now, UsableMembers inUse, OwnRecords own, SwimOutput out) {
     if (!isDue(now)) {
       return;
@@ -88,17 +88,17 @@ final class SeedContact {
     }
   }
 
-  /** Begins an attempt that is due, while those members are in use. */
+  /** Selects the seeds for a due attempt and schedules the next attempt. */
   Attempt attempt(long now, UsableMembers inUse) {
     List<Endpoint> chosen = new ArrayList<>(seeds);
     if (inUse.size() == 0) {
-      boolean vain = unanswered;
+      boolean previousFailed = unanswered;
       unanswered = true;
       long pause = pauseNanos + random.nextLong(pauseNanos / 4 + 1);
       pauseNanos = Math.min(pauseNanos * 2, config.joinBackoffMaxNanos());
       nextNanos = now + pause;
       Collections.shuffle(chosen, random);
-      return new Attempt(first(chosen, MAX_SEEDS_AT_ONCE), vain, pause);
+      return new Attempt(first(chosen, MAX_SEEDS_AT_ONCE), previousFailed, pause);
     }
     unanswered = false;
     pauseNanos = config.joinBackoffMinNanos();
@@ -108,9 +108,7 @@ final class SeedContact {
     return new Attempt(first(chosen, 1), false, config.joinBackoffMaxNanos());
   }
 
-  /**
-   * Whether a seed is the address of a member in use; as a rule it is that of the same as before.
-   */
+  /** True if a seed is the address of a usable member. Caches the match. */
   private boolean isMember(Endpoint seed, UsableMembers inUse) {
     Peer before = members.get(seed);
     if (before != null && before.place >= 0 && before.contact.mesh().equals(seed)) {
@@ -126,7 +124,7 @@ final class SeedContact {
     return false;
   }
 
-  /** The last usable member is gone: try again soon. */
+  /** Schedules an early attempt after the last usable member was lost. */
   void onAlone(long now) {
     if (!seeds.isEmpty()) {
       nextNanos = Math.min(nextNanos, now + config.joinBackoffMinNanos());

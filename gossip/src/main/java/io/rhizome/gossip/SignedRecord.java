@@ -5,14 +5,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One thing that a node says of itself, signed by it, so that any member may pass it on and none
- * may alter it.
+ * A piece of a node's state, signed by that node so that any member can forward but not alter it.
  *
- * @param owner who says it
- * @param key what it is about
- * @param version newer wins, across restarts too: the owner's boot epoch in the upper 32 bits; for
- *     {@code ALIVE} and {@code LEAVE} the incarnation, else unique among the owner's records
- * @param value what is said, at most {@link #MAX_VALUE_BYTES}
+ * @param owner the signing node
+ * @param key the record's key
+ * @param version higher wins, also across restarts, since the upper 32 bits are the boot epoch; the
+ *     incarnation for {@code ALIVE} and {@code LEAVE}, otherwise unique per owner
+ * @param value the content, at most {@link #MAX_VALUE_BYTES}
  * @param signature the owner's signature over {@link #signedBytes()}, at most {@link
  *     #MAX_SIGNATURE_BYTES}
  */
@@ -26,7 +25,7 @@ public record SignedRecord(
 
   private static final byte[] DOMAIN = "rhizome record 1".getBytes(StandardCharsets.US_ASCII);
 
-  /** Size of the signed bytes without their name, the model's name and the value. */
+  /** Size of the signed bytes without the domain separator, model name and value. */
   private static final int FIXED_BYTES = NodeId.BYTES + 1 + 1 + 8 + 8 + 2;
 
   public SignedRecord {
@@ -46,7 +45,7 @@ public record SignedRecord(
     return new SignedRecord(owner, key, version, value, Bytes.of(authority.sign(content)));
   }
 
-  /** The bytes that the signature covers: everything but itself, under a name of their own. */
+  /** The bytes that the signature covers: a domain separator and all other fields. */
   public byte[] signedBytes() {
     return signedBytes(owner, key, version, value);
   }
@@ -55,20 +54,20 @@ public record SignedRecord(
     return authority.verify(owner, signedBytes(), signature.toArray());
   }
 
-  /** The boot epoch of the owner when it said this. */
+  /** The owner's boot epoch at the time of signing. */
   int epoch() {
     return (int) (version >>> 32);
   }
 
   /**
-   * A name for this very record, unique enough among the news of some seconds: of two records with
-   * one name, one is delivered by anti-entropy only.
+   * A short id that is almost always unique among recent records. After a collision, anti-entropy
+   * delivers the second record.
    */
   public int id() {
     return signature.last();
   }
 
-  /** Whether the record names its owner in full: only the first that is heard of it must. */
+  /** True if the record carries the owner's full id, as the first record of a new member must. */
   public boolean introduces() {
     return key.kind() == RecordKey.Kind.ALIVE;
   }

@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One member's word that another did not answer it, signed, so that nobody can accuse in the name
- * of others: a death needs several.
+ * A member's report that another member failed its probe. The report is signed because declaring a
+ * death takes several distinct sources.
  *
- * @param target the accused
- * @param incarnation of the accused: a newer one is not meant
- * @param accuser who says so
- * @param signature the accuser's over {@link #signedBytes()}, at most {@link
+ * @param target the suspect
+ * @param incarnation the suspected incarnation; later ones are unaffected
+ * @param accuser the source of the suspicion
+ * @param signature the source's signature over {@link #signedBytes()}, at most {@link
  *     SignedRecord#MAX_SIGNATURE_BYTES}
  */
 public record SuspectMessage(NodeId target, long incarnation, NodeId accuser, Bytes signature) {
@@ -31,7 +31,7 @@ public record SuspectMessage(NodeId target, long incarnation, NodeId accuser, By
     return new SuspectMessage(target, incarnation, accuser, Bytes.of(authority.sign(content)));
   }
 
-  /** The bytes that the signature covers: everything but itself, under a name of their own. */
+  /** The bytes that the signature covers: a domain separator and all other fields. */
   public byte[] signedBytes() {
     return signedBytes(target, incarnation, accuser);
   }

@@ -8,20 +8,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is held against one incarnation of a member that it has not answered yet, as far as this
- * node has heard: the signed accusations of distinct members.
+ * The open suspicion of one member incarnation, with the signed messages of its distinct sources.
  *
- * <p>A single accuser may itself be the slow one, so the target has long to refute at first; each
- * further member that accuses it on its own evidence shortens that, down to what SWIM gives
- * (Lifeguard, section IV.B). With C of K confirmations:
+ * <p>A single source may itself be slow, so the time-out starts long. Each independent confirmation
+ * shortens it, down to SWIM's time-out (Lifeguard, section IV.B). With C of K confirmations:
  *
  * <pre>
  * time = longest - (longest - shortest) * log(C + 1) / log(K + 1)
  * </pre>
  *
- * <p>Gossip misses a node now and then: with 50 members and 8 sends each, one in 3,000 times. So
- * that no refutation is missed by chance, an open suspicion is put to the accused directly, at half
- * the shortest time and then at every further quarter of it.
+ * <p>Gossip occasionally misses a node: one time in 3,000 with 50 members and 8 transmissions. To
+ * avoid missing a refutation, the suspect is challenged directly after half the shortest time-out,
+ * and again after each further quarter.
  */
 final class Suspicion {
   private final long shortestNanos;
@@ -29,42 +27,42 @@ final class Suspicion {
   private final int wanted;
   private final SortedMap<NodeId, SuspectMessage> accusations = new TreeMap<>();
   private long sinceNanos;
-  private long callNanos;
+  private long challengeNanos;
 
   private Suspicion(long nowNanos, long shortestNanos, long longestNanos, int wanted) {
     this.shortestNanos = shortestNanos;
     this.longestNanos = longestNanos;
     this.wanted = wanted;
     this.sinceNanos = nowNanos;
-    this.callNanos = nowNanos + shortestNanos / 2;
+    this.challengeNanos = nowNanos + shortestNanos / 2;
   }
 
   /** Starts the clock: the time to refute grows with the logarithm of the mesh (SWIM, 4.2). */
   static Suspicion raise(long nowNanos, GossipConfig config, int members) {
-    // Neither the first accuser nor the accused confirms.
+    // Neither the first source nor the suspect can confirm.
     int wanted = Math.max(0, Math.min(config.lifeguard().confirmations(), members - 2));
     long shortest = config.suspicionNanos(members);
     long longest = wanted > 0 ? shortest * config.lifeguard().unconfirmedFactor() : shortest;
     return new Suspicion(nowNanos, shortest, longest, wanted);
   }
 
-  /** Adds what another accuser says, if it is not known and still wanted; whether it was. */
+  /** Adds a suspect message; false if its source is known or no more confirmations are needed. */
   boolean add(SuspectMessage accusation) {
     return isWanted(accusation.accuser())
         && accusations.put(accusation.accuser(), accusation) == null;
   }
 
-  /** Whether that accuser's word would count. */
+  /** True if a message from this source would count. */
   boolean isWanted(NodeId accuser) {
     return accusations.size() <= wanted && !accusations.containsKey(accuser);
   }
 
-  /** How many distinct members accuse it. */
+  /** The number of distinct sources. */
   int accusers() {
     return accusations.size();
   }
 
-  /** The only member that accuses it; null where there are more. */
+  /** The only source; null if there are several. */
   @Nullable NodeId loneAccuser() {
     return accusations.size() == 1 ? accusations.firstKey() : null;
   }
@@ -74,28 +72,28 @@ final class Suspicion {
   }
 
   boolean isCallDue(long nowNanos) {
-    return nowNanos - callNanos >= 0;
+    return nowNanos - challengeNanos >= 0;
   }
 
   void called() {
-    callNanos += Math.max(1, shortestNanos / 4);
+    challengeNanos += Math.max(1, shortestNanos / 4);
   }
 
-  /** The accused answered this node itself at that time: its time begins again. */
+  /** Restarts the time-out from the time of a direct ack by the suspect. */
   void heard(long nanos) {
     sinceNanos = Math.max(sinceNanos, nanos);
   }
 
   boolean isOver(long nowNanos) {
-    return nowNanos - overNanos() >= 0;
+    return nowNanos - expiryNanos() >= 0;
   }
 
-  /** When {@link #isOver} or {@link #isCallDue} changes next. */
+  /** The time of the next challenge or of the time-out, whichever is earlier. */
   long nextNanos() {
-    return Math.min(callNanos, overNanos());
+    return Math.min(challengeNanos, expiryNanos());
   }
 
-  private long overNanos() {
+  private long expiryNanos() {
     if (wanted == 0) {
       return sinceNanos + longestNanos;
     }

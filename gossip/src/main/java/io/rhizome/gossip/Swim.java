@@ -11,63 +11,70 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Membership of one node as a state machine: SWIM (Das, Gupta, Motivala, 2002) with suspicion,
- * voluntary leave, signed records and anti-entropy. It owns no thread, clock, socket or file: its
- * driver passes time in, calls {@link #onTick} at {@link #nextDeadlineNanos} at the latest, and
- * carries out what it says through {@link SwimOutput}.
+ * The membership protocol of one node: SWIM (Das, Gupta, Motivala, 2002) with suspicion, voluntary
+ * leave, signed records and anti-entropy. This state machine owns no thread, clock, socket or file.
+ * Its driver passes in the time, calls {@link #onTick} by {@link #nextDeadlineNanos}, and
+ * implements {@link SwimOutput}.
  *
- * <p>Where what is decided: {@link FailureDetector} who answers, {@link MemberTable} a member's
- * status, {@link PeerLink} how it is reached, {@link OwnRecords} what this node says of itself,
- * {@link OwnIncarnation} its incarnation, {@link RecordVerifier} what others may say, {@link
- * Dissemination} what is passed on, {@link AntiEntropy} how losses are repaired, {@link
- * SeedContact} when to ask to be let in, {@link RelaySelector} how others reach this node. Of
- * these, what is known of others is dropped after a long sleep.
+ * <p>This class dispatches messages and ticks to the components:
  *
- * <p>Not thread-safe: one thread at a time.
+ * <ul>
+ *   <li>{@link FailureDetector} probes members.
+ *   <li>{@link MemberTable} tracks their status, and {@link PeerLink} their reachability.
+ *   <li>{@link OwnRecords} and {@link OwnIncarnation} maintain this node's advertised state.
+ *   <li>{@link RecordVerifier} checks signatures.
+ *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.
+ *   <li>{@link SeedContact} joins the mesh.
+ *   <li>{@link RelaySelector} picks relays if this node cannot be reached directly.
+ * </ul>
+ *
+ * <p>All state about other members is discarded after a long suspension. Not thread-safe.
  */
 public final class Swim {
-  /** Most members that are asked to let this node in again after a long sleep. */
-  private static final int MAX_KNOWN = 16;
+  /** Maximum number of former members used as seeds after a long suspension. */
+  private static final int MAX_REJOIN_SEEDS = 16;
 
   private final NodeId self;
   private final GossipConfig config;
   private final Random random;
   private final RecordAuthority authority;
-  private final MutableSwimCounters tally = new MutableSwimCounters();
+  private final MutableSwimCounters counters = new MutableSwimCounters();
   private final OwnRecords own;
   private final OwnIncarnation incarnation;
   private final RecordVerifier verifier;
   private final SeedContact seeds;
 
-  /* What is known of others, and what follows from it: made anew after a long sleep. */
-  private Dissemination news;
+  /*
+   * The components from here on hold peer state and are recreated after a long suspension.
+   */
+  private Dissemination dissemination;
   private MemberTable table;
-  private PacketSender lines;
+  private PacketSender sender;
   private AntiEntropy antiEntropy;
-  private RelaySelector doorway;
+  private RelaySelector relaySelector;
   private FailureDetector detector;
-  private GossipSchedule rounds;
+  private GossipSchedule schedule;
 
   private boolean left;
   private boolean alone = true;
   private long ownChanges;
   private long dueNanos;
 
-  /** The alive record that others were told of last. */
-  private @Nullable SignedRecord lastWord;
+  /** The most recently published alive record. */
+  private @Nullable SignedRecord lastAlive;
 
   private @Nullable MembershipView view;
   private long viewedChanges;
 
   /**
-   * A node that knows nobody yet.
+   * Creates a node that knows no other members.
    *
-   * @param self who
-   * @param bootEpoch higher than in any earlier life of this node, at least 1; where it is not,
-   *     since a disk was lost or restored, the mesh tells, and this life raises it by itself
-   * @param initial what it says of itself; {@link IllegalArgumentException} where that is too large
+   * @param bootEpoch at least 1 and higher than at any earlier start; after a lost or restored
+   *     disk, the node learns its old epoch from the mesh and raises this one
+   * @param initial the state to advertise
    * @param authority signs and verifies records
-   * @param random decides all that is left to chance
+   * @param random the only source of randomness
+   * @throws IllegalArgumentException if the state is too large
    */
   public Swim(
       long nowNanos,
@@ -82,47 +89,48 @@ public final class Swim {
     this.random = random;
     this.authority = authority;
     this.own = new OwnRecords(self, bootEpoch, initial, authority);
-    this.verifier = new RecordVerifier(authority, tally);
+    this.verifier = new RecordVerifier(authority, counters);
     this.incarnation =
         new OwnIncarnation(nowNanos, own, verifier, config.probeIntervalNanos(), this::announce);
     this.seeds = new SeedContact(config, random);
-    knowNobody(nowNanos);
-    say(own.alive());
-    own.announce().forEach(this::say);
+    resetPeerState(nowNanos);
+    spreadOwnRecord(own.alive());
+    own.announce().forEach(this::spreadOwnRecord);
   }
 
-  private void knowNobody(long now) {
-    news = new Dissemination();
-    table = new MemberTable(config, self, authority, verifier, news, tally);
-    lines = new PacketSender(config, table, news);
+  private void resetPeerState(long now) {
+    dissemination = new Dissemination();
+    table = new MemberTable(config, self, authority, verifier, dissemination, counters);
+    sender = new PacketSender(config, table, dissemination);
     antiEntropy = new AntiEntropy(self, own, table, random);
-    doorway = new RelaySelector(table, random, now);
-    detector = new FailureDetector(config, self, random, table, lines, antiEntropy, doorway, now);
-    rounds = new GossipSchedule(config, random, table, lines, news, antiEntropy, now);
+    relaySelector = new RelaySelector(table, random, now);
+    detector =
+        new FailureDetector(config, self, random, table, sender, antiEntropy, relaySelector, now);
+    schedule = new GossipSchedule(config, random, table, sender, dissemination, antiEntropy, now);
     alone = true;
     dueNanos = now;
   }
 
   /**
-   * Starts afresh where this node did not run for as long as others remember the dead: whom and
-   * what it knows may be gone since and forgotten, and nobody would tell. Those it knew are seeds
-   * now, and it outlives what was said of it meanwhile.
+   * Resets and rejoins if this node was suspended for longer than peers remember dead members,
+   * since nothing would correct its stale entries. Former members become seeds, and a new
+   * incarnation refutes any suspicions raised in the meantime.
    */
-  private void noteSleep(long now, SwimOutput out) {
+  private void rejoinAfterSuspension(long now, SwimOutput out) {
     long late = now - dueNanos;
     if (late < config.forgetAfterNanos()) {
       return;
     }
-    List<Peer> known = table.inUse().sample(random, MAX_KNOWN, peer -> true);
+    List<Peer> known = table.inUse().sample(random, MAX_REJOIN_SEEDS, peer -> true);
     ownChanges += table.changes() + 1;
-    knowNobody(now);
-    own.said().ascending().forEach(record -> news.say(record, null));
-    announce(now, List.of(own.reachedThrough(doorway.relays())));
+    resetPeerState(now);
+    own.said().ascending().forEach(record -> dissemination.say(record, null));
+    announce(now, List.of(own.reachedThrough(relaySelector.relays())));
     seeds.joinAgain(now, known.stream().map(peer -> peer.contact.mesh()).toList());
     out.happened(new SwimEvent.StartedAfresh(late));
   }
 
-  /** Seeds to be let in by, tried from the next tick on until there is company, and again later. */
+  /** Sets the seeds. They are contacted from the next tick on; see {@link SeedContact}. */
   public void join(long nowNanos, List<Endpoint> seedAddresses) {
     List<Endpoint> others = new ArrayList<>(seedAddresses);
     others.removeIf(own.mesh()::equals);
@@ -130,32 +138,32 @@ public final class Swim {
   }
 
   /**
-   * Says something new of this node.
+   * Advertises a new state of this node.
    *
-   * @throws IllegalArgumentException where the state is too large, naming the part; nothing changes
+   * @throws IllegalArgumentException if the state is too large, naming the part; nothing changes
    */
   public void publish(long nowNanos, NodeState state) {
-    own.publish(state).forEach(this::say);
+    own.publish(state).forEach(this::spreadOwnRecord);
     ownChanges++;
-    rounds.say(nowNanos);
+    schedule.say(nowNanos);
   }
 
-  /** Checks what {@link #publish} would refuse; {@link IllegalArgumentException} names the part. */
+  /** Throws {@link IllegalArgumentException} if {@link #publish} would reject the state. */
   public static void check(NodeState state) {
     OwnRecords.check(state);
   }
 
-  /** Says goodbye: to some members at once, to more while ticks follow. Final. */
+  /** Leaves the mesh permanently. Notifies some members now and more on later ticks. */
   public void leave(long nowNanos, SwimOutput out) {
     left = true;
     ownChanges++;
-    say(own.leave());
-    rounds.push(nowNanos, 3 * config.gossipFanout(), out);
+    spreadOwnRecord(own.leave());
+    schedule.push(nowNanos, 3 * config.gossipFanout(), out);
   }
 
   /**
-   * Traffic could not reach that member: it is probed now, not when its turn comes, so that the way
-   * to it is known again within a second.
+   * Probes a member immediately because a request could not reach it. Its reachability is then
+   * updated within a second.
    */
   public void doubt(long nowNanos, NodeId id) {
     Peer peer = table.get(id);
@@ -164,12 +172,12 @@ public final class Swim {
     }
   }
 
-  /** Whether {@link #leave} was called and all was said, or nobody is there to hear it. */
+  /** True if the leave record has been fully gossiped, or no member is left to receive it. */
   public boolean hasLeft() {
-    return left && (!news.isUrgent() || table.usableCount() == 1);
+    return left && (!dissemination.isUrgent() || table.usableCount() == 1);
   }
 
-  /** The ids of this node and of those it knows, for what packets carry of them. */
+  /** Returns a resolver for the id prefixes of this node and its known members. */
   public NodeIdResolver names() {
     return this::find;
   }
@@ -182,7 +190,7 @@ public final class Swim {
     return peer == null ? null : peer.id;
   }
 
-  /** A packet that was genuine, message by message; all answers to its sender go back together. */
+  /** Handles an authenticated packet and batches the replies to its sender. */
   public void onPacket(long nowNanos, PacketSource from, List<Message> packet, SwimOutput out) {
     if (left) {
       return;
@@ -191,7 +199,7 @@ public final class Swim {
       onPacketInOwnName(nowNanos, from, packet, out);
       return;
     }
-    noteSleep(nowNanos, out);
+    rejoinAfterSuspension(nowNanos, out);
     table.onHeard(nowNanos, from);
     PacketPacker answers = new PacketPacker(PacketSender.back(from, out));
     boolean pinged = false;
@@ -200,15 +208,15 @@ public final class Swim {
       onMessage(nowNanos, from, message, answers, out);
     }
     if (pinged && !answers.isEmpty()) {
-      lines.send(answers);
+      sender.send(answers);
     } else {
       answers.flush();
     }
   }
 
   /**
-   * A packet of this node, back by another address, or of another process that runs with its key.
-   * The latter is answered, so that it learns of this one.
+   * Handles a packet with this node's id. It either looped back through another address or comes
+   * from another process with the same key. That process gets a reply, so it detects the conflict.
    */
   private void onPacketInOwnName(
       long now, PacketSource from, List<Message> packet, SwimOutput out) {
@@ -245,7 +253,7 @@ public final class Swim {
     } else if (message instanceof Message.Join join) {
       onJoin(nowNanos, from, join, answers, out);
     } else if (message instanceof Message.Have have) {
-      List<Integer> missing = news.announced().onHave(nowNanos, have.records());
+      List<Integer> missing = dissemination.announced().onHave(nowNanos, have.records());
       if (!missing.isEmpty()) {
         answers.add(new Message.Want(missing));
       }
@@ -260,30 +268,30 @@ public final class Swim {
     }
   }
 
-  /** Does what is due by now. */
+  /** Runs all tasks that are due. */
   public void onTick(long nowNanos, SwimOutput out) {
     if (nowNanos - dueNanos >= config.probeTimeoutNanos()) {
       detector.worse(1);
     }
     if (!left) {
-      noteSleep(nowNanos, out);
+      rejoinAfterSuspension(nowNanos, out);
       seeds.onTick(nowNanos, table.inUse(), own, out);
       detector.onTick(nowNanos, out);
-      table.onTick(nowNanos, accused -> challenge(nowNanos, accused, out), out);
-      noteSolitude(nowNanos);
-      noteSilence(nowNanos, out);
-      if (doorway.onTick(nowNanos)) {
-        announce(nowNanos, List.of(own.reachedThrough(doorway.relays())));
+      table.onTick(nowNanos, suspect -> challenge(nowNanos, suspect, out), out);
+      rejoinIfAlone(nowNanos);
+      refuteIfIsolated(nowNanos, out);
+      if (relaySelector.onTick(nowNanos)) {
+        announce(nowNanos, List.of(own.reachedThrough(relaySelector.relays())));
       }
       detector.knockOnDead(nowNanos, out);
     }
-    rounds.onTick(nowNanos, left, out);
+    schedule.onTick(nowNanos, left, out);
     dueNanos = nextDeadlineNanos();
   }
 
-  /** When {@link #onTick} must be called at the latest, unless a message comes before. */
+  /** The latest time for the next {@link #onTick}. May change when a packet arrives. */
   public long nextDeadlineNanos() {
-    long next = rounds.nextDeadlineNanos(left);
+    long next = schedule.nextDeadlineNanos(left);
     if (left) {
       return next;
     }
@@ -303,19 +311,19 @@ public final class Swim {
     return current;
   }
 
-  /** The status of another member now, without making a view; empty where it is not known. */
+  /** Returns another member's status without building a view; empty if it is unknown. */
   public Optional<Status> status(NodeId id) {
     Peer peer = table.get(id);
     return peer == null ? Optional.empty() : Optional.of(peer.status);
   }
 
-  /** The newest incarnation of another member known here, without making a view; 0 for none. */
+  /** Returns another member's latest incarnation without building a view; 0 if it is unknown. */
   public long incarnation(NodeId id) {
     Peer peer = table.get(id);
     return peer == null ? 0 : peer.incarnation();
   }
 
-  /** Whether another member answers this node now, without making a view. */
+  /** Returns another member's reachability without building a view. */
   public Reachability reachability(NodeId id) {
     Peer peer = table.get(id);
     return peer == null || !peer.status.usable() ? Reachability.NONE : peer.shownReachability;
@@ -323,7 +331,7 @@ public final class Swim {
 
   /** Counts since the start. */
   public SwimCounters counters() {
-    return tally.snapshot();
+    return counters.snapshot();
   }
 
   private void onDigest(long now, Message.Digest digest, PacketPacker answers, SwimOutput out) {
@@ -333,16 +341,16 @@ public final class Swim {
       }
     }
     int unknown =
-        antiEntropy.onDigest(now, digest, answers, accused -> challenge(now, accused, out));
+        antiEntropy.onDigest(now, digest, answers, suspect -> challenge(now, suspect, out));
     if (unknown > 0) {
-      rounds.syncSoon(now);
+      schedule.syncSoon(now);
     }
   }
 
-  private void challenge(long now, Peer accused, SwimOutput out) {
-    lines
-        .to(now, accused, out)
-        .send(List.of(new Message.Challenge(accused.id, accused.incarnation())));
+  private void challenge(long now, Peer suspect, SwimOutput out) {
+    sender
+        .to(now, suspect, out)
+        .send(List.of(new Message.Challenge(suspect.id, suspect.incarnation())));
   }
 
   private void onAccusation(
@@ -353,7 +361,7 @@ public final class Swim {
     }
     Peer peer = table.get(accusation.target());
     if (peer != null && accusation.incarnation() > peer.incarnation()) {
-      // Who accuses an incarnation has seen its alive record, which is still missing here.
+      // The sender has seen a newer alive record than this node. Pull it.
       antiEntropy.pulls(peer.id).forEach(answers::add);
     } else {
       detector.onAccusation(now, accusation, out);
@@ -367,33 +375,33 @@ public final class Swim {
     }
   }
 
-  /** An accusation of an incarnation not yet reached must not push this node on. */
-  private void refute(long now, long accused, PacketPacker answers, SwimOutput out) {
-    if (accused == own.incarnation()) {
+  /** Refutes a suspicion. Ignores future incarnations, so peers cannot inflate this node's. */
+  private void refute(long now, long suspected, PacketPacker answers, SwimOutput out) {
+    if (suspected == own.incarnation()) {
       if (!incarnation.mayRefute(now)) {
         return;
       }
-      tally.refutations++;
+      counters.refutations++;
       detector.worse(1);
-      doorway.onRefuted();
+      relaySelector.onRefuted();
       incarnation.outlive(now, out);
       answers.add(new Message.Statement(own.alive()));
-    } else if (accused < own.incarnation()) {
+    } else if (suspected < own.incarnation()) {
       answers.add(new Message.Statement(own.alive()));
     }
   }
 
   private void announce(long now, List<SignedRecord> records) {
-    records.forEach(this::say);
+    records.forEach(this::spreadOwnRecord);
     ownChanges++;
-    rounds.hurry(now);
+    schedule.hurry(now);
   }
 
   /**
-   * Nobody answers, so accusations are on their way and may not arrive, while what this node says
-   * may well be heard: it outlives them unasked.
+   * Refutes pre-emptively while no member answers. Incoming packets, including suspicions, may be
+   * lost while outgoing ones still arrive.
    */
-  private void noteSilence(long now, SwimOutput out) {
+  private void refuteIfIsolated(long now, SwimOutput out) {
     if (detector.isUnheard(now) && table.usableCount() > 2) {
       incarnation.outliveUnheard(now, out);
     }
@@ -401,7 +409,7 @@ public final class Swim {
 
   private void onWant(Message.Want want, PacketPacker answers) {
     for (int id : want.records()) {
-      SignedRecord record = news.announced().get(id);
+      SignedRecord record = dissemination.announced().get(id);
       if (record != null) {
         answers.add(new Message.Statement(record));
       }
@@ -415,7 +423,7 @@ public final class Swim {
       return;
     }
     if (record.owner().equals(from.id())) {
-      news.announced().onFirstHand(now, record);
+      dissemination.announced().onFirstHand(now, record);
     }
     switch (record.key().kind()) {
       case ALIVE -> onAlive(now, from, record, answers, out);
@@ -427,14 +435,14 @@ public final class Swim {
   private void onAlive(
       long now, PacketSource from, SignedRecord record, PacketPacker answers, SwimOutput out) {
     Peer before = table.get(record.owner());
-    boolean wasGone = before != null && !before.status.usable();
+    boolean wasUnusable = before != null && !before.status.usable();
     Message objection = table.onAlive(now, record, out);
     if (objection != null) {
       answers.add(objection);
-    } else if (wasGone && isUsable(record.owner()) && from.id().equals(record.owner())) {
+    } else if (wasUnusable && isUsable(record.owner()) && from.id().equals(record.owner())) {
       answers.add(antiEntropy.summary());
     }
-    noteSolitude(now);
+    rejoinIfAlone(now);
   }
 
   private void onJoin(
@@ -452,7 +460,7 @@ public final class Swim {
     }
   }
 
-  private void noteSolitude(long now) {
+  private void rejoinIfAlone(long now) {
     boolean nowAlone = table.usableCount() == 1;
     if (nowAlone && !alone) {
       seeds.onAlone(now);
@@ -460,16 +468,16 @@ public final class Swim {
     alone = nowAlone;
   }
 
-  private void say(SignedRecord record) {
+  private void spreadOwnRecord(SignedRecord record) {
     SignedRecord replaced =
         switch (record.key().kind()) {
           case LABELS, MODEL -> own.said().put(record);
-          case ALIVE, LEAVE -> lastWord;
+          case ALIVE, LEAVE -> lastAlive;
         };
     if (record.key().kind() == RecordKey.Kind.ALIVE) {
-      lastWord = record;
+      lastAlive = record;
     }
-    news.say(record, replaced);
+    dissemination.say(record, replaced);
   }
 
   private boolean isUsable(NodeId id) {

@@ -2,15 +2,14 @@
 package io.rhizome.gossip;
 
 /**
- * Counts since the start.
+ * Protocol counters since the start.
  *
- * @param refutations accusations of this node that it answered with a new incarnation
- * @param recordsRejected records whose signature failed, whose owner is not admitted, or whose
- *     value is malformed
- * @param recordsOverCap records and members that a bound kept out
- * @param membersDied members declared dead here
- * @param accusationsDoubted accusations that made this node avoid nobody, since their author
- *     accuses too many alone
+ * @param refutations suspicions of this node that it refuted with a new incarnation
+ * @param recordsRejected records with an invalid signature, unadmitted owner or malformed value
+ * @param recordsOverCap records and members dropped because of a limit
+ * @param membersDied members that this node declared dead
+ * @param accusationsDoubted suspicions ignored for routing because their source has too many
+ *     unconfirmed ones
  */
 public record SwimCounters(
     long refutations,

@@ -3,44 +3,45 @@ package io.rhizome.gossip;
 
 import java.util.List;
 
-/** Something worth a line in the log. */
+/** A membership event, for logs and traces. */
 public sealed interface SwimEvent {
-  /** About another member. */
+  /** An event about another member. */
   sealed interface OfMember extends SwimEvent {
-    /** Whom it is about. */
+    /** The member's id. */
     NodeId id();
   }
 
-  /** A member is new here, or back from death or departure. */
+  /** A member joined, or returned after it died or left. */
   record Joined(NodeId id, Endpoint mesh) implements OfMember {}
 
-  /** Enough members say that one does not answer; {@code accuser} is the latest of them. */
+  /** Enough sources suspect a member; {@code accuser} is the latest source. */
   record Suspected(NodeId id, NodeId accuser) implements OfMember {}
 
-  /** A suspected member has not been accused for a while. */
+  /** A suspect is alive again after a period without suspicion. */
   record Cleared(NodeId id) implements OfMember {}
 
   /** A member did not refute in time. */
   record Died(NodeId id) implements OfMember {}
 
-  /** A member answers this node now, through another, or no more. */
+  /** A member's reachability changed. */
   record ReachabilityChanged(NodeId id, Reachability now) implements OfMember {}
 
-  /** A member said goodbye. */
+  /** A member left voluntarily. */
   record Departed(NodeId id) implements OfMember {}
 
-  /** This node was accused and answered with a new incarnation. */
+  /** The local node refuted a suspicion with a new incarnation. */
   record Refuted(long incarnation) implements SwimEvent {}
 
   /**
-   * A record that this process did not sign outranks it, so that it began a new boot epoch: its
-   * epoch was lost or restored, or, where that happens again, another process runs with its key.
+   * The local node raised its boot epoch above a record that another process signed with its key. A
+   * single event means a lost or restored epoch file. Repeated events mean that the key is in use
+   * twice.
    */
   record EpochRaised(int epoch, int times) implements SwimEvent {}
 
   /**
-   * This node did not run for {@code lateNanos}, as long as the mesh remembers the dead, so that it
-   * dropped what it knew of others and joins anew.
+   * The local node discarded its peer state and rejoined, because it was suspended for {@code
+   * lateNanos}, longer than the mesh remembers dead members.
    */
   record StartedAfresh(long lateNanos) implements SwimEvent {}
 

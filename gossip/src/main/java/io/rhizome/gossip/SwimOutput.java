@@ -3,7 +3,7 @@ package io.rhizome.gossip;
 
 import java.util.List;
 
-/** What the state machine asks of its driver during a call. None of it may block. */
+/** The effects that {@link Swim} requests from its driver. Methods must not block. */
 public interface SwimOutput {
   /**
    * Sends one datagram: may lose, delay, reorder or duplicate it.
@@ -14,12 +14,12 @@ public interface SwimOutput {
   void send(Endpoint to, List<Message> packet);
 
   /**
-   * Sends one packet over the stream that is open with that member, whichever of the two opened it,
-   * else over one that is now dialled. In order; lost, without a word, where the stream cannot be
-   * opened, breaks, or holds too much unsent.
+   * Sends a packet over a stream opened by either side, dialling one if necessary. Packets arrive
+   * in order. They are dropped silently if the stream cannot be opened, breaks or has a full
+   * buffer.
    *
-   * @param to whom
-   * @param at where it is dialled, if need be
+   * @param to the receiver
+   * @param at the address to dial
    * @param packet messages of at most {@link Message#PACKET_BYTES} together
    */
   void stream(NodeId to, Endpoint at, List<Message> packet);
@@ -27,6 +27,6 @@ public interface SwimOutput {
   /** As {@link #stream}, to a seed of which only the address is known: always dialled. */
   void streamToSeed(Endpoint at, List<Message> packet);
 
-  /** Tells what just happened, for logs and traces. */
+  /** Reports an event, for logs and traces. */
   void happened(SwimEvent event);
 }

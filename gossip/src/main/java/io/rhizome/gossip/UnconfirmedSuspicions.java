@@ -7,19 +7,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who accuses how many others with nobody's support. A member's lone word is enough to route around
- * another, which is quick where it is right; a member that is badly linked, or hostile, could so
- * have all others avoided. One that accuses more than an eighth of the mesh alone, and more than
- * {@value #FEW}, is not believed; its word counts again with that of another. When many die at
- * once, many notice.
+ * Limits unconfirmed suspicions. One source is enough to route around a member, which is fast, but
+ * a badly connected or hostile source could make all members look unreachable. So once a member is
+ * the only source of max({@value #FEW}, N/8) suspicions, its further suspicions need a second
+ * source. A real mass failure has many sources.
  */
 final class UnconfirmedSuspicions {
   private static final int FEW = 3;
   private static final int SHARE = 8;
 
-  private final SortedMap<NodeId, Integer> accusedBy = new TreeMap<>();
+  private final SortedMap<NodeId, Integer> countBySource = new TreeMap<>();
 
-  /** What is held against that member has changed, or it is gone. */
+  /** Updates the counts after a member's suspicion or status changed. */
   void update(Peer peer) {
     Suspicion suspicion = peer.status.usable() ? peer.suspicion : null;
     NodeId now = suspicion == null ? null : suspicion.loneAccuser();
@@ -33,23 +32,23 @@ final class UnconfirmedSuspicions {
 
   private void count(@Nullable NodeId accuser, int change) {
     if (accuser != null) {
-      int count = accusedBy.getOrDefault(accuser, 0) + change;
+      int count = countBySource.getOrDefault(accuser, 0) + change;
       if (count == 0) {
-        accusedBy.remove(accuser);
+        countBySource.remove(accuser);
       } else {
-        accusedBy.put(accuser, count);
+        countBySource.put(accuser, count);
       }
     }
   }
 
-  /** Whether what others say of that member makes its own word worth nothing for now. */
-  boolean discredits(Peer accused, int members) {
-    NodeId alone = accused.loneAccuser;
-    return accused.suspicion != null && (alone == null || believes(alone, members));
+  /** True if the member is itself credibly suspected, so that routing ignores its suspicions. */
+  boolean discredits(Peer suspect, int members) {
+    NodeId alone = suspect.loneAccuser;
+    return suspect.suspicion != null && (alone == null || believes(alone, members));
   }
 
-  /** Whether that one's word against one more counts alone, in a mesh of that many members. */
+  /** True if the source is below its limit of unconfirmed suspicions. */
   boolean believes(NodeId accuser, int members) {
-    return accusedBy.getOrDefault(accuser, 0) < Math.max(FEW, members / SHARE);
+    return countBySource.getOrDefault(accuser, 0) < Math.max(FEW, members / SHARE);
   }
 }

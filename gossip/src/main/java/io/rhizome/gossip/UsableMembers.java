@@ -11,11 +11,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members in use, in an order that depends on nothing but what happened, for drawing some at
- * random in a time that does not grow with the mesh; and those among them that do not answer.
+ * The alive and suspect members, in a deterministic order, with constant-time random sampling. Also
+ * tracks those that are not directly reachable.
  */
 final class UsableMembers implements Iterable<Peer> {
-  /** So many draws for each wanted, then all are looked at. */
+  /** Random draws per requested member before falling back to a full scan. */
   private static final int DRAWS = 4;
 
   private final List<Peer> peers = new ArrayList<>();
@@ -27,12 +27,12 @@ final class UsableMembers implements Iterable<Peer> {
     return peers.size();
   }
 
-  /** How many came and went so far, and those that began another life. */
+  /** The total number of joins, departures and restarts. */
   long lives() {
     return lives;
   }
 
-  /** A member in use began another life. */
+  /** Records the restart of a usable member. */
   void countLife() {
     lives++;
   }
@@ -66,17 +66,17 @@ final class UsableMembers implements Iterable<Peer> {
     }
   }
 
-  /** Sums of what they said last. */
+  /** The checksums of the members' records. */
   RangeSums sums() {
     return sums;
   }
 
-  /** It has said something new. */
+  /** Updates the checksums after a member's records changed. */
   void onSaid(Peer peer) {
     sums.update(peer);
   }
 
-  /** Its {@link Peer#shownReachability} has changed. */
+  /** Handles a change of {@link Peer#shownReachability}. */
   void onReachability(Peer peer) {
     if (peer.place < 0 || peer.shownReachability.equals(Reachability.DIRECT)) {
       unreached.remove(peer);
@@ -85,7 +85,7 @@ final class UsableMembers implements Iterable<Peer> {
     }
   }
 
-  /** One of those that do not answer this node, in turn; null where all do. */
+  /** Cycles through the members that are not directly reachable; null if there are none. */
   @Nullable Peer nextUnreached() {
     if (unreached.isEmpty()) {
       return null;
@@ -96,7 +96,7 @@ final class UsableMembers implements Iterable<Peer> {
     return first;
   }
 
-  /** So many distinct ones that fit, drawn at random; fewer where there are fewer. */
+  /** Draws up to {@code count} distinct matching members at random. */
   List<Peer> sample(Random random, int count, Predicate<Peer> fits) {
     List<Peer> chosen = new ArrayList<>(count);
     int draws = peers.size() <= DRAWS * count ? 0 : DRAWS * count;

@@ -11,12 +11,12 @@ public final class VarInt {
 
   private VarInt() {}
 
-  /** How many bytes {@link #put} writes. */
+  /** The number of bytes that {@link #put} writes. */
   static int bytes(long value) {
     return Math.max(1, (Long.SIZE - Long.numberOfLeadingZeros(value) + BITS - 1) / BITS);
   }
 
-  /** How many bytes {@link #putVersion} writes. */
+  /** The number of bytes that {@link #putVersion} writes. */
   static int versionBytes(long version) {
     return bytes(version >>> 32) + bytes(version & 0xffff_ffffL);
   }
@@ -37,7 +37,7 @@ public final class VarInt {
     put(out, version & 0xffff_ffffL);
   }
 
-  /** Reads what {@link #put} wrote; {@link IllegalArgumentException} where it is too long. */
+  /** Reads what {@link #put} wrote; {@link IllegalArgumentException} if it is too long. */
   public static long get(ByteBuffer in) {
     long value = 0;
     for (int i = 0; i < MAX_BYTES; i++) {
@@ -47,7 +47,7 @@ public final class VarInt {
         return value;
       }
     }
-    throw new IllegalArgumentException("a number of more than 10 bytes");
+    throw new IllegalArgumentException("a varint is longer than 10 bytes");
   }
 
   /** Reads what {@link #putVersion} wrote; {@link IllegalArgumentException} out of range. */
@@ -55,7 +55,7 @@ public final class VarInt {
     long epoch = get(in);
     long counter = get(in);
     if (epoch >>> 32 != 0 || counter >>> 32 != 0) {
-      throw new IllegalArgumentException("half a version has at most 32 bits");
+      throw new IllegalArgumentException("the epoch or counter of a version exceeds 32 bits");
     }
     return (epoch << 32) | counter;
   }

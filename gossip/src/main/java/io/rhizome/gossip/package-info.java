@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Who is in the mesh: membership, failure detection and the state each node publishes about itself.
+ * Membership, failure detection and the state that each node advertises.
  *
- * <p>Start reading at {@code Swim}, the protocol as a state machine, then {@link
- * io.rhizome.gossip.MembershipView}, what the rest of the node sees of it. This package imports the
- * JDK, JSpecify and Netty's maps of primitives only; time, randomness and IO are passed in.
- * Sockets, threads and ciphers live in {@code io.rhizome.gossip.transport}.
+ * <p>Start with {@code Swim}, the protocol's state machine, then {@link
+ * io.rhizome.gossip.MembershipView}, the snapshot that the rest of the node uses. Imports only the
+ * JDK, JSpecify and Netty's primitive maps; time, randomness and IO are passed in. Sockets, threads
+ * and ciphers are in {@code io.rhizome.gossip.transport}.
  */
 @NullMarked
 package io.rhizome.gossip;

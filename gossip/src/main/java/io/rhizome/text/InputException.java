@@ -8,12 +8,12 @@ package io.rhizome.text;
 public class InputException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  /** A message for the person who can change the text. */
+  /** Creates an exception with a message for the author of the input. */
   public InputException(String message) {
     super(message);
   }
 
-  /** The same, with its cause. */
+  /** Creates an exception with a message and a cause. */
   public InputException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -19,7 +19,7 @@ public final class Suggestions {
         .orElseGet(() -> "; known here: " + String.join(", ", known));
   }
 
-  /** The known one that is the fewest edits away, if those are few for its length. */
+  /** Returns the known name with the smallest edit distance, if it is close enough. */
   public static Optional<String> of(String wrong, Collection<String> known) {
     int most = Math.max(2, wrong.length() / 3);
     return known.stream()

@@ -20,8 +20,8 @@ public final class TextEncoding {
   private TextEncoding() {}
 
   /**
-   * The encoding of a text that begins so: UTF-16 if there is its byte-order mark, or a zero beside
-   * the first character; else UTF-8.
+   * Detects the encoding from the first bytes: UTF-16 if they are its byte-order mark or include a
+   * zero, otherwise UTF-8.
    */
   public static Charset of(byte[] start) {
     int first = start.length < 2 ? 1 : start[0] & 0xff;
@@ -35,7 +35,7 @@ public final class TextEncoding {
     return StandardCharsets.UTF_8;
   }
 
-  /** The length of the byte-order mark of a text that begins so; 0 if there is none. */
+  /** Returns the length of the leading byte-order mark; 0 if there is none. */
   public static int markBytes(byte[] start) {
     byte[] mark = String.valueOf(MARK).getBytes(of(start));
     return start.length >= mark.length && Arrays.equals(start, 0, mark.length, mark, 0, mark.length)

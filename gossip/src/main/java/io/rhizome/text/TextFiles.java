@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads whole text files of people, in each {@link TextEncoding}. */
+/** Reads user-written text files in any {@link TextEncoding}. */
 public final class TextFiles {
   private static final int MAX_BYTES = 4 << 20;
 

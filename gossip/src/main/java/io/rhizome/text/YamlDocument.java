@@ -20,9 +20,8 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
 /**
- * One document of a YAML file as JSON, with the line of each value. Values are named by JSON
- * pointers, such as {@code /spec/links/0/to}. A key that is there twice is refused, and so is
- * whatever else is likely to mean something else than it looks like.
+ * A YAML document as a JSON tree, with the line number of each value. Values are addressed by JSON
+ * pointers, such as {@code /spec/links/0/to}. Duplicate keys and misleading syntax are rejected.
  */
 public final class YamlDocument {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -42,8 +41,8 @@ public final class YamlDocument {
     /** Text as it was written, for readers that know the type of each field. */
     TEXT,
     /**
-     * Text, numbers and booleans, for documents that are kept as JSON. What one YAML version reads
-     * as text and another as a number or boolean is refused, and so are anchors.
+     * Text, numbers and booleans, for documents stored as JSON. Rejects anchors, and scalars whose
+     * type differs between YAML versions.
      */
     JSON
   }
@@ -89,7 +88,7 @@ public final class YamlDocument {
     return root;
   }
 
-  /** The place of a value, or of the nearest one around it: {@code file:line: }. */
+  /** Returns {@code file:line: } for a value or its nearest existing ancestor. */
   public String at(String pointer) {
     String known = pointer;
     while (!lines.containsKey(known)) {
@@ -102,9 +101,9 @@ public final class YamlDocument {
     return file + ":" + line + ": ";
   }
 
-  /** A complaint about a value: its place, then these words. */
-  public InputException refuse(String pointer, String complaint) {
-    return new InputException(at(pointer) + complaint);
+  /** Creates an error whose message starts with the value's location. */
+  public InputException refuse(String pointer, String message) {
+    return new InputException(at(pointer) + message);
   }
 
   /** The pointer of a field of an object. */
@@ -210,7 +209,7 @@ public final class YamlDocument {
     }
   }
 
-  /** Refuses characters that people take for spaces and quotes, and YAML for letters. */
+  /** Rejects characters that look like spaces or quotes but are ordinary text to YAML. */
   private void requireNoLookalikes(String pointer, ScalarNode node) {
     String text = node.getValue();
     if (node.getScalarStyle() != ScalarStyle.PLAIN) {

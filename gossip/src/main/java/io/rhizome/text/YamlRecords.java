@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Binds YAML documents to records. What does not fit is refused with its line. */
+/** Binds YAML documents to records, and reports mismatches with their line. */
 public final class YamlRecords {
   private YamlRecords() {}
 
@@ -52,7 +52,7 @@ public final class YamlRecords {
               + Suggestions.suggestion(prefix(path), unknown.getPropertyName(), known(unknown)));
     }
     String reason = reason(document.root().at(pointer), e);
-    // A record refuses its fields once it has all of them. Its complaint begins with the field.
+    // A record validates its fields in its constructor. The message starts with the field name.
     String at =
         e instanceof ValueInstantiationException
             ? YamlDocument.child(pointer, reason.split(" ", 2)[0])

@@ -13,7 +13,7 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.reader.ReaderException;
 
-/** Parses YAML, and says in which line its syntax is broken and what helps. */
+/** Parses YAML, and reports syntax errors with their line and a remedy. */
 final class YamlSyntax {
   static final String NO_BREAK_SPACE =
       "there is a no-break space, as text copied from a web page has; type an ordinary space";

@@ -5,12 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A node's place, as it tells others: a point in {@link #DIMENSIONS} Euclidean dimensions, the
- * height above it (what each of its packets pays before it reaches the network's core; Vivaldi,
- * section 5.4), an adjustment for what no such space can express, and the node's own confidence.
+ * A node's network coordinate: a point in {@link #DIMENSIONS} Euclidean dimensions, a height for
+ * the access link's latency (Vivaldi, section 5.4), an adjustment for non-Euclidean effects, and an
+ * error estimate.
  *
- * <p>All in seconds save the error, which is relative. Immutable; compared by content; safe from
- * any thread. Every coordinate is within the bounds below, whoever sent it.
+ * <p>The error is relative; all other values are in seconds. Immutable and compared by value. Every
+ * instance is validated against the bounds below, including those received from peers.
  */
 public final class Coordinate {
   /** Dimensions of the Euclidean part. */
@@ -25,10 +25,10 @@ public final class Coordinate {
   /** The least height, in seconds: it keeps two nodes at one point apart. */
   public static final float MIN_HEIGHT_SECONDS = 1e-6f;
 
-  /** The error of a node that knows nothing yet. */
+  /** The initial and maximum error. */
   public static final float MAX_ERROR = 1.5f;
 
-  /** Where every node begins. */
+  /** The initial coordinate of every node. */
   public static final Coordinate ORIGIN =
       new Coordinate(new float[DIMENSIONS], MIN_HEIGHT_SECONDS, 0, MAX_ERROR);
 
@@ -54,7 +54,7 @@ public final class Coordinate {
    * @param height {@link #MIN_HEIGHT_SECONDS} to {@link #MAX_SECONDS}
    * @param adjustment within plus and minus {@link #MAX_SECONDS}
    * @param error 0 to {@link #MAX_ERROR}
-   * @throws IllegalArgumentException where a part is not a number or out of its range
+   * @throws IllegalArgumentException if a part is not a number or out of its range
    */
   public static Coordinate of(float[] point, float height, float adjustment, float error) {
     if (point.length != DIMENSIONS) {
@@ -73,7 +73,7 @@ public final class Coordinate {
   /**
    * Reads {@link #BYTES} bytes.
    *
-   * @throws IllegalArgumentException where they are fewer, or say what no coordinate says
+   * @throws IllegalArgumentException if the input is too short or a value is out of range
    */
   public static Coordinate decode(ByteBuffer in) {
     if (in.remaining() < BYTES) {
@@ -113,22 +113,22 @@ public final class Coordinate {
         Math.round(rtt * relative * NANOS_PER_SECOND));
   }
 
-  /** One component of the point, in seconds; {@code dimension} is 0 to 7. */
+  /** Returns a component of the point, in seconds; {@code dimension} is 0 to 7. */
   public float component(int dimension) {
     return point[dimension];
   }
 
-  /** Seconds that every packet of this node pays. */
+  /** The latency of the node's access link, in seconds. */
   public float height() {
     return height;
   }
 
-  /** Seconds that this node's estimates lack or exceed on average; half of them. */
+  /** Half the mean residual of the node's estimates, in seconds. */
   public float adjustment() {
     return adjustment;
   }
 
-  /** The node's relative error, about, over the round trips that it has measured lately. */
+  /** The approximate relative error over the node's recent samples. */
   public float error() {
     return error;
   }
@@ -144,7 +144,7 @@ public final class Coordinate {
   }
 
   private static void checkRange(String part, float value, float least, float most) {
-    // Written so that what is not a number fails too.
+    // The negated form also rejects NaN.
     if (!(value >= least && value <= most)) {
       throw new IllegalArgumentException(
           part + " of a coordinate must be " + least + " to " + most + ", not " + value);

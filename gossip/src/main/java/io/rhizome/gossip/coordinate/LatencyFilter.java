@@ -7,12 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The median of the latest few round trips to each peer: one packet that waited in a queue, or for
- * a collector, moves nothing (Ledlie et al., "Network coordinates in the wild", NSDI'07, section
- * 4.1, where any low percentile of a short window will do).
+ * A moving median of the round-trip times to each peer, which removes outliers from queueing or GC
+ * pauses (Ledlie et al., "Network coordinates in the wild", NSDI'07, section 4.1; any low
+ * percentile of a short window works).
  *
- * <p>Only the peers heard last are remembered. In a mesh larger than that, probed in turn, the
- * previous round trip to a peer is minutes old and says little; each then counts as it comes.
+ * <p>Tracks only the most recently measured peers. In a larger mesh the previous sample would be
+ * minutes old, so samples pass unfiltered.
  */
 final class LatencyFilter {
   private static final int WINDOW = 3;
@@ -35,7 +35,7 @@ final class LatencyFilter {
     }
   }
 
-  /** Takes a round trip in; gives the median of this peer's latest, the lower one of two. */
+  /** Adds a sample and returns the peer's median, or the lower of two samples. */
   long filter(NodeId peer, long rttNanos) {
     Window window = peers.computeIfAbsent(peer, unused -> new Window());
     if (peers.size() > MAX_PEERS) {
@@ -44,7 +44,7 @@ final class LatencyFilter {
     return window.add(rttNanos);
   }
 
-  /** How many peers are remembered. */
+  /** The number of tracked peers. */
   int size() {
     return peers.size();
   }

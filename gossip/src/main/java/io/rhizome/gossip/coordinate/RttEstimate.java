@@ -2,10 +2,10 @@
 package io.rhizome.gossip.coordinate;
 
 /**
- * A round trip that was not measured.
+ * A round-trip time estimated from coordinates.
  *
  * @param rttNanos the estimate, above 0
- * @param errorNanos how far off it typically is, either way; as large as the estimate, and larger,
- *     where one of the two has not found its place yet
+ * @param errorNanos the typical absolute error; may exceed the estimate until both coordinates
+ *     converge
  */
 public record RttEstimate(long rttNanos, long errorNanos) {}

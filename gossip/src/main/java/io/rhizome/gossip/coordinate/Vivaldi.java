@@ -6,30 +6,32 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * A node's own coordinate, which each measured round trip moves a little: as though a spring as
- * long as the round trip lay between the node and the peer.
+ * Maintains the local network coordinate. Each sample moves it as if a spring, with the round-trip
+ * time as its rest length, connected the node to the peer.
  *
- * <p>Deterministic: randomness is passed in. Not safe for several threads; the coordinates that it
- * gives out are.
+ * <p>Deterministic, since randomness is passed in. Not thread-safe, but the returned coordinates
+ * are immutable.
  */
 public final class Vivaldi {
-  // The update is Dabek et al., "Vivaldi", SIGCOMM'04, figure 3, with the heights of section 5.4,
-  // and three departures, each for a fault that showed:
-  // - point and height each move by the whole step, the steepest way down: shared out in
-  //   proportion to their lengths, a height that is small cannot grow;
-  // - the spring does not see the adjustments: where it does, they and the distances drift apart
-  //   for ever, each making up for the other (in 10,000 rounds to an error of 15%);
-  // - the step grows as the error falls, and nodes at one point part mostly along the first
-  //   dimensions, so that a space which needs few is flat soon.
-  // Around it stand
-  // - a median of each peer's latest round trips, and a gravity that keeps the whole mesh from
-  //   drifting off: Ledlie, Gardner, Seltzer, "Network coordinates in the wild", NSDI'07;
-  // - the adjustment, half of the mean residual over a window, for distances that no such space
-  //   has: Lee et al., "On suitability of Euclidean embedding of Internet hosts", SIGMETRICS'06.
-  // A peer can lie about its coordinate, its error and, by answering late, the round trip. So a
-  // step and a residual are bounded, and with them what one answer can do.
+  // The update follows Dabek et al., "Vivaldi", SIGCOMM'04, figure 3, with the heights of section
+  // 5.4. Three deviations fix observed problems:
+  // - Point and height each move by the full step (steepest descent). If the step were split in
+  // proportion to their lengths, a small height could not grow.
+  // - The spring ignores the adjustments. Otherwise adjustments and distances compensate for each
+  // other and drift without bound (15% error after 10,000 rounds).
+  // - The step grows as the error falls, and coincident nodes separate mostly along the first
+  // dimensions, so a low-dimensional topology converges quickly.
+  //
+  // Extensions:
+  // - A median filter per peer, and gravity against drift of the whole mesh: Ledlie, Gardner,
+  // Seltzer, "Network coordinates in the wild", NSDI'07.
+  // - An adjustment of half the mean residual, for non-Euclidean distances: Lee et al., "On
+  // suitability of Euclidean embedding of Internet hosts", SIGMETRICS'06.
+  //
+  // A peer can falsify its coordinate and error, and can delay its ack. Steps and residuals are
+  // clamped to limit the effect of one sample.
 
-  /** A round trip longer than this, in nanoseconds, is no sample. */
+  /** Longer round-trip times are discarded. */
   public static final long MAX_RTT_NANOS = 10_000_000_000L;
 
   /** No sample moves the coordinate further than this, in seconds. */
@@ -56,21 +58,20 @@ public final class Vivaldi {
   private double error = Coordinate.MAX_ERROR;
   private Coordinate published = Coordinate.ORIGIN;
 
-  /** Begins at the origin, sure of nothing. */
+  /** Starts at the origin with maximum error. */
   public Vivaldi(Random random) {
     this.random = random;
   }
 
-  /** Where this node is now. */
+  /** The current local coordinate. */
   public Coordinate coordinate() {
     return published;
   }
 
   /**
-   * A round trip to a peer and the coordinate that the peer had then. A round trip that is not
-   * above 0 and at most {@link #MAX_RTT_NANOS} changes nothing.
+   * Updates the coordinate from one sample. Ignores times outside (0, {@link #MAX_RTT_NANOS}].
    *
-   * @param rttNanos measured on this node's own clock
+   * @param rttNanos the round-trip time, measured on the local clock
    */
   public void observe(NodeId peer, Coordinate theirs, long rttNanos) {
     if (rttNanos <= 0 || rttNanos > MAX_RTT_NANOS) {
@@ -80,11 +81,11 @@ public final class Vivaldi {
     double weight = learnError(theirs, rtt);
     move(theirs, clamp(stepGain() * weight * (rtt - distance(theirs)), MAX_STEP_SECONDS));
     learnAdjustment(theirs, rtt);
-    fall();
+    applyGravity();
     publish();
   }
 
-  /** How much the peer's word weighs against this node's own: 0 to 1. */
+  /** Updates the local error and returns the sample's weight, 0 to 1. */
   private double learnError(Coordinate theirs, double rtt) {
     double total = Math.max(error + theirs.error(), ZERO_SECONDS);
     double weight = error / total;
@@ -99,7 +100,7 @@ public final class Vivaldi {
     return STEP_GAIN + (SURE_STEP_GAIN - STEP_GAIN) * sure;
   }
 
-  /** Away from the peer by so many seconds, or towards it where they are negative. */
+  /** Moves away from the peer, or towards it if {@code seconds} is negative. */
   private void move(Coordinate theirs, double seconds) {
     double apart = aim(theirs);
     if (apart < ZERO_SECONDS) {
@@ -116,8 +117,8 @@ public final class Vivaldi {
     adjustment = Arrays.stream(residuals).sum() / (2 * ADJUSTMENT_WINDOW);
   }
 
-  /** A little towards the origin, more the further off it is. */
-  private void fall() {
+  /** Pulls the point towards the origin, more strongly at a greater distance. */
+  private void applyGravity() {
     double far = aim(Coordinate.ORIGIN);
     if (far >= ZERO_SECONDS) {
       double pull = far / GRAVITY_SECONDS;
@@ -125,7 +126,7 @@ public final class Vivaldi {
     }
   }
 
-  /** Points {@link #direction} away from there; gives the distance without heights, in seconds. */
+  /** Points {@link #direction} away from a coordinate and returns the distance without heights. */
   private double aim(Coordinate from) {
     double apart = 0;
     for (int i = 0; i < point.length; i++) {
@@ -139,7 +140,7 @@ public final class Vivaldi {
     return apart;
   }
 
-  /** Two nodes at one point part in a random direction. */
+  /** Picks a random direction to separate two coincident nodes. */
   private void aimAnywhere() {
     double squares = 0;
     double scale = 1;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How far any two members are from each other, in round-trip time, without asking them: each keeps
- * a position in a virtual space that it learns from its own probes.
+ * Network coordinates, which estimate the round-trip time between any two members. Each member
+ * derives its coordinate from its own probes.
  *
- * <p>Start reading at {@link io.rhizome.gossip.coordinate.Vivaldi}; {@link
- * io.rhizome.gossip.coordinate.Coordinate} is what others see of it. Depends on the JDK, JSpecify
- * and {@code NodeId} only; randomness and round trips are passed in.
+ * <p>Start with {@link io.rhizome.gossip.coordinate.Vivaldi}, which computes the {@link
+ * io.rhizome.gossip.coordinate.Coordinate} sent to peers. Depends only on the JDK, JSpecify and
+ * {@code NodeId}; randomness and samples are passed in.
  */
 @NullMarked
 package io.rhizome.gossip.coordinate;

@@ -4,10 +4,10 @@ package io.rhizome.gossip.transport;
 import io.rhizome.gossip.SwimEvent;
 import org.slf4j.Logger;
 
-/** What the membership notices, as lines of a log. */
+/** Logs membership events. */
 final class EventLog {
   private final Logger log;
-  private boolean metAnybody;
+  private boolean hasJoined;
   private int unanswered;
 
   EventLog(Logger log) {
@@ -16,7 +16,7 @@ final class EventLog {
 
   void write(SwimEvent event) {
     if (event instanceof SwimEvent.Joined joined) {
-      metAnybody = true;
+      hasJoined = true;
       log.info("member {} joined at {}", joined.id().shortName(), joined.mesh());
     } else if (event instanceof SwimEvent.Suspected suspected) {
       log.info(
@@ -40,24 +40,24 @@ final class EventLog {
           "this node did not run for {} s, longer than the mesh remembers the dead: it drops what"
               + " it knew of others and joins anew",
           afresh.lateNanos() / 1_000_000_000L);
-    } else if (event instanceof SwimEvent.NoSeedReachable nobody) {
-      onNoSeedReachable(nobody);
+    } else if (event instanceof SwimEvent.NoSeedReachable attempt) {
+      onNoSeedReachable(attempt);
     }
   }
 
-  /** The first nodes of a mesh start one after the other: the others need not be there yet. */
-  private void onNoSeedReachable(SwimEvent.NoSeedReachable nobody) {
-    if (metAnybody) {
+  /** Warns only after a first join, since the initial nodes of a mesh start one after another. */
+  private void onNoSeedReachable(SwimEvent.NoSeedReachable attempt) {
+    if (hasJoined) {
       log.warn(
           "no seed reachable, trying again in {} s: {}",
-          "%.1f".formatted(nobody.retryNanos() / 1e9),
-          nobody.seeds());
+          "%.1f".formatted(attempt.retryNanos() / 1e9),
+          attempt.seeds());
     } else if (Integer.bitCount(++unanswered) == 1) {
-      log.info("waiting for other nodes: none answers yet at {}", nobody.seeds());
+      log.info("waiting for other nodes: none answers yet at {}", attempt.seeds());
     }
   }
 
-  /** Two processes with one key raise it every few seconds: said at times 2, 4, 8 and so on. */
+  /** Two processes with one key raise the epoch every few seconds, so log only at powers of two. */
   private void onEpochRaised(SwimEvent.EpochRaised raised) {
     if (raised.times() == 1) {
       log.warn(

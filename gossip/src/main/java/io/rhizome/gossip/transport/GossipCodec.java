@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as bytes: one after the other, each a type byte and its fields, big-endian, lengths as
- * unsigned integers. Stateless; any thread (that the {@link NodeIdResolver} allow).
+ * Encodes and decodes packets. Each message is a type byte followed by its fields, big-endian, with
+ * unsigned lengths. Thread-safe if the {@link NodeIdResolver} is.
  */
 public final class GossipCodec {
   private static final int PING = 1;
@@ -58,11 +58,8 @@ public final class GossipCodec {
     return out.array();
   }
 
-  /**
-   * Reads what {@link #encode} wrote. What is about somebody whom this node does not know is left
-   * out: it could do nothing with it.
-   */
-  public static List<Message> decode(ByteBuffer in, NodeIdResolver names)
+  /** Decodes a packet. Skips messages about unknown members, which this node cannot use. */
+  public static List<Message> decode(ByteBuffer in, NodeIdResolver resolver)
       throws MalformedPacketException {
     if (in.remaining() > Message.PACKET_BYTES) {
       throw new MalformedPacketException("a packet of " + in.remaining() + " bytes");
@@ -70,7 +67,7 @@ public final class GossipCodec {
     List<Message> messages = new ArrayList<>();
     try {
       while (in.hasRemaining()) {
-        Message message = read(in, names);
+        Message message = read(in, resolver);
         if (message != null) {
           messages.add(message);
         }
@@ -116,19 +113,19 @@ public final class GossipCodec {
     }
   }
 
-  /** The next message; null where it names somebody whom this node does not know. */
-  private static @Nullable Message read(ByteBuffer in, NodeIdResolver names)
+  /** Reads the next message; null if it refers to an unknown member. */
+  private static @Nullable Message read(ByteBuffer in, NodeIdResolver resolver)
       throws MalformedPacketException {
     int type = in.get() & 0xff;
     return switch (type) {
-      case PING -> readNamed(in, names, Message.Ping::new);
-      case PING_REQUEST -> readNamed(in, names, Message.PingRequest::new);
-      case CHALLENGE -> readChallenge(in, names);
+      case PING -> readNamed(in, resolver, Message.Ping::new);
+      case PING_REQUEST -> readNamed(in, resolver, Message.PingRequest::new);
+      case CHALLENGE -> readChallenge(in, resolver);
       case ACK -> new Message.Ack(in.getLong(), Coordinate.decode(in));
       case NACK -> new Message.Nack(in.getLong());
-      case ACCUSE -> readAccusation(in, names);
-      case STATEMENT -> readRecord(in, names, Message.Statement::new);
-      case JOIN -> readRecord(in, names, Message.Join::new);
+      case ACCUSE -> readAccusation(in, resolver);
+      case STATEMENT -> readRecord(in, resolver, Message.Statement::new);
+      case JOIN -> readRecord(in, resolver, Message.Join::new);
       case HAVE -> new Message.Have(readInts(in, in.get() & 0xff));
       case WANT -> new Message.Want(readInts(in, in.get() & 0xff));
       case SUMMARY -> new Message.Summary(readInts(in, 1 << Math.min(in.get() & 0xff, 9)));
@@ -139,14 +136,14 @@ public final class GossipCodec {
   }
 
   private static @Nullable Message readNamed(
-      ByteBuffer in, NodeIdResolver names, BiFunction<Long, NodeId, Message> make) {
+      ByteBuffer in, NodeIdResolver resolver, BiFunction<Long, NodeId, Message> make) {
     long nonce = in.getLong();
-    NodeId target = names.find(in.getLong());
+    NodeId target = resolver.find(in.getLong());
     return target == null ? null : make.apply(nonce, target);
   }
 
-  private static @Nullable Message readChallenge(ByteBuffer in, NodeIdResolver names) {
-    NodeId target = names.find(in.getLong());
+  private static @Nullable Message readChallenge(ByteBuffer in, NodeIdResolver resolver) {
+    NodeId target = resolver.find(in.getLong());
     long incarnation = VarInt.getVersion(in);
     return target == null ? null : new Message.Challenge(target, incarnation);
   }
@@ -159,10 +156,10 @@ public final class GossipCodec {
     accusation.signature().write(out);
   }
 
-  private static @Nullable Message readAccusation(ByteBuffer in, NodeIdResolver names) {
-    NodeId target = names.find(in.getLong());
+  private static @Nullable Message readAccusation(ByteBuffer in, NodeIdResolver resolver) {
+    NodeId target = resolver.find(in.getLong());
     long incarnation = VarInt.getVersion(in);
-    NodeId accuser = names.find(in.getLong());
+    NodeId accuser = resolver.find(in.getLong());
     Bytes signature = Bytes.read(in, in.get() & 0xff);
     return target == null || accuser == null
         ? null
@@ -190,10 +187,11 @@ public final class GossipCodec {
   }
 
   private static @Nullable Message readRecord(
-      ByteBuffer in, NodeIdResolver names, Function<SignedRecord, Message> make)
+      ByteBuffer in, NodeIdResolver resolver, Function<SignedRecord, Message> make)
       throws MalformedPacketException {
     RecordKey.Kind kind = RecordKey.Kind.of(in.get() & 0xff);
-    NodeId owner = kind == RecordKey.Kind.ALIVE ? introduced(in, names) : names.find(in.getLong());
+    NodeId owner =
+        kind == RecordKey.Kind.ALIVE ? readFullId(in, resolver) : resolver.find(in.getLong());
     long version = VarInt.getVersion(in);
     RecordKey key = kind == RecordKey.Kind.MODEL ? readModelKey(in) : RecordKey.of(kind);
     long length = VarInt.get(in);
@@ -221,10 +219,10 @@ public final class GossipCodec {
     return text;
   }
 
-  /** An id in full; the same object as before where it is known. */
-  private static NodeId introduced(ByteBuffer in, NodeIdResolver names) {
+  /** Reads a full id, reusing the existing instance if the id is known. */
+  private static NodeId readFullId(ByteBuffer in, NodeIdResolver resolver) {
     NodeId id = NodeId.of(readBytes(in, NodeId.BYTES));
-    NodeId known = names.find(id.prefix());
+    NodeId known = resolver.find(id.prefix());
     return known != null && known.equals(id) ? known : id;
   }
 

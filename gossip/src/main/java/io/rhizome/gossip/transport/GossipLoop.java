@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link Swim} on a thread, a clock and a UDP socket of its own, and on {@link
- * StreamTransport} that it is given. All methods may be called from any thread.
+ * Drives one {@link Swim} with its own thread, clock and UDP socket, and a given {@link
+ * StreamTransport}. Thread-safe.
  */
 public final class GossipLoop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GossipLoop.class);
@@ -56,31 +56,31 @@ public final class GossipLoop implements AutoCloseable {
   private final Consumer<SwimEvent> observer;
   private final EventLog events = new EventLog(log);
   private final AtomicInteger streamedWaiting = new AtomicInteger();
-  private final SwimOutput out = new Wire();
+  private final SwimOutput out = new NetworkOutput();
   private final List<Consumer<MembershipView>> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> departure = new CompletableFuture<>();
   private volatile MembershipView view;
   private volatile GossipStats stats;
   private java.util.concurrent.@Nullable Future<?> tick;
-  private java.util.concurrent.@Nullable Future<?> forgetting;
+  private java.util.concurrent.@Nullable Future<?> previousKeyExpiry;
   private long tickNanos;
   private long malformed;
 
   /**
-   * All that a loop needs to start.
+   * The settings of a gossip loop.
    *
-   * @param self who
-   * @param bind where the UDP socket listens; the port is that of the mesh
-   * @param config how fast
-   * @param meshKey {@link PacketSeal#KEY_BYTES} secret bytes that all members share
+   * @param self the local node's id
+   * @param bind the UDP listen address, on the mesh port
+   * @param config protocol timing and limits
+   * @param meshKey {@link PacketSeal#KEY_BYTES} secret bytes shared by all members
    * @param authority signs and verifies records, on the gossip thread
-   * @param bootEpoch higher than at any earlier start of this node, at least 1, and on disk already
-   * @param initial what this node says of itself
-   * @param seeds members to be let in by; empty for the first node of a mesh
-   * @param random decides all that is left to chance
-   * @param mesh what the mesh is called: packets of another open nowhere, even under the same key
-   * @param streams for members whose datagrams do not get through
-   * @param observer told all that happens, on the gossip thread; must not block
+   * @param bootEpoch at least 1, higher than at any earlier start, and already persisted
+   * @param initial the state to advertise
+   * @param seeds the addresses to join through; empty for the first node of a mesh
+   * @param random the protocol's source of randomness
+   * @param mesh the mesh name; packets of another mesh are rejected even with the same key
+   * @param streams the fallback transport for members that datagrams do not reach
+   * @param observer receives all events on the gossip thread; must not block
    */
   public record Settings(
       NodeId self,
@@ -99,7 +99,7 @@ public final class GossipLoop implements AutoCloseable {
       seeds = List.copyOf(seeds);
     }
 
-    /** Without the mesh key, which is secret. */
+    /** Omits the secret mesh key. */
     @Override
     public String toString() {
       return "Settings[self=%s, bind=%s, bootEpoch=%d, seeds=%s]"
@@ -127,8 +127,8 @@ public final class GossipLoop implements AutoCloseable {
   /**
    * Binds the socket and starts to gossip.
    *
-   * @throws java.net.BindException naming the address where it cannot be bound
-   * @throws IllegalArgumentException where a setting is out of range, naming it
+   * @throws java.net.BindException if the address cannot be bound
+   * @throws IllegalArgumentException if a setting is out of range, naming it
    */
   public static GossipLoop start(Settings settings) throws IOException {
     Swim swim =
@@ -159,7 +159,7 @@ public final class GossipLoop implements AutoCloseable {
     return started;
   }
 
-  /** The membership now; this node alone until others are met. */
+  /** The current membership. Contains only this node until it joins. */
   public MembershipView view() {
     return view;
   }
@@ -170,45 +170,45 @@ public final class GossipLoop implements AutoCloseable {
   }
 
   /**
-   * Says something new of this node; nothing once closed.
+   * Advertises a new state of this node. Does nothing after close.
    *
-   * @throws IllegalArgumentException where the state is too large, naming the part; then nothing
-   *     has changed
+   * @throws IllegalArgumentException if the state is too large, naming the part; nothing changes
    */
   public void publish(NodeState state) {
     Swim.check(state);
     run(() -> swim.publish(System.nanoTime(), state));
   }
 
-  /** Traffic could not reach that member: see {@link Swim#doubt}. Nothing once closed. */
+  /** Probes a member immediately; see {@link Swim#doubt}. Does nothing after close. */
   public void doubt(NodeId id) {
     run(() -> swim.doubt(System.nanoTime(), id));
   }
 
-  /** Asks these members to be let in, in place of the seeds so far; nothing once closed. */
+  /** Replaces the seeds and contacts them. Does nothing after close. */
   public void seeds(List<Endpoint> seeds) {
     List<Endpoint> copy = List.copyOf(seeds);
     run(() -> swim.join(System.nanoTime(), copy));
   }
 
   /**
-   * Seals with that mesh key from now on, {@link PacketSeal#KEY_BYTES} bytes. Packets sealed with
-   * the one before are heard for 10 s more, since not all members learn of it at once.
+   * Switches to a new mesh key of {@link PacketSeal#KEY_BYTES} bytes. The previous key is accepted
+   * for another 10 s, since members do not switch simultaneously.
    */
   public void rekey(Bytes meshKey) {
     run(
         () -> {
           seal.rekey(meshKey.toArray());
-          if (forgetting != null) {
-            forgetting.cancel(false);
+          if (previousKeyExpiry != null) {
+            previousKeyExpiry.cancel(false);
           }
-          forgetting = loop.schedule(seal::forgetPrevious, PREVIOUS_KEY_SECONDS, TimeUnit.SECONDS);
+          previousKeyExpiry =
+              loop.schedule(seal::forgetPrevious, PREVIOUS_KEY_SECONDS, TimeUnit.SECONDS);
         });
   }
 
   /**
-   * Says goodbye; completes when enough members were told, after {@code limit}, or at once where
-   * that was done before.
+   * Leaves the mesh. Completes when enough members were notified, after {@code limit}, or
+   * immediately if the node has already left.
    */
   public CompletionStage<Void> leave(Duration limit) {
     run(
@@ -226,7 +226,7 @@ public final class GossipLoop implements AutoCloseable {
       loop.execute(
           () -> {
             change.run();
-            settle();
+            publishAndReschedule();
           });
     } catch (RejectedExecutionException e) {
       log.debug("gossip is closed");
@@ -238,7 +238,7 @@ public final class GossipLoop implements AutoCloseable {
     return stats;
   }
 
-  /** Stops without a goodbye, blocking until the socket is closed. */
+  /** Stops without announcing a leave. Blocks until the socket is closed. */
   @Override
   public void close() {
     try {
@@ -268,11 +268,11 @@ public final class GossipLoop implements AutoCloseable {
       log.error("a tick of the membership failed", e);
     }
     stats = snapshot();
-    settle();
+    publishAndReschedule();
   }
 
-  /** After anything that may have changed the state: tell the listeners, set the next tick. */
-  private void settle() {
+  /** Notifies listeners of a changed view and schedules the next tick. */
+  private void publishAndReschedule() {
     MembershipView latest = swim.view();
     if (latest.version() != view.version()) {
       view = latest;
@@ -314,7 +314,7 @@ public final class GossipLoop implements AutoCloseable {
         swim.counters());
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   private void onStreamed(NodeId peer, Endpoint from, byte[] packet) {
     if (streamedWaiting.incrementAndGet() > MAX_STREAMED_WAITING) {
       streamedWaiting.decrementAndGet();
@@ -356,11 +356,11 @@ public final class GossipLoop implements AutoCloseable {
 
     @Override
     public void onIdle() {
-      settle();
+      publishAndReschedule();
     }
   }
 
-  private final class Wire implements SwimOutput {
+  private final class NetworkOutput implements SwimOutput {
     @Override
     public void send(Endpoint to, List<Message> packet) {
       transport.send(to, seal.seal(GossipCodec.encode(packet)));

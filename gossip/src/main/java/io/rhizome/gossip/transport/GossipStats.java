@@ -10,13 +10,13 @@ import io.rhizome.gossip.SwimCounters;
  * @param packetsOut datagrams sent
  * @param bytesIn payload bytes received
  * @param bytesOut payload bytes sent
- * @param droppedNotSealed received but no sealed packet at all
- * @param droppedIncompatible sealed by a node that speaks no protocol version of this one
+ * @param droppedNotSealed received but not in the sealed format
+ * @param droppedIncompatible sealed by a node with no common protocol version
  * @param droppedNotAuthentic sealed with another key, or altered
  * @param droppedReplayed seen before, or too old to tell
  * @param droppedMalformed sealed by a member, but not understood
  * @param droppedUnsent not sent: the name did not resolve, or the socket would not take it
- * @param swim what the state machine counted
+ * @param swim the protocol counters
  */
 public record GossipStats(
     long packetsIn,

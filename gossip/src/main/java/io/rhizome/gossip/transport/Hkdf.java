@@ -26,7 +26,7 @@ final class Hkdf {
     return extracted;
   }
 
-  /** Expands to {@code length} bytes, at most 8,160; other bytes for any other info. */
+  /** Derives {@code length} bytes, at most 8,160, that are specific to {@code info}. */
   byte[] expand(byte[] info, int length) {
     byte[] output = new byte[length];
     byte[] block = new byte[0];

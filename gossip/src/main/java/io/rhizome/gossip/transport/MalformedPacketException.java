@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
-/** Bytes that are no packet of messages. */
+/** Thrown if a packet cannot be decoded. */
 public final class MalformedPacketException extends Exception {
   private static final long serialVersionUID = 1L;
 

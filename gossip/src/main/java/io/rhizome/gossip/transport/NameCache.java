@@ -17,10 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Host names to addresses without ever blocking the loop: literals at once, names on a thread of
- * its own, cached. A name that is not there yet has no addresses now and is looked up for the next
- * time; a cached one is looked up again after a while and used meanwhile. Bounded. Used on the loop
- * only.
+ * A bounded DNS cache that never blocks the event loop. Literals resolve immediately, and names on
+ * a separate thread. A name has no addresses until its first look-up completes. Stale entries are
+ * used while they refresh. Confined to the event loop.
  */
 final class NameCache implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NameCache.class);
@@ -64,7 +63,7 @@ final class NameCache implements AutoCloseable {
             });
   }
 
-  /** The addresses of a literal or a name, at most 8; none where they are not known yet. */
+  /** Returns up to 8 addresses of a literal or name; empty if it is not resolved yet. */
   List<InetAddress> resolve(String host) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     if (literal != null) {

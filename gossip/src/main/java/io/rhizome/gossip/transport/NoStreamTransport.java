@@ -4,7 +4,7 @@ package io.rhizome.gossip.transport;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 
-/** Opens none: all that is sent is lost. For a node that has datagrams alone. */
+/** Drops all packets. For nodes that use only datagrams. */
 public final class NoStreamTransport implements StreamTransport {
   @Override
   public void receive(Receiver receiver) {}

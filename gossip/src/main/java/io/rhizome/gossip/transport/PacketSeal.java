@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The key is HKDF-SHA256 (RFC 5869) of the mesh key, with label and name of the mesh as salt and
  * the sender and its random bytes as info; the nonce is the counter: a restored disk cannot repeat
- * a nonce, since the random bytes differ. What does not open is counted by kind and never answered.
+ * a nonce, since the random bytes differ. Invalid packets are counted by reason and never answered.
  * Not thread-safe.
  *
  * <p>After {@link #rekey} packets are sealed with the new mesh key; those sealed with the one
@@ -45,7 +45,7 @@ public final class PacketSeal {
   /** Length of the random bytes drawn at start. */
   public static final int BOOT_BYTES = 16;
 
-  /** What sealing adds to the messages of a packet, in bytes. */
+  /** The bytes that sealing adds to a packet. */
   public static final int OVERHEAD_BYTES = 3 + NodeId.BYTES + BOOT_BYTES + 8 + 16;
 
   static final int PROTOCOL = 1;
@@ -58,16 +58,20 @@ public final class PacketSeal {
   private final byte[] label;
   private final NodeId self;
   private final byte[] boot;
-  /* Two, so that the one that seals keeps its key schedule. */
+  /*
+   * Separate from the decrypting cipher, so that it keeps its key schedule.
+   */
   private final Cipher sealing;
   private final Cipher opening;
   private final Drops drops = new Drops();
-  /* The newest first; one before it while not all members know the newest. */
+  /*
+   * The current key, followed by the previous key during a rotation.
+   */
   private List<MeshKey> keys;
   private SecretKeySpec sealKey;
   private long counter;
 
-  /** A packet that opened: who sealed it and what it says. */
+  /** A decrypted packet and its sender. */
   public record Opened(NodeId sender, Bytes content) {}
 
   /** Packets refused so far, by reason. */
@@ -78,10 +82,10 @@ public final class PacketSeal {
     long replayed;
   }
 
-  /** A packet that is genuine, though perhaps not new. */
+  /** An authentic packet, not yet checked for replay. */
   private record Genuine(Opened opened, long number, ReplayWindow window) {}
 
-  /** One mesh key, and whoever seals with it. */
+  /** A mesh key and the sessions of the senders that use it. */
   private final class MeshKey {
     final byte[] bytes;
     final Hkdf subkeys;
@@ -108,8 +112,10 @@ public final class PacketSeal {
   }
 
   /**
+   * Creates the seal for one process.
+   *
    * @param meshKey {@link #KEY_BYTES} bytes
-   * @param mesh its name: what is sealed in another opens nowhere here, even under the same key
+   * @param mesh the mesh name; packets of another mesh are rejected even with the same key
    * @param boot {@link #BOOT_BYTES} random bytes, never used before
    */
   public PacketSeal(byte[] meshKey, String mesh, NodeId self, byte[] boot) {
@@ -153,7 +159,7 @@ public final class PacketSeal {
     }
   }
 
-  /** Opens a datagram; null, and counted, where it is not genuine or was seen before. */
+  /** Decrypts a datagram. Counts a drop and returns null if it is not authentic or is a replay. */
   public @Nullable Opened open(byte[] packet) {
     Genuine genuine = genuine(packet);
     if (genuine == null) {
@@ -167,9 +173,9 @@ public final class PacketSeal {
   }
 
   /**
-   * Opens a packet from a stream whose other end is proved; null, and counted, where it is not
-   * genuine or somebody else sealed it. Its number means nothing: a stream keeps its own order, in
-   * which it may come long after datagrams that were sealed later.
+   * Decrypts a packet from an authenticated stream. Counts a drop and returns null if it is not
+   * authentic or was not sealed by {@code peer}. Skips the replay check, since a stream packet may
+   * arrive long after datagrams that were sealed later.
    */
   @Nullable Opened openStreamed(byte[] packet, NodeId peer) {
     Genuine genuine = genuine(packet);
@@ -207,7 +213,7 @@ public final class PacketSeal {
     return drops;
   }
 
-  /** Seals with that mesh key from now on; packets sealed with the one before still open. */
+  /** Switches to a new mesh key, and keeps accepting the previous one. */
   public void rekey(byte[] meshKey) {
     MeshKey before = keys.get(0);
     if (!MessageDigest.isEqual(meshKey, before.bytes)) {
@@ -217,7 +223,7 @@ public final class PacketSeal {
     }
   }
 
-  /** Packets sealed with an earlier mesh key open no more. */
+  /** Stops accepting the previous mesh key. */
   public void forgetPrevious() {
     keys = List.of(keys.get(0));
   }

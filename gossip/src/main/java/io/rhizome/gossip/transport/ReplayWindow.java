@@ -4,19 +4,19 @@ package io.rhizome.gossip.transport;
 import java.util.Arrays;
 
 /**
- * Which counters of one sender were seen: a window below the highest, kept as a ring of words of
- * which one is spare, so that it moves on by whole words (RFC 6479).
+ * A sliding anti-replay window over one sender's counters. The bitmap is a ring with one spare
+ * word, so it advances by whole words (RFC 6479).
  */
 final class ReplayWindow {
   private static final int WORDS = 17;
 
-  /** Counters so far below the highest are too old to tell. */
+  /** Counters at least this far below the highest are rejected as too old. */
   static final int SIZE = (WORDS - 1) * Long.SIZE;
 
   private final long[] seen = new long[WORDS];
   private long highest = -1;
 
-  /** Takes a counter of an authentic packet; false where it was seen or is too old to tell. */
+  /** Records the counter of an authentic packet; false if it is a duplicate or too old. */
   boolean accept(long counter) {
     if (counter < 0 || counter <= highest - SIZE) {
       return false;

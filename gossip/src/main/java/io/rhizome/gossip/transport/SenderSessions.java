@@ -8,10 +8,7 @@ import java.util.Arrays;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Whoever seals with one mesh key, each life of each sender for itself; bounded, those that were
- * not heard for longest give way.
- */
+/** The sessions under one mesh key, one per sender process. Evicts the least recently used. */
 final class SenderSessions {
   private static final int MAX_SENDERS = 4_096;
 
@@ -19,14 +16,14 @@ final class SenderSessions {
   private int count;
   private long clock;
 
-  /** One life of one sender. */
+  /** The key and replay window of one sender process. */
   static final class Source {
     final NodeId sender;
     final SecretKeySpec key;
     final ReplayWindow window = new ReplayWindow();
     private final byte[] boot;
     private @Nullable Source other;
-    private long heard;
+    private long lastUsed;
 
     Source(NodeId sender, byte[] boot, SecretKeySpec key) {
       this.sender = sender;
@@ -35,21 +32,21 @@ final class SenderSessions {
     }
   }
 
-  /** The life that a header names, if it was heard before. */
+  /** Returns the session that a packet header names, or null. */
   @Nullable Source find(NodeId sender, byte[] boot) {
     Source source = byPrefix.get(sender.prefix());
     while (source != null && !(source.sender.equals(sender) && Arrays.equals(source.boot, boot))) {
       source = source.other;
     }
     if (source != null) {
-      source.heard = clock++;
+      source.lastUsed = clock++;
     }
     return source;
   }
 
-  /** Only authentic senders get here, so that strangers cannot push members out. */
+  /** Adds a session. Call only after authentication, so that outsiders cannot evict members. */
   void remember(Source source) {
-    source.heard = clock++;
+    source.lastUsed = clock++;
     source.other = byPrefix.put(source.sender.prefix(), source);
     if (++count > MAX_SENDERS) {
       forgetOldest();
@@ -60,7 +57,7 @@ final class SenderSessions {
     Source oldest = null;
     for (Source first : byPrefix.values()) {
       for (Source next = first; next != null; next = next.other) {
-        oldest = oldest == null || next.heard < oldest.heard ? next : oldest;
+        oldest = oldest == null || next.lastUsed < oldest.lastUsed ? next : oldest;
       }
     }
     if (oldest != null) {
@@ -69,18 +66,18 @@ final class SenderSessions {
     }
   }
 
-  private void remove(Source gone) {
-    long prefix = gone.sender.prefix();
-    Source rest = gone.other;
+  private void remove(Source evicted) {
+    long prefix = evicted.sender.prefix();
+    Source rest = evicted.other;
     Source first = byPrefix.get(prefix);
     for (Source next = first; next != null; next = next.other) {
-      if (next.other == gone) {
+      if (next.other == evicted) {
         next.other = rest;
       }
     }
-    if (first == gone && rest == null) {
+    if (first == evicted && rest == null) {
       byPrefix.remove(prefix);
-    } else if (first == gone) {
+    } else if (first == evicted) {
       byPrefix.put(prefix, rest);
     }
   }

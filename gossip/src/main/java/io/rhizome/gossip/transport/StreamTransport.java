@@ -5,50 +5,48 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 
 /**
- * Ordered streams of packets between members, for those whose datagrams do not get through. A
- * stream carries packets both ways, whichever side opened it; who is at the other end is proved
- * when it opens (mutual TLS), so that a packet from it needs no guard against replay.
+ * Ordered packet streams for members that datagrams do not reach. Streams are bidirectional and
+ * authenticated by mutual TLS, so their packets need no replay protection.
  *
- * <p>Nothing here blocks or throws. Packets of one stream arrive in order, each at most once; what
- * was sent is lost, without a word, where no stream can be opened, where it breaks, and where
- * {@link #MAX_UNSENT_BYTES} are waiting already. Streams are opened when first needed, and closed
- * after {@link #IDLE_SECONDS} without a packet; of more than {@link #MAX_STREAMS} the one least
- * recently used is closed. Any thread.
+ * <p>Methods never block or throw. Packets on a stream arrive in order and at most once. They are
+ * dropped silently if the stream cannot be opened, breaks, or already buffers {@link
+ * #MAX_UNSENT_BYTES}. Streams open on demand and close after {@link #IDLE_SECONDS} without a
+ * packet. Above {@link #MAX_STREAMS}, the least recently used is closed. Thread-safe.
  */
 public interface StreamTransport {
-  /** Most open at once, dialled and accepted together. */
+  /** Maximum number of open streams, inbound and outbound together. */
   int MAX_STREAMS = 64;
 
-  /** Most bytes of packets that wait for one stream. */
+  /** Maximum buffered bytes per stream. */
   int MAX_UNSENT_BYTES = 64 << 10;
 
-  /** A stream that carried nothing for so long is closed. */
+  /** The idle time-out of a stream. */
   int IDLE_SECONDS = 60;
 
-  /** An attempt to open one is given up after so long. */
+  /** The connect time-out. */
   int DIAL_SECONDS = 5;
 
-  /** Takes what arrives. */
+  /** Receives incoming packets. */
   interface Receiver {
     /**
-     * One packet; must not block. Any thread, but one at a time for one stream.
+     * Handles a packet without blocking. Called from any thread, serially for each stream.
      *
-     * @param peer who is at the other end, proved
-     * @param from where that end is; it need not be reachable there
-     * @param packet sealed; not used by the caller any more
+     * @param peer the authenticated sender
+     * @param from the remote address, which may not accept connections
+     * @param packet the sealed packet, now owned by the receiver
      */
     void onPacket(NodeId peer, Endpoint from, byte[] packet);
   }
 
-  /** Hands what arrives to this receiver, from now on; what arrived before is lost. */
+  /** Sets the receiver. Packets that arrived earlier are lost. */
   void receive(Receiver receiver);
 
   /**
-   * Sends a packet over the stream that is open with that member, else over one that is now opened.
+   * Sends a packet to a member, opening a stream if necessary.
    *
-   * @param to whom: no other node gets it
-   * @param at where it is dialled, if need be: a name or address, unresolved
-   * @param packet sealed; the caller leaves it unchanged from now on
+   * @param to the only node that may receive the packet
+   * @param at the unresolved address to dial
+   * @param packet the sealed packet, which the caller must not modify afterwards
    */
   void send(NodeId to, Endpoint at, byte[] packet);
 

@@ -27,11 +27,11 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One UDP socket on one event loop. Everything but {@link #bind} runs on that loop. */
+/** A UDP socket on one event loop. All methods except {@link #bind} run on that loop. */
 final class UdpTransport {
   private static final Logger log = LoggerFactory.getLogger(UdpTransport.class);
 
-  /** One byte more than the largest packet: a longer datagram shows by its length. */
+  /** Exceeds the maximum packet size by one byte, to detect oversized datagrams. */
   private static final int RECEIVE_BYTES = PacketSeal.MAX_PACKET_BYTES + 1;
 
   private final Channel channel;
@@ -44,11 +44,11 @@ final class UdpTransport {
   private long bytesOut;
   private long unsent;
 
-  /** Takes datagrams on the loop. */
+  /** Receives datagrams on the event loop. */
   interface Receiver {
     void onDatagram(Endpoint from, byte[] content);
 
-    /** No more datagrams are at hand for now. */
+    /** Called after each batch of datagrams. */
     void onIdle();
   }
 
@@ -63,7 +63,7 @@ final class UdpTransport {
   /**
    * Opens the socket; blocks until it is bound.
    *
-   * @throws BindException naming the address where it cannot be bound
+   * @throws BindException if the address cannot be bound
    */
   static UdpTransport bind(EventLoop loop, boolean epoll, Endpoint at) throws IOException {
     ChannelFuture bound =
@@ -85,16 +85,15 @@ final class UdpTransport {
         bound.channel(), new NameCache(loop, InetAddress::getAllByName), at.host());
   }
 
-  /** Starts to hand datagrams over. */
+  /** Starts delivering datagrams to the receiver. */
   void receive(Receiver receiver) {
     channel.pipeline().addLast(new Inbound(receiver));
     channel.config().setAutoRead(true);
   }
 
   /**
-   * Sends to that address; where it is a name, to all addresses of it, since behind one name there
-   * may be several nodes, or one of which some addresses do not answer. A node that is reached
-   * twice drops the second as a replay.
+   * Sends to every address of a host, since a name may stand for several nodes or have dead
+   * addresses. A node that gets two copies drops the second as a replay.
    */
   void send(Endpoint to, byte[] content) {
     List<InetAddress> addresses =
@@ -122,7 +121,7 @@ final class UdpTransport {
             });
   }
 
-  /** Whether a socket that is bound where this one is can send there. */
+  /** True if the socket supports the address family. */
   private boolean sameFamily(InetAddress address) {
     return address instanceof Inet4Address ? !ipv6Only : !ipv4Only;
   }
@@ -178,7 +177,7 @@ final class UdpTransport {
       receiver.onIdle();
     }
 
-    /** A datagram socket reports errors of earlier sends on reads: none ends it. */
+    /** A datagram socket reports errors of earlier sends on reads. None of them is fatal. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       if (cause instanceof IOException) {
