@@ -3,10 +3,5 @@ package io.rhizome.store;
 
 import java.nio.file.Path;
 
-/**
- * Where one file of a model lies in a store.
- *
- * @param blob its content
- * @param index its chunk index
- */
+/** The paths of a model file's content and chunk index in a store. */
 record BlobPaths(Path blob, Path index) {}

@@ -13,9 +13,8 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 
 /**
- * Takes in one file's bytes in their order, and digests and indexes them as they come. Nothing is
- * visible in the store before {@link #commit}, and nothing remains after {@link #abort}. One thread
- * at a time; blocks on disk.
+ * Writes a file sequentially, computing its digest and chunk index on the way. The file is
+ * invisible until {@link #commit}, and {@link #abort} removes it. Blocks on disk. Not thread-safe.
  */
 public final class BlobWriter {
   private final Manifest.File file;
@@ -37,19 +36,21 @@ public final class BlobWriter {
     }
   }
 
-  /** What is being written. */
+  /** The file being written. */
   public Manifest.File file() {
     return file;
   }
 
-  /** How many bytes have been taken in. */
+  /** The number of bytes written so far. */
   public long written() {
     return written;
   }
 
   /**
-   * Appends what remains in the buffer. {@link DamagedFileException} as soon as there are more
-   * bytes than the manifest says; any other {@link IOException} is the disk's, and names the file.
+   * Appends the buffer's remaining bytes.
+   *
+   * @throws DamagedFileException if the file exceeds its size in the manifest
+   * @throws IOException on a disk error, naming the file
    */
   public void write(ByteBuffer bytes) throws IOException {
     if (bytes.remaining() > file.bytes() - written) {

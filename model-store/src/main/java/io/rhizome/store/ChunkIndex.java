@@ -6,10 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a file is cut: its chunks in order, without gaps. It is a help for transfer, no authority:
- * the file's digest in the signed manifest decides, so that an index that lies costs time only.
+ * The contiguous chunks of a file, used for transfer. The index is untrusted: the digest in the
+ * signed manifest is authoritative, so a wrong index only costs time.
  *
- * @param chunks from offset 0 on; none for an empty file
+ * @param chunks in order from offset 0; empty for an empty file
  */
 public record ChunkIndex(List<Chunk> chunks) {
   private static final int ENTRY_BYTES = Integer.BYTES + Digest.BYTES;
@@ -33,7 +33,7 @@ public record ChunkIndex(List<Chunk> chunks) {
         : chunks.get(chunks.size() - 1).offset() + chunks.get(chunks.size() - 1).length();
   }
 
-  /** As it is kept and sent: of each chunk its length, 4 bytes big-endian, then its digest. */
+  /** Encodes the index for disk and wire: each chunk's length (4 bytes, big-endian) and digest. */
   public byte[] encode() {
     ByteBuffer out = ByteBuffer.allocate(chunks.size() * ENTRY_BYTES);
     chunks.forEach(chunk -> out.putInt(chunk.length()).put(chunk.digest().bytes()));
@@ -41,8 +41,9 @@ public record ChunkIndex(List<Chunk> chunks) {
   }
 
   /**
-   * Reads what {@link #encode} wrote; {@link IllegalArgumentException} for anything else, and where
-   * it is not of a file of that many bytes.
+   * Decodes an index.
+   *
+   * @throws IllegalArgumentException if it is malformed or does not match the file size
    */
   public static ChunkIndex parse(byte[] encoded, long fileBytes) {
     if (encoded.length % ENTRY_BYTES != 0 || encoded.length > maxEncodedBytes(fileBytes)) {
@@ -67,7 +68,7 @@ public record ChunkIndex(List<Chunk> chunks) {
     return new ChunkIndex(chunks);
   }
 
-  /** The most that the index of such a file takes, since only the last chunk may be small. */
+  /** The maximum encoded size for a file, given that only the last chunk may be undersized. */
   public static int maxEncodedBytes(long fileBytes) {
     return Math.toIntExact((fileBytes / Chunker.MIN_BYTES + 1) * ENTRY_BYTES);
   }

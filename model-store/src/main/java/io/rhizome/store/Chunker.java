@@ -4,26 +4,26 @@ package io.rhizome.store;
 import java.nio.ByteBuffer;
 
 /**
- * Finds content-defined chunk boundaries, so that two versions of a file that share bytes share
- * chunks: an insertion moves the boundaries near it and no others.
+ * Finds content-defined chunk boundaries with FastCDC and normalised chunking (Xia et al., USENIX
+ * ATC 2016). An insertion moves only nearby boundaries, so similar files share chunks.
  *
- * <p>Chunks have {@link #MIN_BYTES} to {@link #MAX_BYTES}, about {@link #TARGET_BYTES} mostly; the
- * last of a file may be shorter. The boundaries depend on the content only, not on how it is fed.
- * One thread at a time. After FastCDC (Xia et al., USENIX ATC 2016), with its normalised chunking.
+ * <p>Chunks have {@link #MIN_BYTES} to {@link #MAX_BYTES}, typically {@link #TARGET_BYTES}; the
+ * last may be shorter. Boundaries do not depend on how the input is split into buffers. Not
+ * thread-safe.
  */
 public final class Chunker {
-  /** Least size of a chunk that is not a file's last: 256 KiB. */
+  /** Minimum size of every chunk but the last: 256 KiB. */
   public static final int MIN_BYTES = 256 << 10;
 
-  /** The size that chunks tend to: 1 MiB. */
+  /** Target chunk size: 1 MiB. */
   public static final int TARGET_BYTES = 1 << 20;
 
-  /** Largest size of a chunk: 2 MiB, which fits one message with room to spare. */
+  /** Maximum chunk size: 2 MiB, which easily fits in one message. */
   public static final int MAX_BYTES = 2 << 20;
 
-  // The gear hash shifts left by one a byte, so its upper bits know the last 64 bytes. A boundary
-  // is where the upper bits are all zero: four times rarer than one in TARGET_BYTES before the
-  // target is reached, sixteen times likelier after it.
+  // The gear hash shifts left once per byte, so its upper bits depend on the last 64 bytes. A
+  // boundary occurs if they are all zero. The probability per byte is 1 / (4 * TARGET_BYTES) below
+  // the target size and 16 / TARGET_BYTES above it.
   private static final long RARE = -1L << (Long.SIZE - 22);
   private static final long LIKELY = -1L << (Long.SIZE - 16);
   private static final long[] GEAR = gear();
@@ -53,7 +53,7 @@ public final class Chunker {
     return false;
   }
 
-  /** One number a byte value, the same on every node: the start of the value's SHA-256. */
+  /** Builds the gear table from the SHA-256 of each byte value, identically on every node. */
   private static long[] gear() {
     long[] gear = new long[256];
     for (int value = 0; value < gear.length; value++) {

@@ -3,11 +3,11 @@ package io.rhizome.store;
 
 import java.io.IOException;
 
-/** A file whose bytes are not those that its manifest names; nothing may use it. */
+/** Thrown if a file's content does not match its manifest. The file must not be used. */
 public final class DamagedFileException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** Says which file, what was expected and what was found. */
+  /** The message names the file, the expected value and the actual value. */
   public DamagedFileException(String message) {
     super(message);
   }

@@ -33,7 +33,7 @@ public final class Digest implements Comparable<Digest> {
     return new Digest(newSha256().digest(content));
   }
 
-  /** The digest of what remains in the buffer, whose position stays. */
+  /** Hashes the buffer's remaining bytes without changing its position. */
   public static Digest sha256(ByteBuffer content) {
     MessageDigest sha256 = newSha256();
     sha256.update(content.duplicate());
@@ -64,7 +64,7 @@ public final class Digest implements Comparable<Digest> {
     return bytes.clone();
   }
 
-  /** The first twelve characters: enough for people, never for protocols. */
+  /** The first twelve characters, for display only. */
   public String shortName() {
     return toString().substring(0, 12);
   }

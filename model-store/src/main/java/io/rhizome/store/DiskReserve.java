@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Room on a disk that models and jobs leave to others: policy cannot be written without some. It is
- * 256 MiB, or an eighth of a disk that is smaller than 2 GiB. Any thread.
+ * Disk space that models and jobs must leave free so that policy can still be written: 256 MiB, or
+ * an eighth of a disk smaller than 2 GiB. Thread-safe.
  */
 public final class DiskReserve {
   private static final long MOST_BYTES = 256L << 20;
@@ -26,7 +26,7 @@ public final class DiskReserve {
     return new DiskReserve(Files.getFileStore(directory));
   }
 
-  /** {@link IOException} where so many more bytes would take some of the reserve. */
+  /** Throws {@link IOException} if writing this many bytes would use the reserve. */
   public void require(long bytes) throws IOException {
     long reserve = Math.min(MOST_BYTES, disk.getTotalSpace() / SHARE);
     long free = disk.getUsableSpace();

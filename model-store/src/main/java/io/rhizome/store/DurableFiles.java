@@ -42,7 +42,7 @@ public final class DurableFiles {
     }
   }
 
-  /** Deletes a file, if it is there, for good. */
+  /** Durably deletes a file if it exists. */
   static void delete(Path file) throws IOException {
     if (Files.deleteIfExists(file)) {
       forceDirectory(file);

@@ -23,25 +23,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Models on disk. Whatever is visible in it is whole: kill -9 and power loss leave a file or a
- * manifest either complete or absent.
+ * Stores models on disk. After a crash or power loss, each file and manifest is either complete or
+ * absent.
  *
  * <pre>
  * manifests/ID.json   canonical JSON, named by its SHA-256
  * manifests/ID.sig    signer (32 bytes), then the signature
  * blobs/SHA256        a file's content
- * indexes/SHA256      how it is cut into chunks
- * incoming/           files coming chunk by chunk, for {@link PartialFile}
- * partial/            files coming in one piece; emptied when the store opens
- * links/ID/NAME       symbolic links to blobs under the names that engines want to see
- * damaged/SHA256      what turned out not to be what its name says, kept for the operator
+ * indexes/SHA256      a file's chunk index
+ * incoming/           chunked downloads, see {@link PartialFile}
+ * partial/            sequential uploads; emptied when the store opens
+ * links/ID/NAME       symbolic links to blobs, with the file names that engines expect
+ * damaged/SHA256      files that failed verification, kept for the operator
  * </pre>
  *
- * <p>Order makes it safe: all of a model's blobs, then its signature, then its JSON; the JSON is
- * what counts. Removal goes the other way. A driver: does IO, blocks, owns no thread. Any thread.
+ * <p>Crash safety relies on write order: blobs, then the signature, then the JSON, which commits
+ * the model. Removal uses the reverse order. Blocks on IO and owns no thread. Thread-safe.
  */
 public final class FileModelStore {
-  /** Largest file that a store takes where nothing else is configured: 16 GiB. */
+  /** The default maximum file size: 16 GiB. */
   public static final long DEFAULT_MAX_FILE_BYTES = 16L << 30;
 
   private static final int READ_BYTES = 1 << 18;
@@ -75,13 +75,13 @@ public final class FileModelStore {
   }
 
   /**
-   * Opens or creates a store. What an interrupted run left unfinished is deleted; what is damaged
-   * is reported, left where it is and not used.
+   * Opens or creates a store. Deletes leftovers of interrupted writes. Damaged models are reported
+   * and skipped, but not deleted.
    *
    * @param directory the store's own directory
-   * @param codec reads manifests
-   * @param maxFileBytes largest file taken in, in bytes
-   * @param warnings told, in words for the operator, of everything skipped or set aside
+   * @param codec parses manifests
+   * @param maxFileBytes the maximum file size
+   * @param warnings receives a message for the operator about each skipped or quarantined file
    */
   public static FileModelStore open(
       Path directory, ManifestCodec codec, long maxFileBytes, Consumer<String> warnings)
@@ -102,34 +102,34 @@ public final class FileModelStore {
     return store;
   }
 
-  /** All models that are here whole, ordered by id. */
+  /** All completely stored models, sorted by id. */
   public synchronized List<SignedManifest> manifests() {
     return List.copyOf(manifests.values());
   }
 
-  /** Whether a file of that digest and size is here. */
+  /** True if a file with this digest and size is stored. */
   public boolean has(Manifest.File file) throws IOException {
     Path blob = blob(file.digest());
     return Files.isRegularFile(blob) && Files.size(blob) == file.bytes();
   }
 
-  /** Starts taking in a file; {@link IOException} when it is larger than this store takes. */
+  /** Starts writing a file. Throws {@link IOException} if it exceeds the size limit. */
   public BlobWriter begin(Manifest.File file) throws IOException {
-    requireTakes(file);
+    requireWithinSizeLimit(file);
     Path part = partial.resolve(file.digest() + "." + writers.incrementAndGet());
     return new BlobWriter(file, part, paths(file.digest()));
   }
 
   /**
-   * Starts, or goes on with, a file that comes chunk by chunk; at most one at a time of each file.
-   * {@link IOException} when it is larger than this store takes.
+   * Starts or resumes a chunked download; at most one may be open per file. Throws {@link
+   * IOException} if the file exceeds the size limit.
    */
   public PartialFile resume(Manifest.File file) throws IOException {
-    requireTakes(file);
+    requireWithinSizeLimit(file);
     return incoming.resume(file, paths(file.digest()));
   }
 
-  /** How a file is cut; where that is not known, the file is read through to find out. */
+  /** Returns a file's chunk index, rebuilding it from the file if necessary. */
   public ChunkIndex index(Digest digest) throws IOException {
     BlobPaths paths = paths(digest);
     Optional<ChunkIndex> known = IndexFiles.read(paths.index(), Files.size(paths.blob()));
@@ -144,10 +144,10 @@ public final class FileModelStore {
   }
 
   /**
-   * Reads a chunk of a file and compares its digest.
+   * Reads and verifies a chunk.
    *
-   * @throws java.nio.file.NoSuchFileException when the file is not here
-   * @throws DamagedFileException when other bytes are there
+   * @throws java.nio.file.NoSuchFileException if the file is not stored
+   * @throws DamagedFileException if the digest does not match
    */
   public ByteBuffer chunk(Digest digest, Chunk chunk) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(chunk.length());
@@ -168,7 +168,7 @@ public final class FileModelStore {
     return bytes;
   }
 
-  /** Makes a model visible whose files are all here already; {@link IOException} if one is not. */
+  /** Commits a model. Throws {@link IOException} if one of its files is missing. */
   public synchronized void put(SignedManifest manifest) throws IOException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (!has(file)) {
@@ -188,10 +188,10 @@ public final class FileModelStore {
   }
 
   /**
-   * Verifies all files of a model, stored or about to be, and makes a directory where they lie
-   * under their own names.
+   * Verifies a model's files and links them into a directory under their manifest names. The model
+   * need not be committed yet.
    *
-   * @return that directory, valid until {@link #remove} or {@link #discard}
+   * @return the directory, valid until {@link #remove} or {@link #discard}
    */
   public Path materialise(SignedManifest manifest) throws IOException {
     Path directory = links.resolve(manifest.id().toString());
@@ -206,14 +206,14 @@ public final class FileModelStore {
     return directory;
   }
 
-  /** Deletes a model and those of its files that no other model here has. */
+  /** Deletes a model and the files that no other model uses. */
   public synchronized void remove(SignedManifest manifest) throws IOException {
     new ManifestFiles(manifestFiles).delete(manifest.id());
     manifests.remove(manifest.id());
     discard(manifest);
   }
 
-  /** Deletes the files of a model that was not put, save those that a model here has. */
+  /** Deletes the files of an uncommitted model, except those that a stored model uses. */
   public synchronized void discard(SignedManifest manifest) throws IOException {
     if (manifests.containsKey(manifest.id())) {
       return;
@@ -228,8 +228,8 @@ public final class FileModelStore {
   }
 
   /**
-   * What belongs to no model here. Files of a push that runs may be among it, and what is fetched
-   * right now: ask while there is none of either.
+   * Lists the files that no model references. Call only while no upload or download runs, since
+   * their files would be included.
    */
   public synchronized List<UnreferencedFile> garbage() throws IOException {
     List<UnreferencedFile> found = new ArrayList<>();
@@ -242,7 +242,7 @@ public final class FileModelStore {
     return found;
   }
 
-  /** Deletes what {@link #garbage} found just before. */
+  /** Deletes files that {@link #garbage} just returned. */
   public synchronized void delete(List<UnreferencedFile> garbage) throws IOException {
     for (UnreferencedFile each : garbage) {
       DurableFiles.delete(directory.resolve(each.file()));
@@ -272,7 +272,7 @@ public final class FileModelStore {
     throw new DamagedFileException(what);
   }
 
-  private void requireTakes(Manifest.File file) throws IOException {
+  private void requireWithinSizeLimit(Manifest.File file) throws IOException {
     if (file.bytes() > maxFileBytes) {
       throw new IOException(
           "file '%s' has %d bytes, more than the %d that this node takes"
@@ -307,7 +307,7 @@ public final class FileModelStore {
     }
   }
 
-  /** Files that no manifest names; none while a manifest cannot be read, which may name them. */
+  /** Lists unreferenced files. Empty if a manifest was skipped, since it may reference them. */
   private synchronized List<Path> orphans() throws IOException {
     List<Path> orphans = new ArrayList<>();
     if (!complete) {

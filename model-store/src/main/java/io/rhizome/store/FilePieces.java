@@ -21,7 +21,7 @@ public final class FilePieces {
 
   private FilePieces() {}
 
-  /** Writes all that remains in the buffer where the file's position is. */
+  /** Writes the buffer's remaining bytes at the file's position. */
   public static void write(FileChannel file, ByteBuffer bytes) throws IOException {
     int end = bytes.limit();
     while (bytes.position() < end) {
@@ -31,7 +31,7 @@ public final class FilePieces {
     bytes.limit(end);
   }
 
-  /** Reads from the file's position on, and closes the file. */
+  /** Returns a stream from the file's position. Closing the stream closes the file. */
   public static InputStream input(FileChannel file) {
     return new FilterInputStream(Channels.newInputStream(file)) {
       @Override

@@ -8,11 +8,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories with all that is in them. */
+/** Operations on directory trees. */
 public final class FileTrees {
   private FileTrees() {}
 
-  /** Deletes one, if it is there; files that go meanwhile are no error. */
+  /** Deletes a tree if it exists. Tolerates files that are deleted concurrently. */
   public static void delete(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;

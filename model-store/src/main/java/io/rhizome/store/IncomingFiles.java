@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The {@code incoming/} directory of a store: of each file that is not whole yet the bytes that
- * arrived, and the index that says which. Few are kept: the oldest makes room for a new one.
+ * The {@code incoming/} directory of a store, with the data and chunk index of each unfinished
+ * download. The oldest download is deleted when the limit is reached.
  */
 final class IncomingFiles {
   private static final int MAX_FILES = 16;
@@ -32,7 +32,7 @@ final class IncomingFiles {
     }
   }
 
-  /** All that lies there, ordered by name. */
+  /** All files in the directory, sorted by name. */
   List<Path> files() throws IOException {
     return FileModelStore.children(directory);
   }
@@ -40,12 +40,12 @@ final class IncomingFiles {
   PartialFile resume(Manifest.File file, BlobPaths target) throws IOException {
     Path data = directory.resolve(file.digest().toString());
     if (!Files.exists(data)) {
-      makeRoom();
+      evictOldest();
     }
     return new PartialFile(file, data, index(data), target);
   }
 
-  private void makeRoom() throws IOException {
+  private void evictOldest() throws IOException {
     List<Path> files = new ArrayList<>();
     for (Path child : files()) {
       if (!String.valueOf(child.getFileName()).endsWith(INDEX)) {

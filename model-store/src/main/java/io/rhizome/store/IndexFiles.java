@@ -8,8 +8,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 
 /**
- * Chunk indexes on disk. They can be made again: so they are not forced to disk, and one that a
- * power cut left unreadable counts as absent.
+ * Reads and writes chunk indexes. They can be rebuilt, so they are not forced to disk, and an
+ * unreadable index counts as absent.
  */
 final class IndexFiles {
   private IndexFiles() {}

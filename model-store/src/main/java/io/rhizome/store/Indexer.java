@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes a file's chunk index as its bytes pass. One thread at a time. */
+/** Builds a file's chunk index incrementally. Not thread-safe. */
 final class Indexer {
   private final Chunker chunker = new Chunker();
   private final MessageDigest sha256 = Digest.newSha256();
@@ -14,7 +14,7 @@ final class Indexer {
   private long offset;
   private int length;
 
-  /** The next bytes: what remains in the buffer, whose position stays. */
+  /** Adds the buffer's remaining bytes without changing its position. */
   void take(ByteBuffer bytes) {
     ByteBuffer rest = bytes.duplicate();
     while (rest.hasRemaining()) {
@@ -29,7 +29,7 @@ final class Indexer {
     }
   }
 
-  /** The index, once all bytes have been taken. */
+  /** Completes the index after the last bytes. */
   ChunkIndex end() {
     if (length > 0) {
       endChunk();

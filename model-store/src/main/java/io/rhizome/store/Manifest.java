@@ -13,21 +13,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one version of a model is. Its canonical JSON (RFC 8785) is signed, and the SHA-256 of that
- * JSON is the version's id.
+ * Describes one version of a model. Its canonical JSON (RFC 8785) is signed, and the SHA-256 of
+ * that JSON is the version's id.
  *
- * @param name letters, digits, dot, dash and underscore; 1 to 64 characters, a letter or digit
- *     first
+ * @param name 1 to 64 letters, digits, dots, dashes or underscores, starting with a letter or digit
  * @param version the version counter, at least 1; a newer one replaces an older one
- * @param engine which engine runs it: {@code pytorch}, {@code echo}, {@code timer}
- * @param files its files, ordered by name; the first of an engine's own kind is the model
+ * @param engine the engine, such as {@code pytorch}, {@code echo} or {@code timer}
+ * @param files the files, sorted by name; the first in the engine's format is the model
  * @param inputs declared inputs, in the engine's argument order
  * @param outputs declared outputs, in the engine's result order
  * @param parameters engine parameters, as text
- * @param preprocess what turns an encoded image into the only input; empty where requests bring
- *     tensors
- * @param postprocess what makes classes of the first output; empty where clients get outputs only
- * @param task what it takes and gives beside its tensors; null where requests bring tensors
+ * @param preprocess steps that convert an encoded image to the only input; may be empty
+ * @param postprocess steps that convert the first output to classes; may be empty
+ * @param task the task-level inputs and outputs; null if the model accepts only tensors
  */
 public record Manifest(
     String name,
@@ -101,9 +99,9 @@ public record Manifest(
   }
 
   /**
-   * What a request brings: the inputs of the task; with {@code preprocess} the input under its name
-   * as BYTES [batch], each element one encoded image; else the declared inputs. A request may bring
-   * the declared inputs in any case.
+   * Returns the inputs shown to clients. These are the task's inputs if there is a task, one BYTES
+   * [batch] input of encoded images if there is {@code preprocess}, and otherwise the declared
+   * inputs. The declared inputs are always accepted.
    */
   public List<TensorSpec> clientInputs() {
     if (task != null) {
@@ -117,9 +115,9 @@ public record Manifest(
   }
 
   /**
-   * What an answer holds: the outputs of the task; else the declared outputs and, with {@code
-   * postprocess}, {@value #CLASSIFICATION} as BYTES [batch, k], the likeliest class first, each as
-   * {@code score:index} or {@code score:index:label}.
+   * Returns the outputs shown to clients: the task's outputs, or else the declared ones. {@code
+   * postprocess} adds {@value #CLASSIFICATION} as BYTES [batch, k], most likely class first, each
+   * as {@code score:index} or {@code score:index:label}.
    */
   public List<TensorSpec> clientOutputs() {
     if (task != null) {
@@ -135,11 +133,11 @@ public record Manifest(
   }
 
   /**
-   * One file of a model.
+   * A file of a model.
    *
-   * @param name its name, a single path element
-   * @param bytes its size in bytes
-   * @param digest the SHA-256 of its content
+   * @param name a single path element
+   * @param bytes the file size
+   * @param digest the SHA-256 of the content
    */
   public record File(String name, long bytes, Digest digest) {
     public File {

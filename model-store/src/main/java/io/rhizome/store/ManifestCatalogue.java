@@ -9,8 +9,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The manifests that this node knows, by model name and version. Bounded. Any thread: every method
- * holds this object's lock for the length of one look-up, and lists are copies.
+ * A bounded index of the known manifests by model name and version. Thread-safe; returned lists are
+ * copies.
  */
 public final class ManifestCatalogue {
   private final int maxManifests;
@@ -18,7 +18,7 @@ public final class ManifestCatalogue {
       new TreeMap<>();
   private final SortedMap<Digest, SignedManifest> byId = new TreeMap<>();
 
-  /** An empty catalogue that takes that many manifests, at least 1. */
+  /** Creates an empty catalogue with the given capacity, at least 1. */
   public ManifestCatalogue(int maxManifests) {
     if (maxManifests < 1) {
       throw new IllegalArgumentException("maxManifests must be at least 1: " + maxManifests);
@@ -26,7 +26,7 @@ public final class ManifestCatalogue {
     this.maxManifests = maxManifests;
   }
 
-  /** Adds it; adding what is known does nothing. {@link IllegalStateException} when full. */
+  /** Adds a manifest if absent. Throws {@link IllegalStateException} if the catalogue is full. */
   public synchronized void add(SignedManifest manifest) {
     if (byId.containsKey(manifest.id())) {
       return;
@@ -41,7 +41,7 @@ public final class ManifestCatalogue {
         .put(manifest.version(), manifest);
   }
 
-  /** Forgets it; forgetting what is not known does nothing. */
+  /** Removes a manifest if present. */
   public synchronized void remove(Digest id) {
     SignedManifest removed = byId.remove(id);
     if (removed == null) {
@@ -69,8 +69,8 @@ public final class ManifestCatalogue {
   }
 
   /**
-   * The version of that counter; of several with the same counter the one that {@link ModelVersion}
-   * calls the newest. Counter 0 asks for the newest of all.
+   * Finds a version by counter, or the newest for 0. {@link ModelVersion} breaks ties between equal
+   * counters.
    */
   public synchronized Optional<SignedManifest> find(String name, long counter) {
     return counter == 0

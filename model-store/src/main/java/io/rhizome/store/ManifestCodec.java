@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store;
 
-/** Reads manifests; JSON is the node's work. Any thread; pure. */
+/** Parses manifests, so that the store needs no JSON library. Must be pure and thread-safe. */
 @FunctionalInterface
 public interface ManifestCodec {
-  /**
-   * Reads canonical JSON; {@link IllegalArgumentException} says what is wrong, naming the field.
-   */
+  /** Parses canonical JSON. Throws {@link IllegalArgumentException} naming the invalid field. */
   Manifest parse(byte[] canonicalJson);
 }

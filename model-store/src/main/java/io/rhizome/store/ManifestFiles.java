@@ -26,10 +26,10 @@ final class ManifestFiles {
   }
 
   /**
-   * What was found.
+   * The result of reading the directory.
    *
-   * @param manifests those that are sound, ordered by file name
-   * @param complete false when any was skipped
+   * @param manifests the valid manifests, sorted by file name
+   * @param complete false if any manifest was skipped
    */
   record Loaded(List<SignedManifest> manifests, boolean complete) {}
 

@@ -4,9 +4,8 @@ package io.rhizome.store;
 import java.util.Comparator;
 
 /**
- * Which of a model's versions is newer: the higher counter; where two sides of a partition gave out
- * the same counter, the greater manifest digest, so that all nodes agree without talking. Ordered
- * oldest first.
+ * Orders a model's versions by counter, oldest first. If two sides of a partition assigned the same
+ * counter, the greater digest is newer, so all nodes agree without coordination.
  *
  * @param counter the manifest's version counter, at least 1
  * @param manifest the manifest's digest

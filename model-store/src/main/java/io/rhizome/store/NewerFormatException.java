@@ -2,8 +2,8 @@
 package io.rhizome.store;
 
 /**
- * Stored data has a higher format version than this release reads. Whoever catches it leaves the
- * data as it is: the newer release that wrote it reads it again.
+ * Thrown if stored data has a newer format than this release supports. Callers must leave the data
+ * unchanged, so that the newer release can still read it.
  */
 public final class NewerFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;

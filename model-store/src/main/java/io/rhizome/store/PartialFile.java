@@ -15,11 +15,10 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * A file that comes in chunk by chunk, in any order, each at its own place. It outlives this object
- * and the process: opened again, what arrived before is read, compared with the index and kept.
- * Nothing is visible in the store before {@link #commit}.
+ * A file whose chunks are downloaded in any order. It survives restarts: existing chunks are
+ * verified against the index and kept. The file is invisible in the store until {@link #commit}.
  *
- * <p>{@link #write} is for any thread, also at once; the rest for one at a time. Blocks on disk.
+ * <p>Only {@link #write} may be called concurrently. Blocks on disk.
  */
 public final class PartialFile implements AutoCloseable {
   private static final int READ_BYTES = 1 << 18;
@@ -44,15 +43,15 @@ public final class PartialFile implements AutoCloseable {
     }
   }
 
-  /** The index that was followed before, if any. */
+  /** The index saved by an earlier attempt, if any. */
   public Optional<ChunkIndex> index() throws IOException {
     return IndexFiles.read(indexFile, file.bytes());
   }
 
   /**
-   * Follows that index, of a file of this size, from now on.
+   * Sets the chunk index, which must match the file size.
    *
-   * @return the chunks of it that are here already, by their place
+   * @return the positions of the chunks that are already present
    */
   public BitSet follow(ChunkIndex index) throws IOException {
     if (index.bytes() != file.bytes()) {
@@ -76,9 +75,9 @@ public final class PartialFile implements AutoCloseable {
   }
 
   /**
-   * Writes what remains in the buffer to the chunk's place, if it is that chunk.
+   * Verifies a chunk and writes it at its offset.
    *
-   * @return false, and nothing is written, where length or digest is another
+   * @return false, without writing, if the length or digest does not match
    */
   public boolean write(Chunk chunk, ByteBuffer bytes) throws IOException {
     if (bytes.remaining() != chunk.length() || !Digest.sha256(bytes).equals(chunk.digest())) {
@@ -96,8 +95,8 @@ public final class PartialFile implements AutoCloseable {
   }
 
   /**
-   * Does some of {@link #commit}'s work early, while more chunks come: digests the file up to an
-   * offset that all chunks before it have been written to, and forces what was written to disk.
+   * Hashes the file up to {@code end} and forces it to disk, to shorten {@link #commit}. All chunks
+   * before {@code end} must have been written.
    */
   public void settle(long end) throws IOException {
     digest(end);
@@ -105,9 +104,10 @@ public final class PartialFile implements AutoCloseable {
   }
 
   /**
-   * Compares the whole file's digest with the manifest's, forces the bytes to disk and makes the
-   * file visible. {@link DamagedFileException} where the digest is another: then the index lied and
-   * is dropped; the bytes stay, for the next index tells which of them are right.
+   * Verifies the whole file, forces it to disk and makes it visible.
+   *
+   * @throws DamagedFileException if the digest does not match; the wrong index is deleted, and the
+   *     data is kept to be checked against the next index
    */
   public void commit(ChunkIndex followed) throws IOException {
     channel.truncate(file.bytes());
@@ -127,14 +127,14 @@ public final class PartialFile implements AutoCloseable {
     Files.deleteIfExists(indexFile);
   }
 
-  /** Deletes what arrived; harmless after {@link #commit}. */
+  /** Deletes the downloaded data. Has no effect after {@link #commit}. */
   public void discard() throws IOException {
     close();
     Files.deleteIfExists(indexFile);
     Files.deleteIfExists(data);
   }
 
-  /** Leaves what arrived for another time; a {@link #write} that runs fails. */
+  /** Keeps the data for a later attempt. A concurrent {@link #write} fails. */
   @Override
   public void close() throws IOException {
     channel.close();

@@ -7,11 +7,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One declared step before or after a model, as in {@code resize(8,8)}. What the steps are, and
- * what they take, is the executor's to know; it checks them when it loads the model.
+ * A pre- or postprocessing step, such as {@code resize(8,8)}. The executor defines the operations
+ * and validates them when it loads the model.
  *
- * @param op its name: lower-case letters, at most 32
- * @param arguments at most 4,096, each of 1 to 256 characters, none of them a control character
+ * @param op the operation: at most 32 lower-case letters
+ * @param arguments at most 4,096, each of 1 to 256 characters without control characters
  */
 public record ProcessingStep(String op, List<String> arguments) {
   private static final int MAX_ARGUMENTS = 4_096;
@@ -42,8 +42,9 @@ public record ProcessingStep(String op, List<String> arguments) {
   }
 
   /**
-   * Reads steps as people write them, separated by white space: {@code decode(gray) resize(8,8)}.
-   * {@link IllegalArgumentException} says what is wrong.
+   * Parses steps separated by white space, such as {@code decode(gray) resize(8,8)}.
+   *
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static List<ProcessingStep> parseAll(String text) {
     String steps = text.strip();

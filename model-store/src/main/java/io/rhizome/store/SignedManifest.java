@@ -5,9 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A manifest as it travels: its canonical JSON and a detached signature over that JSON's digest.
- * Immutable. That the signature holds is for {@link Signers} to say; having one of these says
- * nothing.
+ * A manifest's canonical JSON with a detached signature over its digest. Immutable. Construction
+ * does not verify the signature; {@link Signers} does.
  */
 public final class SignedManifest {
   /** Length of a signer's name, the SHA-256 of its public key. */
@@ -27,7 +26,7 @@ public final class SignedManifest {
   /**
    * Copies its arguments.
    *
-   * @param manifest what {@code canonicalJson} says; the caller has parsed it
+   * @param manifest the parsed form of {@code canonicalJson}
    * @param canonicalJson the manifest's canonical JSON (RFC 8785)
    * @param signer SHA-256 of the signer's public key (DER, SubjectPublicKeyInfo), 32 bytes
    * @param signature ECDSA P-256 with SHA-256, DER, over {@link #signedBytes}; 1 to 80 bytes
@@ -46,7 +45,7 @@ public final class SignedManifest {
     this.signature = signature.clone();
   }
 
-  /** What a signer signs to vouch for the manifest of that id. */
+  /** Returns the bytes to sign for a manifest id. */
   public static byte[] signedBytes(Digest id) {
     byte[] message = Arrays.copyOf(CONTEXT, CONTEXT.length + Digest.BYTES);
     System.arraycopy(id.bytes(), 0, message, CONTEXT.length, Digest.BYTES);
@@ -58,12 +57,12 @@ public final class SignedManifest {
     return id;
   }
 
-  /** What the JSON says. */
+  /** The parsed manifest. */
   public Manifest manifest() {
     return manifest;
   }
 
-  /** Where this version stands among the model's versions. */
+  /** The sort key among the model's versions. */
   public ModelVersion version() {
     return new ModelVersion(manifest.version(), id);
   }
@@ -83,7 +82,7 @@ public final class SignedManifest {
     return signature.clone();
   }
 
-  /** Whether a trusted key made this signature. */
+  /** True if a trusted key made the signature. */
   public boolean trustedBy(Signers signers) {
     return signers.trusted(signer(), id, signature());
   }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store;
 
-/** Knows whose models may be kept, relayed and run. Any thread; does not block; never throws. */
+/** Decides whose models may be stored, relayed and run. Thread-safe; never blocks or throws. */
 @FunctionalInterface
 public interface Signers {
   /**
-   * Whether that key is trusted to sign models and made this signature over {@link
+   * True if the key is trusted to sign models and made this signature over {@link
    * SignedManifest#signedBytes} of that id. False for anything malformed.
    *
    * @param signer SHA-256 of the signer's public key, 32 bytes

@@ -4,12 +4,12 @@ package io.rhizome.store;
 import java.util.List;
 
 /**
- * The task that a model solves, and the form in which clients see it. The node that runs the model
- * makes its tensors of these inputs, and these outputs of its tensors.
+ * A model's task and its client-facing interface. The executing node converts between these inputs
+ * and outputs and the model's tensors.
  *
- * @param name as the Hugging Face hub calls it, such as {@code text-classification}
+ * @param name the Hugging Face task name, such as {@code text-classification}
  * @param inputs BYTES tensors, each element a text, image or recording
- * @param outputs what a request with these inputs is answered with
+ * @param outputs the outputs returned for these inputs
  */
 public record TaskSpec(String name, List<TensorSpec> inputs, List<TensorSpec> outputs) {
   public TaskSpec {

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * One declared input or output of a model.
+ * A declared input or output of a model.
  *
  * @param name its name in requests and responses
  * @param datatype its element type

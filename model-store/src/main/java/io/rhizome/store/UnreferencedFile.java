@@ -4,20 +4,20 @@ package io.rhizome.store;
 import java.nio.file.Path;
 
 /**
- * A file in a store that belongs to no model there.
+ * A file in the store that no model references.
  *
- * @param file its path within the store
- * @param bytes its size
- * @param kind how it came to be there
+ * @param file the path within the store
+ * @param bytes the file size
+ * @param kind the reason why it is unreferenced
  */
 public record UnreferencedFile(Path file, long bytes, Kind kind) {
-  /** How a file came to belong to no model. */
+  /** The reason why a file is unreferenced. */
   public enum Kind {
-    /** It never arrived whole; another fetch of it would go on from there. */
+    /** An incomplete download, which a later fetch would resume. */
     UNFINISHED,
-    /** It turned out not to be what its name says. */
+    /** A file that failed digest verification. */
     DAMAGED,
-    /** No manifest here names it. */
+    /** A file that no stored manifest lists. */
     UNUSED
   }
 }

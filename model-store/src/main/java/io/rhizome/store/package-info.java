@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a model is and where its bytes lie: digests, manifests, signatures, the catalogue, the
- * store.
+ * Model metadata and storage: digests, manifests, signatures, the catalogue and the file store.
  *
- * <p>Start reading at {@link io.rhizome.store.Manifest}, then {@link
- * io.rhizome.store.ManifestCatalogue}, what a node knows, and {@link
- * io.rhizome.store.FileModelStore}, the driver that keeps it on disk. Imports the JDK, JSpecify and
- * the value types of {@code io.rhizome.gossip} only; reading and writing JSON is the node's work.
+ * <p>Start with {@link io.rhizome.store.Manifest}. {@link io.rhizome.store.ManifestCatalogue}
+ * indexes the known manifests, and {@link io.rhizome.store.FileModelStore} keeps models on disk.
+ * Imports only the JDK, JSpecify and the value types of {@code io.rhizome.gossip}; the node
+ * supplies the JSON codec.
  */
 @NullMarked
 package io.rhizome.store;

@@ -15,40 +15,40 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which chunk of one file is asked of which peer, and when.
+ * Schedules the chunk requests of one file across peers.
  *
  * <pre>
- * chunk      on                                   becomes
- * missing    a free place at a usable peer        asked      (Ask)
- * asked      its chunk arrived                    here       (Complete with the last)
- * asked      other bytes arrived                  missing    peer out for good
- * asked      failure or stall                     missing    peer rests, out after maxFailures
- * asked      its peer left                        missing    (Cancel)
- * no peer left while chunks are missing           Failed
+ * chunk      on                              becomes
+ * missing    a usable peer has a free slot   requested  (Ask)
+ * requested  correct bytes arrive            present    (Complete after the last)
+ * requested  wrong bytes arrive              missing    peer is banned
+ * requested  failure or stall                missing    back-off; ban after maxFailures
+ * requested  the peer leaves                 missing    (Cancel)
+ * no peer left while chunks are missing      Failed
  * </pre>
  *
- * <p>An answer to an ask that is no longer open changes nothing. Each peer has a window of open
- * asks: it starts at {@value #FIRST_WINDOW}, grows by one with each chunk and is halved by a
- * failure or a stall, so that a slow link is not asked for more than it can bring in time. The peer
- * with the fewest open asks is asked next, ties drawn. Requests come first: while they wait at this
- * node one chunk is asked for at a time, while they wait at a peer one at a time of that peer.
+ * <p>Responses to closed requests are ignored. Each peer has a window of open requests. It starts
+ * at {@value #FIRST_WINDOW}, grows by one per chunk and halves on a failure or stall, which avoids
+ * overloading slow links. The peer with the fewest open requests is used next, with random ties.
+ * Inference has priority: while inference requests are queued locally, only one chunk is requested
+ * at a time. While they are queued on a peer, that peer's window is one.
  *
- * <p>Each method returns what to do, in order; after {@link DownloadStep.Complete} or {@link
- * DownloadStep.Failed} nothing more. One thread; {@link #onTick} is due at {@link
- * #nextDeadlineNanos}.
+ * <p>Each event method returns the steps to execute in order. No steps follow {@link
+ * DownloadStep.Complete} or {@link DownloadStep.Failed}. Call {@link #onTick} at {@link
+ * #nextDeadlineNanos}. Not thread-safe.
  */
 public final class Download {
   private static final int FIRST_WINDOW = 2;
   private static final int MAX_DOUBLINGS = 20;
 
   private final ChunkIndex index;
-  private final BitSet here;
+  private final BitSet present;
   private final BitSet asked = new BitSet();
   private final DownloadConfig config;
   private final RateCap cap;
   private final RandomGenerator random;
   private final SortedMap<NodeId, Source> sources = new TreeMap<>();
-  private final SortedSet<NodeId> out = new TreeSet<>();
+  private final SortedSet<NodeId> banned = new TreeSet<>();
   private final SortedMap<Long, Open> open = new TreeMap<>();
   private String lastFailure = "nobody in view has it";
   private boolean requestsWait;
@@ -60,53 +60,53 @@ public final class Download {
     int window = FIRST_WINDOW;
     int asks;
     int failures;
-    long restsUntil;
+    long backoffUntil;
     boolean requestsWait;
 
     Source(long nowNanos) {
-      restsUntil = nowNanos;
+      backoffUntil = nowNanos;
     }
   }
 
   private record Open(DownloadStep.Ask ask, long stallsAt) {}
 
   /**
-   * A download that asks for nothing until its first {@link #onPeers}.
+   * Creates a download, which starts with the first {@link #onPeers}.
    *
-   * @param here the chunks that are here already, by their place in the index; copied
-   * @param cap may be shared with other downloads of the same thread
+   * @param present the index positions of the chunks already present; copied
+   * @param cap may be shared with other downloads on the same thread
    */
   public Download(
       ChunkIndex index,
-      BitSet here,
+      BitSet present,
       DownloadConfig config,
       RateCap cap,
       RandomGenerator random,
       long nowNanos) {
     this.index = index;
-    this.here = (BitSet) here.clone();
+    this.present = (BitSet) present.clone();
     this.config = config;
     this.cap = cap;
     this.random = random;
     this.wakeNanos = nowNanos;
   }
 
-  /** When {@link #onTick} is due at the latest. */
+  /** The latest time for the next {@link #onTick}. */
   public long nextDeadlineNanos() {
     return wakeNanos;
   }
 
-  /** How many peers have been asked and not answered yet. */
+  /** The number of peers with open chunk requests. */
   public int peersAsked() {
     return (int) sources.values().stream().filter(source -> source.asks > 0).count();
   }
 
-  /** Whether requests wait at this node, from now on. */
+  /** Sets whether inference requests are queued on this node. */
   public void requestsWait(boolean wait) {
     requestsWait = wait;
   }
 
-  /** These are the peers that have the file now; who was put out before stays out. */
+  /** Sets the peers that have the file. Banned peers stay banned. */
   public List<DownloadStep> onPeers(long nowNanos, Collection<NodeId> peers) {
     List<DownloadStep> steps = new ArrayList<>();
     for (NodeId peer : List.copyOf(sources.keySet())) {
@@ -116,7 +116,7 @@ public final class Download {
       }
     }
     for (NodeId peer : peers) {
-      if (!out.contains(peer)) {
+      if (!banned.contains(peer)) {
         sources.computeIfAbsent(peer, p -> new Source(nowNanos));
       }
     }
@@ -125,15 +125,15 @@ public final class Download {
   }
 
   /**
-   * The right chunk arrived.
+   * Handles a verified chunk.
    *
-   * @param requestsWait whether the peer said that requests wait there
+   * @param requestsWait true if the peer reported queued inference requests
    */
   public List<DownloadStep> onChunk(long nowNanos, DownloadStep.Ask ask, boolean requestsWait) {
     if (!close(ask)) {
       return List.of();
     }
-    here.set(ask.chunk());
+    present.set(ask.chunk());
     Source source = sources.get(ask.peer());
     if (source != null) {
       source.failures = 0;
@@ -143,20 +143,20 @@ public final class Download {
     return onTick(nowNanos);
   }
 
-  /** Other bytes than the chunk's arrived. */
+  /** Handles a chunk that failed verification, and bans the peer. */
   public List<DownloadStep> onWrongBytes(long nowNanos, DownloadStep.Ask ask) {
     if (!close(ask)) {
       return List.of();
     }
     List<DownloadStep> steps = new ArrayList<>();
     lastFailure = ask.peer().shortName() + " sent wrong bytes";
-    out.add(ask.peer());
+    banned.add(ask.peer());
     drop(ask.peer(), steps);
     step(nowNanos, steps);
     return steps;
   }
 
-  /** A peer could not give a chunk. */
+  /** Handles a failed chunk request. */
   public List<DownloadStep> onFailure(long nowNanos, DownloadStep.Ask ask, String why) {
     if (!close(ask)) {
       return List.of();
@@ -165,7 +165,7 @@ public final class Download {
     return onTick(nowNanos);
   }
 
-  /** Time has passed. */
+  /** Cancels stalled requests and issues new ones. */
   public List<DownloadStep> onTick(long nowNanos) {
     List<DownloadStep> steps = new ArrayList<>();
     step(nowNanos, steps);
@@ -176,13 +176,13 @@ public final class Download {
     if (ended) {
       return;
     }
-    stall(nowNanos, steps);
-    if (here.cardinality() == index.chunks().size()) {
+    cancelStalled(nowNanos, steps);
+    if (present.cardinality() == index.chunks().size()) {
       end(new DownloadStep.Complete(), steps);
     } else if (sources.isEmpty()) {
       end(new DownloadStep.Failed(lastFailure), steps);
     } else {
-      issue(nowNanos, steps);
+      requestChunks(nowNanos, steps);
       wakeNanos = deadline(nowNanos);
     }
   }
@@ -195,11 +195,11 @@ public final class Download {
     wakeNanos = Long.MAX_VALUE;
   }
 
-  private void issue(long nowNanos, List<DownloadStep> steps) {
-    int places = requestsWait ? 1 : config.maxInFlight();
-    while (open.size() < places && cap.waitNanos(nowNanos) == 0) {
+  private void requestChunks(long nowNanos, List<DownloadStep> steps) {
+    int slots = requestsWait ? 1 : config.maxInFlight();
+    while (open.size() < slots && cap.waitNanos(nowNanos) == 0) {
       int chunk = nextMissing();
-      NodeId peer = chunk < 0 ? null : freest(nowNanos);
+      NodeId peer = chunk < 0 ? null : leastBusyPeer(nowNanos);
       Source source = peer == null ? null : sources.get(peer);
       if (peer == null || source == null) {
         return;
@@ -214,9 +214,9 @@ public final class Download {
   }
 
   private int nextMissing() {
-    for (int chunk = here.nextClearBit(0);
+    for (int chunk = present.nextClearBit(0);
         chunk < index.chunks().size();
-        chunk = here.nextClearBit(chunk + 1)) {
+        chunk = present.nextClearBit(chunk + 1)) {
       if (!asked.get(chunk)) {
         return chunk;
       }
@@ -224,13 +224,13 @@ public final class Download {
     return -1;
   }
 
-  private @Nullable NodeId freest(long nowNanos) {
+  private @Nullable NodeId leastBusyPeer(long nowNanos) {
     List<NodeId> best = new ArrayList<>();
     int fewest = Integer.MAX_VALUE;
     for (var entry : sources.entrySet()) {
       Source source = entry.getValue();
       int window = source.requestsWait ? 1 : source.window;
-      if (nowNanos < source.restsUntil || source.asks >= window || source.asks > fewest) {
+      if (nowNanos < source.backoffUntil || source.asks >= window || source.asks > fewest) {
         continue;
       }
       if (source.asks < fewest) {
@@ -242,7 +242,7 @@ public final class Download {
     return best.isEmpty() ? null : best.get(random.nextInt(best.size()));
   }
 
-  private void stall(long nowNanos, List<DownloadStep> steps) {
+  private void cancelStalled(long nowNanos, List<DownloadStep> steps) {
     for (Open late : List.copyOf(open.values())) {
       if (nowNanos >= late.stallsAt() && close(late.ask())) {
         steps.add(new DownloadStep.Cancel(late.ask()));
@@ -254,17 +254,17 @@ public final class Download {
   private void penalise(long nowNanos, NodeId peer, String why) {
     lastFailure = peer.shortName() + ": " + why;
     Source source = sources.get(peer);
-    // What was asked before it began to rest may still fail: one trouble counts once.
-    if (source == null || nowNanos < source.restsUntil) {
+    // Requests sent before the back-off may fail too. Count the incident only once.
+    if (source == null || nowNanos < source.backoffUntil) {
       return;
     }
     source.failures++;
     source.window = Math.max(1, source.window / 2);
-    source.restsUntil =
+    source.backoffUntil =
         nowNanos + (config.restNanos() << Math.min(MAX_DOUBLINGS, source.failures - 1));
     if (source.failures >= config.maxFailures()) {
-      // What else was asked of it may still arrive and count, while another peer is left.
-      out.add(peer);
+      // The peer's other open requests may still succeed, as long as another peer is left.
+      banned.add(peer);
       sources.remove(peer);
     }
   }
@@ -278,7 +278,7 @@ public final class Download {
     }
   }
 
-  /** Ends an ask; false where it had ended before. */
+  /** Closes a request; false if it was already closed. */
   private boolean close(DownloadStep.Ask ask) {
     if (open.remove(ask.number()) == null) {
       return false;
@@ -297,8 +297,8 @@ public final class Download {
       deadline = Math.min(deadline, each.stallsAt());
     }
     for (Source source : sources.values()) {
-      if (source.restsUntil > nowNanos) {
-        deadline = Math.min(deadline, source.restsUntil);
+      if (source.backoffUntil > nowNanos) {
+        deadline = Math.min(deadline, source.backoffUntil);
       }
     }
     long wait = cap.waitNanos(nowNanos);

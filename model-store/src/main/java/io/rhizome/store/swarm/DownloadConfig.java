@@ -2,13 +2,13 @@
 package io.rhizome.store.swarm;
 
 /**
- * Bounds on one download.
+ * The limits of one download.
  *
- * @param maxPerPeer chunks asked of one peer at a time, at least 1
- * @param maxInFlight chunks asked of all peers at a time, at least 1
- * @param stallNanos how long a chunk may take before it is asked elsewhere
- * @param restNanos how long a peer is left alone after its first failure; doubled with each more
- * @param maxFailures failures in a row after which a peer is asked no more, at least 1
+ * @param maxPerPeer concurrent chunk requests per peer, at least 1
+ * @param maxInFlight concurrent chunk requests in total, at least 1
+ * @param stallNanos the time-out of a chunk request
+ * @param restNanos the back-off after a peer's first failure; doubles with each further failure
+ * @param maxFailures consecutive failures after which a peer is banned, at least 1
  */
 public record DownloadConfig(
     int maxPerPeer, int maxInFlight, long stallNanos, long restNanos, int maxFailures) {

@@ -3,23 +3,23 @@ package io.rhizome.store.swarm;
 
 import io.rhizome.gossip.NodeId;
 
-/** What the driver of a {@link Download} does next. */
+/** An action that a {@link Download} asks its driver to execute. */
 public sealed interface DownloadStep {
   /**
-   * Ask a peer for a chunk; the answer is told with this ask.
+   * Request a chunk from a peer, and pass this step back with the result.
    *
-   * @param number tells asks for the same chunk apart
-   * @param peer whom to ask
-   * @param chunk its place in the index
+   * @param number distinguishes requests for the same chunk
+   * @param peer the peer to ask
+   * @param chunk the chunk's position in the index
    */
   record Ask(long number, NodeId peer, int chunk) implements DownloadStep {}
 
-  /** Give up on an ask; what may still come of it is not used. */
+  /** Cancel a chunk request and ignore its result. */
   record Cancel(Ask ask) implements DownloadStep {}
 
   /** All chunks are here. */
   record Complete() implements DownloadStep {}
 
-  /** No peer is left that may be asked. */
+  /** No usable peer is left. */
   record Failed(String why) implements DownloadStep {}
 }

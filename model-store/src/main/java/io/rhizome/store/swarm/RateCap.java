@@ -2,8 +2,8 @@
 package io.rhizome.store.swarm;
 
 /**
- * A token bucket over bytes. Something may be sent while the bucket is not in debt, however large
- * it is; the debt is paid off before the next. At rest it saves up a tenth of a second. One thread.
+ * A token bucket for bytes. A transfer of any size may start while the balance is not negative. The
+ * burst is a tenth of a second's worth. Not thread-safe.
  */
 public final class RateCap {
   private static final double NANOS_PER_SECOND = 1e9;

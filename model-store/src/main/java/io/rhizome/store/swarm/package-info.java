@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * How a file's chunks come from several peers at once. Start reading at {@link
- * io.rhizome.store.swarm.Download}. Pure: time, randomness, peers and answers are passed in.
+ * Parallel download of a file's chunks from several peers. Start with {@link
+ * io.rhizome.store.swarm.Download}. Time, randomness, peers and responses are passed in.
  */
 @NullMarked
 package io.rhizome.store.swarm;
