@@ -275,7 +275,7 @@ public final class FileModelStore {
   private void requireWithinSizeLimit(Manifest.File file) throws IOException {
     if (file.bytes() > maxFileBytes) {
       throw new IOException(
-          "file '%s' has %d bytes, more than the %d that this node takes"
+          "file '%s' has %d bytes, more than the %d that this node accepts"
               .formatted(file.name(), file.bytes(), maxFileBytes));
     }
   }

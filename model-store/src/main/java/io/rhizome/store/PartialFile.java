@@ -117,7 +117,7 @@ public final class PartialFile implements AutoCloseable {
     if (!actual.equals(file.digest())) {
       Files.deleteIfExists(indexFile);
       throw new DamagedFileException(
-          "file '%s' put together has digest %s, its manifest says %s"
+          "assembled file '%s' has digest %s, its manifest says %s"
               .formatted(file.name(), actual, file.digest()));
     }
     force();

@@ -371,7 +371,7 @@ public final class Candidates {
   /** Returns the decision to use a candidate, listing the others that were considered. */
   public RouteDecision choose(NodeView node, List<Considered> others) {
     List<Considered> considered = new ArrayList<>(others.size() + 1);
-    String verdict = needsLoad ? "chosen; cold: it has to load it first" : "chosen";
+    String verdict = needsLoad ? "chosen; cold: must load the model first" : "chosen";
     considered.add(new Considered(node.id(), node.estimate(request.bytes()), verdict));
     considered.addAll(others);
     return new RouteDecision(action(node), considered, List.of());
@@ -421,7 +421,7 @@ public final class Candidates {
   /** The reason for an eligible holder that was not chosen. */
   private String notAsked() {
     if (objectionHere() != null) {
-      return "not asked: the request may not pass the node that it is at";
+      return "not asked: the request may not pass through the current node";
     }
     return request.isEntering() ? "not chosen by the router" : "not asked: a peer chose this node";
   }
@@ -546,7 +546,7 @@ public final class Candidates {
     if (objection != null) {
       return "cold: " + objection;
     }
-    return needsLoad && nodes.contains(node.id()) ? null : "cold: another is to load it";
+    return needsLoad && nodes.contains(node.id()) ? null : "cold: another node would load it";
   }
 
   private @Nullable String objectionToRelay(NodeId id) {
@@ -558,7 +558,7 @@ public final class Candidates {
     if (relay == null
         || id.equals(view.self())
         || !(relay.reachability() instanceof Reachability.Direct)) {
-      return "unreachable, as its relay is";
+      return "behind an unreachable relay";
     }
     if (path.hopLimit() < 2) {
       return "beyond the hop limit, behind a relay";

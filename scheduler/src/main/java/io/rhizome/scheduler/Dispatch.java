@@ -74,7 +74,7 @@ public final class Dispatch {
   /** Factor by which the time-out grows when timed-out nodes are retried. */
   private static final int TIMEOUT_BACKOFF = 8;
 
-  private static final String LOADS = " was loading the model for it";
+  private static final String LOADS = " was loading the model";
 
   private final Request request;
   private final Router router;
@@ -289,7 +289,8 @@ public final class Dispatch {
     long now = view.nowNanos();
     recordFailure(now, failed, failure, load);
     switch (failure.kind()) {
-      case FINAL -> fail(view, Kind.FINAL, "it would fail alike elsewhere", List.of(), steps);
+      case FINAL ->
+          fail(view, Kind.FINAL, "the request would fail on any holder", List.of(), steps);
       case EXPIRED -> deadlineExceeded(view, steps);
       case CANCELLED -> fail(view, Kind.CANCELLED, "cancelled by the caller", List.of(), steps);
       case OVERLOADED, REFUSED, BROKEN, SILENT -> {
@@ -330,7 +331,7 @@ public final class Dispatch {
     if (isLate(now)) {
       deadlineExceeded(view, steps);
     } else if (mayHaveRun && !request.repeatable()) {
-      String why = "it may have run, and may not run twice";
+      String why = "the request may have run and is not repeatable";
       fail(view, Kind.MAY_HAVE_RUN, why, List.of(), steps);
     } else if (attemptCount >= maxAttempts) {
       failExhausted(view, "gave up after " + attemptCount + " attempts", List.of(), steps);
@@ -466,7 +467,7 @@ public final class Dispatch {
       }
       case FORBIDDEN ->
           failUnlessFull(view, Kind.FORBIDDEN, "policy forbids every holder", considered, steps);
-      case HOP_LIMIT -> failExhausted(view, "it may not hop any further", considered, steps);
+      case HOP_LIMIT -> failExhausted(view, "the hop limit is reached", considered, steps);
     }
   }
 

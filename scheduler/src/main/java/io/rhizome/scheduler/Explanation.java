@@ -150,14 +150,14 @@ public record Explanation(
               next.get().node().id(),
               more > 0
                   ? "if the chosen node took " + millis(more) + " longer"
-                  : "if it were less busy, for it would be no slower"));
+                  : "if it were less busy; its estimate is no higher"));
     }
     for (Holder holder : holders) {
       if (holder.excluded()
           && (refused || !holder.cold())
           && holder.estimate().totalNanos() < chosenNanos
           && changes.size() < MAX_CHANGES) {
-        changes.add(new Change(holder.node().id(), "were it not for this: " + holder.verdict()));
+        changes.add(new Change(holder.node().id(), "if it were not excluded: " + holder.verdict()));
       }
     }
     return changes;

@@ -11,13 +11,15 @@ final class RouterContract {
   /** Throws {@link IllegalStateException} if the action is not allowed on the given path. */
   static void require(Router router, Action action, Request.Path path, NodeId self) {
     if (action instanceof Action.RunHere && path.tried().contains(self)) {
-      throw new IllegalStateException("router " + router.name() + " chose again " + self);
+      throw new IllegalStateException(
+          "router " + router.name() + " chose already tried node " + self);
     }
     if (action instanceof Action.Forward forward) {
       NodeId to = forward.to();
       NodeId holder = forward.holder();
       if (path.tried().contains(holder) || path.tried().contains(to)) {
-        throw new IllegalStateException("router " + router.name() + " chose again " + holder);
+        throw new IllegalStateException(
+            "router " + router.name() + " chose already tried node " + holder);
       }
       if (to.equals(self)
           || holder.equals(self)

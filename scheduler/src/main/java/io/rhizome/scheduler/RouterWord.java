@@ -26,7 +26,7 @@ public record RouterWord(String router, byte[] bytes) {
     }
     if (word.length > Router.MAX_WORD_BYTES) {
       throw new IllegalStateException(
-          "router %s says %d bytes; at most %d go with a load"
+          "router %s returned a payload of %d bytes; the limit is %d"
               .formatted(router.name(), word.length, Router.MAX_WORD_BYTES));
     }
     return new RouterWord(router.name(), word);

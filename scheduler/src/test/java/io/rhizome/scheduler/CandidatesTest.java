@@ -184,12 +184,12 @@ class CandidatesTest {
     NodeView holder = with(with(bare(1), new Reachability.Via(node(2))), BERLIN);
 
     assertThat(verdicts(request(0), behindRelay(with(relay, Reachability.NONE)).from(0)))
-        .containsExactly("unreachable, as its relay is");
+        .containsExactly("behind an unreachable relay");
     assertThat(
             verdicts(
                 request(0),
                 behindRelay(with(relay, new Reachability.Via(node(3)))).put(bare(3)).from(0)))
-        .containsExactly("unreachable, as its relay is");
+        .containsExactly("behind an unreachable relay");
     assertThat(verdicts(onItsWay(List.of(node(5)), 1, null), behindRelay(relay).from(0)))
         .containsExactly("beyond the hop limit, behind a relay");
     assertThat(verdicts(onItsWay(List.of(node(2)), 3, null), behindRelay(relay).from(0)))
@@ -396,7 +396,7 @@ class CandidatesTest {
     assertThat(verdicts(request(0), views.from(0)))
         .containsExactly(
             "residencyZones [de] exclude zone 'fr'",
-            "not asked: the request may not pass the node that it is at");
+            "not asked: the request may not pass through the current node");
   }
 
   @Test

@@ -105,7 +105,7 @@ class ColdCandidatesTest {
                   ? new Action.RunHere(1)
                   : new Action.Forward(loader.id(), null, 1));
       assertThat(candidates.choose(loader).considered().get(0).verdict())
-          .isEqualTo("chosen; cold: it has to load it first");
+          .isEqualTo("chosen; cold: must load the model first");
     }
 
     assertThat(loaders).hasSize(1);
@@ -284,9 +284,9 @@ class ColdCandidatesTest {
     assertThat(explanation.holders())
         .extracting(Explanation.Holder::verdict)
         .containsExactly(
-            "chosen; cold: it has to load it first",
-            "cold: another is to load it",
-            "cold: another is to load it");
+            "chosen; cold: must load the model first",
+            "cold: another node would load it",
+            "cold: another node would load it");
     assertThat(explanation.changes()).isEmpty();
   }
 
@@ -298,7 +298,7 @@ class ColdCandidatesTest {
     assertThat(explanation.changes())
         .containsExactly(
             new Explanation.Change(
-                node(1), "were it not for this: cold: no Route lets it load on demand"));
+                node(1), "if it were not excluded: cold: no Route lets it load on demand"));
   }
 
   @Test

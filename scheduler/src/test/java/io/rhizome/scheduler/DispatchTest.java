@@ -92,7 +92,7 @@ class DispatchTest extends DispatchFixture {
 
     assertThat(error.kind()).isEqualTo(Kind.UNAVAILABLE);
     assertThat(error.kind().retryLater()).isTrue();
-    assertThat(error.message()).contains(node(1).shortName() + " unreachable, as its relay is");
+    assertThat(error.message()).contains(node(1).shortName() + " behind an unreachable relay");
   }
 
   @Test
@@ -114,7 +114,7 @@ class DispatchTest extends DispatchFixture {
 
     assertThat(error.kind()).isEqualTo(Kind.UNAVAILABLE);
     assertThat(error.message())
-        .startsWith("model 'digits' version 1: it may not hop any further")
+        .startsWith("model 'digits' version 1: the hop limit is reached")
         .contains("beyond the hop limit");
   }
 
@@ -317,7 +317,7 @@ class DispatchTest extends DispatchFixture {
     assertThat(error.kind()).isEqualTo(Kind.MAY_HAVE_RUN);
     assertThat(error.kind().retryLater()).isFalse();
     assertThat(error.mayHaveRun()).isTrue();
-    assertThat(error.message()).contains("it may have run, and may not run twice");
+    assertThat(error.message()).contains("the request may have run and is not repeatable");
   }
 
   @Test

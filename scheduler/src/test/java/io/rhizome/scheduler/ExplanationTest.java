@@ -24,6 +24,6 @@ class ExplanationTest {
     assertThat(why.holders().get(1).verdict()).isEqualTo("has version 1, not 2");
     assertThat(why.changes())
         .extracting(Explanation.Change::condition)
-        .containsExactly("were it not for this: has version 1, not 2");
+        .containsExactly("if it were not excluded: has version 1, not 2");
   }
 }

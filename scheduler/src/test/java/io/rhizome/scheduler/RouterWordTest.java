@@ -49,6 +49,6 @@ class RouterWordTest {
   void oneThatSaysMoreIsRefusedByNameWithTheBound() {
     assertThatThrownBy(() -> RouterWord.of(new Talkative(65), 0, MODEL, node(0)))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessage("router talkative says 65 bytes; at most 64 go with a load");
+        .hasMessage("router talkative returned a payload of 65 bytes; the limit is 64");
   }
 }

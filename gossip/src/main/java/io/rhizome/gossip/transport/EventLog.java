@@ -24,7 +24,7 @@ final class EventLog {
           suspected.id().shortName(),
           suspected.accuser().shortName());
     } else if (event instanceof SwimEvent.Cleared cleared) {
-      log.info("member {} is alive after all", cleared.id().shortName());
+      log.info("member {} is no longer suspected", cleared.id().shortName());
     } else if (event instanceof SwimEvent.Died died) {
       log.info("member {} is dead", died.id().shortName());
     } else if (event instanceof SwimEvent.ReachabilityChanged changed) {
@@ -32,13 +32,13 @@ final class EventLog {
     } else if (event instanceof SwimEvent.Departed departed) {
       log.info("member {} left", departed.id().shortName());
     } else if (event instanceof SwimEvent.Refuted refuted) {
-      log.info("refuted an accusation with incarnation {}", refuted.incarnation());
+      log.info("refuted a suspicion with incarnation {}", refuted.incarnation());
     } else if (event instanceof SwimEvent.EpochRaised raised) {
       onEpochRaised(raised);
     } else if (event instanceof SwimEvent.StartedAfresh afresh) {
       log.warn(
-          "this node did not run for {} s, longer than the mesh remembers the dead: it drops what"
-              + " it knew of others and joins anew",
+          "this node was suspended for {} s, longer than the mesh remembers dead members:"
+              + " discarding its member list and rejoining",
           afresh.lateNanos() / 1_000_000_000L);
     } else if (event instanceof SwimEvent.NoSeedReachable attempt) {
       onNoSeedReachable(attempt);

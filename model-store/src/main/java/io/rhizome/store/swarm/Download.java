@@ -50,7 +50,7 @@ public final class Download {
   private final SortedMap<NodeId, Source> sources = new TreeMap<>();
   private final SortedSet<NodeId> banned = new TreeSet<>();
   private final SortedMap<Long, Open> open = new TreeMap<>();
-  private String lastFailure = "nobody in view has it";
+  private String lastFailure = "no known peer has the file";
   private boolean requestsWait;
   private long nextNumber;
   private long wakeNanos;

@@ -131,7 +131,7 @@ public final class Admission<W> {
             >= config.roomPerModel(ticket.priority())
         && !displaceQueued(
             nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
-      refuse(nowNanos, ticket, "too many requests for this model wait", wait, change);
+      refuse(nowNanos, ticket, "too many requests for this model are queued", wait, change);
     } else if (waiting >= config.room(ticket.priority())
         && !displaceQueued(nowNanos, ticket, other -> true, change)) {
       refuse(nowNanos, ticket, "the queue is full: " + waiting + " requests wait", wait, change);

@@ -60,7 +60,11 @@ public final class Routers {
     String name = router.name();
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "router " + router.getClass().getName() + ": '" + name + "' is no name such as hot_cold");
+          "router "
+              + router.getClass().getName()
+              + ": '"
+              + name
+              + "' is not a valid name such as hot_cold");
     }
     Supplier<? extends Router> other = byName.putIfAbsent(name, factory);
     if (other != null) {

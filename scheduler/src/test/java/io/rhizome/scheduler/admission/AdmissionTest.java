@@ -330,7 +330,7 @@ class AdmissionTest {
     run(none, ticket("running", Priority.BATCH));
 
     assertThat(refused(none.offer(now, ticket("x", Priority.INTERACTIVE))).why())
-        .isEqualTo("too many requests for this model wait");
+        .isEqualTo("too many requests for this model are queued");
   }
 
   @Test
@@ -370,7 +370,7 @@ class AdmissionTest {
     }
 
     assertThat(refused(small.offer(now, standard("x"))).why())
-        .isEqualTo("too many requests for this model wait");
+        .isEqualTo("too many requests for this model are queued");
     queue(small, new Ticket<>("other", "", Priority.STANDARD, now + SECOND, "y"));
   }
 

@@ -111,7 +111,7 @@ class RoutersTest {
   void refusesANameThatNobodyCouldWrite() {
     assertThatThrownBy(() -> new Routers(List.of(() -> new Named("My Router"))))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("'My Router' is no name such as hot_cold");
+        .hasMessageContaining("'My Router' is not a valid name such as hot_cold");
   }
 
   private record Named(String name) implements Router {
