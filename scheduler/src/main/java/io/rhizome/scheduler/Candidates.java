@@ -3,6 +3,7 @@ package io.rhizome.scheduler;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.scheduler.Eligibility.Fallback;
 import io.rhizome.scheduler.NodeView.Standing;
 import io.rhizome.scheduler.RouteDecision.Action;
 import io.rhizome.scheduler.RouteDecision.Considered;
@@ -11,13 +12,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.ToDoubleFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Goals.</b> No router can violate policy, create a loop, or pick a node that cannot serve
  * the request. The cost of a decision depends on the nodes inspected, not on the number of holders.
  *
- * <p><b>Constraints.</b> A candidate holds the requested version, has not failed this request, and
- * is allowed by policy. A remote candidate must also be unvisited and reachable within the hop
- * limit, directly or through a relay that policy allows. Version 0 means any version: a node runs
- * the first that it has, in the order of {@link Holders}. There are no candidates if policy forbids
- * the request to pass through this node.
+ * <p><b>Constraints</b>, checked by {@link Eligibility}. A candidate holds the requested version,
+ * has not failed this request, and is allowed by policy. A remote candidate must also be unvisited
+ * and reachable within the hop limit, directly or through a relay that policy allows. Version 0
+ * means any version: a node runs the first that it has, in the order of {@link Holders}. There are
+ * no candidates if policy forbids the request to pass through this node.
  *
  * <p><b>Progress.</b> A forwarded request runs on this node if it is eligible, because routing it
  * again could bounce it around the mesh. A relay forwards only to the target holder. A path is
@@ -61,13 +60,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe. Use one instance per decision.
  */
 public final class Candidates {
-  /** How far the choice reaches; each includes those before it. */
-  private enum Resort {
-    WELL,
-    LEFT_OUT,
-    UNREACHED
-  }
-
   private static final int MAX_DRAWS = 8;
   private static final int MAX_LISTED = 64;
   private static final long FRESH_NANOS = 1_000_000_000L;
@@ -75,16 +67,13 @@ public final class Candidates {
   private final Request request;
   private final ClusterView view;
   private final RouteRules rules;
+  private final Eligibility eligibility;
   private final Holders held;
   private final SortedMap<Long, List<NodeId>> wanted;
   private final SortedMap<Long, List<NodeId>> serving;
   private final SortedMap<Long, List<NodeId>> cold;
   private List<NodeId> nodes = List.of();
   private long version;
-  private Resort resort = Resort.WELL;
-  private double highestPrice = Double.POSITIVE_INFINITY;
-  private double highestWeight = Double.POSITIVE_INFINITY;
-  private long retryNanos;
   private boolean needsLoad;
   private @Nullable List<NodeView> eligible;
 
@@ -92,6 +81,7 @@ public final class Candidates {
     this.request = request;
     this.view = view;
     this.rules = view.rules(request);
+    this.eligibility = new Eligibility(request, view, rules);
     this.held = view.holders(request.model());
     this.wanted = held.wanted(request.version());
     this.serving = held.wantedServing(request.version());
@@ -128,7 +118,7 @@ public final class Candidates {
   }
 
   private void find() {
-    if (objectionHere() != null) {
+    if (eligibility.objectionHere() != null) {
       return;
     }
     if (!request.isEntering() && restrictToServing(view.self())) {
@@ -145,17 +135,17 @@ public final class Candidates {
   }
 
   private boolean findServing() {
-    for (Resort next : Resort.values()) {
-      resort = next;
+    for (Fallback next : Fallback.values()) {
+      eligibility.setFallback(next);
       for (Map.Entry<Long, List<NodeId>> holders : serving.entrySet()) {
-        if (retryNanos > 0 && holders.getKey() > serving.firstKey()) {
+        if (retryNanos() > 0 && holders.getKey() > serving.firstKey()) {
           return false;
         }
         if (findWarm(holders.getKey()) || findEvicted(holders.getKey(), holders.getValue())) {
           return true;
         }
       }
-      if (retryNanos > 0) {
+      if (retryNanos() > 0) {
         return false;
       }
     }
@@ -165,15 +155,10 @@ public final class Candidates {
   private boolean findWarm(long served) {
     List<NodeId> warm = wanted.getOrDefault(served, List.of());
     for (NodeId id : warm) {
-      if (objection(id) == null) {
+      if (eligibility.isEligible(id)) {
         version = served;
         nodes = warm;
-        if (rules.cheapest()) {
-          highestPrice = lowest(Place::pricePerGb);
-        }
-        if (rules.leastEnergy()) {
-          highestWeight = lowest(Place::energyWeight);
-        }
+        eligibility.applyObjectives(warm);
         return true;
       }
     }
@@ -189,18 +174,6 @@ public final class Candidates {
     return needsLoad;
   }
 
-  /** Returns the minimum of a property over the eligible nodes, in linear time. */
-  private double lowest(ToDoubleFunction<Place> of) {
-    double lowest = Double.POSITIVE_INFINITY;
-    for (NodeId id : nodes) {
-      NodeView node = view.node(id).orElse(null);
-      if (node != null && objection(node) == null) {
-        lowest = Math.min(lowest, of.applyAsDouble(node.place()));
-      }
-    }
-    return lowest;
-  }
-
   /** True if policy allows one of these warm holders and that holder is not lost. */
   private boolean isWarm(Collection<List<NodeId>> loaded) {
     return viewsOf(loaded).stream()
@@ -214,8 +187,8 @@ public final class Candidates {
   }
 
   private boolean findCold() {
-    for (Resort next : Resort.values()) {
-      resort = next;
+    for (Fallback next : Fallback.values()) {
+      eligibility.setFallback(next);
       for (Map.Entry<Long, List<NodeId>> holders : cold.entrySet()) {
         if (findFirst(holders.getKey(), holders.getValue().stream())) {
           return true;
@@ -230,7 +203,7 @@ public final class Candidates {
     long key = Rendezvous.key(request.model(), stored);
     Optional<NodeId> first =
         holders
-            .filter(id -> objection(id) == null)
+            .filter(eligibility::isEligible)
             .min(Comparator.comparingLong(id -> Rendezvous.rank(id, key)));
     first.ifPresent(
         id -> {
@@ -249,16 +222,16 @@ public final class Candidates {
 
   /** Makes the node the only candidate; false if it is not an eligible holder in {@code among}. */
   private boolean restrictTo(NodeId id, SortedMap<Long, List<NodeId>> among) {
-    Resort before = resort;
-    resort = Resort.LEFT_OUT;
+    Fallback before = eligibility.fallback();
+    eligibility.setFallback(Fallback.UNHEALTHY);
     for (Map.Entry<Long, List<NodeId>> holders : among.entrySet()) {
-      if (holders.getValue().contains(id) && objection(id) == null) {
+      if (holders.getValue().contains(id) && eligibility.isEligible(id)) {
         version = holders.getKey();
         nodes = List.of(id);
         return true;
       }
     }
-    resort = before;
+    eligibility.setFallback(before);
     return false;
   }
 
@@ -274,7 +247,7 @@ public final class Candidates {
 
   /** Time until the first overloaded holder may accept requests; 0 if none was skipped. */
   long retryNanos() {
-    return retryNanos;
+    return eligibility.retryNanos();
   }
 
   /** True if there is no candidate. */
@@ -391,7 +364,7 @@ public final class Candidates {
     List<Considered> considered = new ArrayList<>();
     List<NodeView> warm = viewsOf(wanted.values());
     List<NodeView> stored = viewsOf(cold.values());
-    String here = objectionHere();
+    String here = eligibility.objectionHere();
     if (here != null && Stream.of(warm, stored).flatMap(List::stream).noneMatch(this::isSelf)) {
       view.node(view.self()).ifPresent(node -> addConsidered(considered, node, here));
     }
@@ -420,7 +393,7 @@ public final class Candidates {
 
   /** The reason for an eligible holder that was not chosen. */
   private String notAsked() {
-    if (objectionHere() != null) {
+    if (eligibility.objectionHere() != null) {
       return "not asked: the request may not pass through the current node";
     }
     return request.isEntering() ? "not chosen by the router" : "not asked: a peer chose this node";
@@ -430,102 +403,23 @@ public final class Candidates {
     if (holders.isEmpty()) {
       return Refusal.NO_HOLDER;
     }
-    if (objectionHere() != null) {
+    if (eligibility.objectionHere() != null) {
       return Refusal.FORBIDDEN;
     }
     if (request.path().hopLimit() < 1) {
       return Refusal.HOP_LIMIT;
     }
-    if (retryNanos > 0) {
+    if (retryNanos() > 0) {
       return Refusal.OVERLOADED;
     }
-    return holders.stream().anyMatch(node -> isAllowed(node))
+    return holders.stream().anyMatch(eligibility::isAllowed)
         ? Refusal.HOLDERS_EXHAUSTED
         : Refusal.FORBIDDEN;
   }
 
-  private boolean isAllowed(NodeView node) {
-    return rules.objectionToRun(node.place()) == null
-        && rules.objectionToLatency(node.place(), node.estimate(request.bytes())) == null;
-  }
-
-  /** Returns the policy rule that forbids the request to pass through this node, or null. */
-  private @Nullable String objectionHere() {
-    return view.node(view.self()).map(here -> rules.objectionToPass(here.place())).orElse(null);
-  }
-
-  private @Nullable String objection(NodeId id) {
-    NodeView node = view.node(id).orElse(null);
-    return node == null ? "gone" : objection(node);
-  }
-
   /** Returns the reason why a holder is ineligible, or null if it is eligible. */
   public @Nullable String objection(NodeView node) {
-    Request.Path path = request.path();
-    if (path.tried().contains(node.id())) {
-      return "tried";
-    }
-    if (node.id().equals(view.self())) {
-      return objectionToRun(node);
-    }
-    if (path.visited().contains(node.id())) {
-      return "visited";
-    }
-    if (node.reachability() instanceof Reachability.None && resort != Resort.UNREACHED) {
-      return "unreachable";
-    }
-    if (path.hopLimit() < 1) {
-      return "beyond the hop limit";
-    }
-    String forbidden = objectionToRun(node);
-    if (forbidden != null) {
-      return forbidden;
-    }
-    if (node.reachability() instanceof Reachability.Via via) {
-      String relay = objectionToRelay(via.relay());
-      if (relay != null) {
-        return relay;
-      }
-    }
-    if (resort == Resort.WELL && node.standing() != Standing.WELL) {
-      return node.standing().text();
-    }
-    long retry = request.isEntering() ? view.retryNanos(node.id(), request) : 0;
-    if (retry > 0) {
-      noteFull(retry);
-      return "full";
-    }
-    return null;
-  }
-
-  /** Records that a holder was skipped only because of its queue, which is temporary. */
-  private void noteFull(long waitNanos) {
-    retryNanos = retryNanos == 0 ? waitNanos : Math.min(retryNanos, waitNanos);
-  }
-
-  private @Nullable String objectionToRun(NodeView node) {
-    String forbidden = rules.objectionToRun(node.place());
-    if (forbidden != null) {
-      return forbidden;
-    }
-    double price = node.place().pricePerGb();
-    if (price > highestPrice) {
-      return String.format(
-          Locale.ROOT, "objective cost: %.2f per GB, others %.2f", price, highestPrice);
-    }
-    double weight = node.place().energyWeight();
-    if (weight > highestWeight) {
-      return weight == Place.NO_ENERGY_WEIGHT
-          ? "objective energy: its site has no energyWeight"
-          : String.format(
-              Locale.ROOT, "objective energy: weight %.2f, others %.2f", weight, highestWeight);
-    }
-    Estimate estimate = node.estimate(request.bytes());
-    String slow = rules.objectionToLatency(node.place(), estimate);
-    if (slow != null && rules.objectionToLatency(node.place(), estimate.whenIdle()) == null) {
-      noteFull(estimate.queueNanos());
-    }
-    return slow;
+    return eligibility.objection(node);
   }
 
   /** True if a cold holder evicted the model, or policy allows loading on demand. */
@@ -547,26 +441,5 @@ public final class Candidates {
       return "cold: " + objection;
     }
     return needsLoad && nodes.contains(node.id()) ? null : "cold: another node would load it";
-  }
-
-  private @Nullable String objectionToRelay(NodeId id) {
-    Request.Path path = request.path();
-    if (path.target() != null) {
-      return "behind a second relay";
-    }
-    NodeView relay = view.node(id).orElse(null);
-    if (relay == null
-        || id.equals(view.self())
-        || !(relay.reachability() instanceof Reachability.Direct)) {
-      return "behind an unreachable relay";
-    }
-    if (path.hopLimit() < 2) {
-      return "beyond the hop limit, behind a relay";
-    }
-    if (path.visited().contains(id) || path.tried().contains(id)) {
-      return "behind a relay that was tried";
-    }
-    String forbidden = rules.objectionToPass(relay.place());
-    return forbidden == null ? null : "behind a relay: " + forbidden;
   }
 }

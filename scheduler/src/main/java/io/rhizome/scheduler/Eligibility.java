@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.scheduler.NodeView.Standing;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a holder may serve a request, and gives the reason if not. Checks the path,
+ * policy, reachability, health and overload. {@link Candidates} sets the fallback level and applies
+ * the objectives as it searches.
+ *
+ * <p>Not thread-safe. Use one instance per decision.
+ */
+final class Eligibility {
+  /** The impaired nodes that are accepted. Each level includes the previous ones. */
+  enum Fallback {
+    NONE,
+    UNHEALTHY,
+    UNREACHABLE
+  }
+
+  private final Request request;
+  private final ClusterView view;
+  private final RouteRules rules;
+  private Fallback fallback = Fallback.NONE;
+  private double highestPrice = Double.POSITIVE_INFINITY;
+  private double highestWeight = Double.POSITIVE_INFINITY;
+  private long retryNanos;
+
+  Eligibility(Request request, ClusterView view, RouteRules rules) {
+    this.request = request;
+    this.view = view;
+    this.rules = rules;
+  }
+
+  Fallback fallback() {
+    return fallback;
+  }
+
+  void setFallback(Fallback level) {
+    fallback = level;
+  }
+
+  /** Restricts eligibility to the best of these holders under the cost and energy objectives. */
+  void applyObjectives(List<NodeId> holders) {
+    if (rules.cheapest()) {
+      highestPrice = lowest(holders, Place::pricePerGb);
+    }
+    if (rules.leastEnergy()) {
+      highestWeight = lowest(holders, Place::energyWeight);
+    }
+  }
+
+  /** The shortest retry delay of the overloaded holders checked so far; 0 if there was none. */
+  long retryNanos() {
+    return retryNanos;
+  }
+
+  /** True if the holder is still in the view and nothing excludes it. */
+  boolean isEligible(NodeId id) {
+    NodeView node = view.node(id).orElse(null);
+    return node != null && objection(node) == null;
+  }
+
+  /** Returns the policy rule that forbids the request to pass through this node, or null. */
+  @Nullable String objectionHere() {
+    return view.node(view.self()).map(here -> rules.objectionToPass(here.place())).orElse(null);
+  }
+
+  /** True if the location rules and latency bounds allow the node to run the request. */
+  boolean isAllowed(NodeView node) {
+    return rules.objectionToRun(node.place()) == null
+        && rules.objectionToLatency(node.place(), node.estimate(request.bytes())) == null;
+  }
+
+  /** Returns the reason why a holder is ineligible, or null if it is eligible. */
+  @Nullable String objection(NodeView node) {
+    Request.Path path = request.path();
+    if (path.tried().contains(node.id())) {
+      return "tried";
+    }
+    if (node.id().equals(view.self())) {
+      return objectionToRun(node);
+    }
+    if (path.visited().contains(node.id())) {
+      return "visited";
+    }
+    if (node.reachability() instanceof Reachability.None && fallback != Fallback.UNREACHABLE) {
+      return "unreachable";
+    }
+    if (path.hopLimit() < 1) {
+      return "beyond the hop limit";
+    }
+    String forbidden = objectionToRun(node);
+    if (forbidden != null) {
+      return forbidden;
+    }
+    if (node.reachability() instanceof Reachability.Via via) {
+      String relay = objectionToRelay(via.relay());
+      if (relay != null) {
+        return relay;
+      }
+    }
+    if (fallback == Fallback.NONE && node.standing() != Standing.WELL) {
+      return node.standing().text();
+    }
+    long retry = request.isEntering() ? view.retryNanos(node.id(), request) : 0;
+    if (retry > 0) {
+      noteFull(retry);
+      return "full";
+    }
+    return null;
+  }
+
+  private @Nullable String objectionToRun(NodeView node) {
+    String forbidden = rules.objectionToRun(node.place());
+    if (forbidden != null) {
+      return forbidden;
+    }
+    double price = node.place().pricePerGb();
+    if (price > highestPrice) {
+      return String.format(
+          Locale.ROOT, "objective cost: %.2f per GB, others %.2f", price, highestPrice);
+    }
+    double weight = node.place().energyWeight();
+    if (weight > highestWeight) {
+      return weight == Place.NO_ENERGY_WEIGHT
+          ? "objective energy: its site has no energyWeight"
+          : String.format(
+              Locale.ROOT, "objective energy: weight %.2f, others %.2f", weight, highestWeight);
+    }
+    Estimate estimate = node.estimate(request.bytes());
+    String slow = rules.objectionToLatency(node.place(), estimate);
+    if (slow != null && rules.objectionToLatency(node.place(), estimate.whenIdle()) == null) {
+      noteFull(estimate.queueNanos());
+    }
+    return slow;
+  }
+
+  private @Nullable String objectionToRelay(NodeId id) {
+    Request.Path path = request.path();
+    if (path.target() != null) {
+      return "behind a second relay";
+    }
+    NodeView relay = view.node(id).orElse(null);
+    if (relay == null
+        || id.equals(view.self())
+        || !(relay.reachability() instanceof Reachability.Direct)) {
+      return "behind an unreachable relay";
+    }
+    if (path.hopLimit() < 2) {
+      return "beyond the hop limit, behind a relay";
+    }
+    if (path.visited().contains(id) || path.tried().contains(id)) {
+      return "behind a relay that was tried";
+    }
+    String forbidden = rules.objectionToPass(relay.place());
+    return forbidden == null ? null : "behind a relay: " + forbidden;
+  }
+
+  /** Records that a holder was skipped only because of its queue, which is temporary. */
+  private void noteFull(long waitNanos) {
+    retryNanos = retryNanos == 0 ? waitNanos : Math.min(retryNanos, waitNanos);
+  }
+
+  /** Returns the minimum of a property over the eligible nodes, in linear time. */
+  private double lowest(List<NodeId> nodes, ToDoubleFunction<Place> property) {
+    double lowest = Double.POSITIVE_INFINITY;
+    for (NodeId id : nodes) {
+      NodeView node = view.node(id).orElse(null);
+      if (node != null && objection(node) == null) {
+        lowest = Math.min(lowest, property.applyAsDouble(node.place()));
+      }
+    }
+    return lowest;
+  }
+}
