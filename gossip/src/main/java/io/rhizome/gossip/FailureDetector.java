@@ -136,7 +136,7 @@ final class FailureDetector {
         }
         relaySelector.onAnswer();
         sender.onAnswer(from.link());
-        table.onAnswer(now, probe.peer, from.link(), out);
+        table.links().onAnswer(now, probe.peer, from.link(), out);
       } else {
         probes.onRelayed(now, probe, from.id());
       }
@@ -155,7 +155,7 @@ final class FailureDetector {
       vivaldi.observe(peer.id, theirs, nanos);
     }
     probes.onRoundTrip(nanos);
-    table.onRoundTrip(peer, nanos);
+    table.links().onRoundTrip(peer, nanos);
   }
 
   /** The local node's network coordinate. */
@@ -257,8 +257,7 @@ final class FailureDetector {
 
     @Override
     public void silent(Probe probe) {
-      probe.peer.link.onSilence(probe.startedNanos, now);
-      table.showReachability(probe.peer, out);
+      table.links().onSilence(now, probe, out);
     }
 
     @Override
@@ -266,8 +265,7 @@ final class FailureDetector {
       NodeId helper = probe.relayedBy();
       if (helper != null) {
         health.better();
-        probe.peer.link.onRelayed(probe.startedNanos, now, helper);
-        table.showReachability(probe.peer, out);
+        table.links().onRelayed(now, probe, helper, out);
       }
     }
 

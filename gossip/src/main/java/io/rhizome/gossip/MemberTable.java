@@ -51,6 +51,7 @@ final class MemberTable {
   private final MutableSwimCounters counters;
   private final PeerIndex peers = new PeerIndex();
   private final UsableMembers inUse = new UsableMembers();
+  private final LinkTracker links;
   private final Set<Peer> watched = new LinkedHashSet<>();
   private final MemberTombstones tombstones = new MemberTombstones();
   private final RecentSenders recentSenders = new RecentSenders();
@@ -72,6 +73,7 @@ final class MemberTable {
     this.verifier = verifier;
     this.dissemination = dissemination;
     this.counters = counters;
+    this.links = new LinkTracker(inUse, config.probeIntervalNanos());
   }
 
   @Nullable Peer get(NodeId id) {
@@ -94,6 +96,11 @@ final class MemberTable {
     return inUse;
   }
 
+  /** The reachability and round-trip times of the members. */
+  LinkTracker links() {
+    return links;
+  }
+
   /** The number of usable members, including this node. */
   int usableCount() {
     return inUse.size() + 1;
@@ -112,7 +119,7 @@ final class MemberTable {
 
   /** A counter that increases with every change to the view. */
   long changes() {
-    return changes;
+    return changes + links.changes();
   }
 
   /** Returns the incarnation in a member's tombstone, or -1 if it has none. */
@@ -199,8 +206,7 @@ final class MemberTable {
     boolean restarted = record.epoch() != peer.epoch();
     if (restarted) {
       peer.records = new OwnerRecords();
-      peer.rttNanos = -1;
-      peer.shownRttNanos = -1;
+      links.resetRoundTrip(peer);
       inUse.countLife();
     } else {
       peer.refutedNanos = now;
@@ -208,7 +214,6 @@ final class MemberTable {
     SignedRecord replaced = peer.alive();
     peer.saidAlive(record, contact);
     peer.suspicion = null;
-    peer.link.onRefuted();
     peer.lastSuspectedNanos = now;
     if (!before.usable() || restarted) {
       setStatus(now, peer, Status.ALIVE);
@@ -216,7 +221,7 @@ final class MemberTable {
     inUse.onSaid(peer);
     updateWatched(peer);
     spread(record, replaced);
-    showReachability(peer, out);
+    links.onRefuted(peer, out);
     if (before == Status.SUSPECT && restarted) {
       out.happened(new SwimEvent.Cleared(peer.id));
     } else if (!before.usable()) {
@@ -263,8 +268,7 @@ final class MemberTable {
     if (before == null && !unconfirmed.believes(accusation.accuser(), usableCount())) {
       counters.accusationsDoubted++;
     } else if (accuser != null && !unconfirmed.discredits(accuser, usableCount())) {
-      peer.link.onAccused(now, config.probeIntervalNanos());
-      showReachability(peer, out);
+      links.onSuspected(now, peer, out);
     }
     addSuspicion(now, peer, accusation, out);
     dissemination.add(accusation);
@@ -353,8 +357,7 @@ final class MemberTable {
         out.happened(new SwimEvent.Died(peer.id));
       } else {
         peer.suspicion = null;
-        peer.link.onRefuted();
-        showReachability(peer, out);
+        links.onRefuted(peer, out);
         updateWatched(peer);
       }
     } else if (suspicion.isCallDue(now)) {
@@ -390,34 +393,6 @@ final class MemberTable {
       if (from.link() == PacketSource.Link.STREAM) {
         peer.link.onStreamSeen(now);
       }
-    }
-  }
-
-  /** A member answered this node itself. */
-  void onAnswer(long now, Peer peer, PacketSource.Link how, SwimOutput out) {
-    peer.link.onAnswer(now, how);
-    showReachability(peer, out);
-  }
-
-  /** Tells where what is known of the way to a member has changed. */
-  void showReachability(Peer peer, SwimOutput out) {
-    Reachability current = peer.link.reachability();
-    if (!current.equals(peer.shownReachability)) {
-      peer.shownReachability = current;
-      inUse.onReachability(peer);
-      changes++;
-      out.happened(new SwimEvent.ReachabilityChanged(peer.id, current));
-    }
-  }
-
-  /** A round trip to a member, smoothed as TCP does (RFC 6298, alpha 1/8). */
-  void onRoundTrip(Peer peer, long nanos) {
-    long sample = Math.max(1, nanos);
-    peer.rttNanos = peer.rttNanos < 0 ? sample : peer.rttNanos + (sample - peer.rttNanos) / 8;
-    long moved = Math.abs(peer.rttNanos - peer.shownRttNanos);
-    if (peer.shownRttNanos < 0 || moved > peer.shownRttNanos / 8) {
-      peer.shownRttNanos = peer.rttNanos;
-      changes++;
     }
   }
 

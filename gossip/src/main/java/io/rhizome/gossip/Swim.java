@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link FailureDetector} probes members.
- *   <li>{@link MemberTable} tracks their status, and {@link PeerLink} their reachability.
+ *   <li>{@link MemberTable} tracks their status, and {@link LinkTracker} their reachability.
  *   <li>{@link OwnRecords} and {@link OwnIncarnation} maintain this node's advertised state.
  *   <li>{@link RecordVerifier} checks signatures.
  *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.

@@ -79,7 +79,7 @@ class MemberTableTest {
   @Test
   void whoAnsweredThisNodeJustNowIsReachedWhateverOthersSay() {
     meet(1, 2, 3);
-    table.onAnswer(10 * SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
+    table.links().onAnswer(10 * SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     accuse(10 * SECOND + 1, 2);
     assertThat(reachability()).isEqualTo(Reachability.DIRECT);
   }
@@ -135,7 +135,7 @@ class MemberTableTest {
   @Test
   void aSuspectThatAnswersThisNodeIsNotBuriedByIt() {
     suspect();
-    table.onAnswer(SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
+    table.links().onAnswer(SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     tick(config.suspicionNanos(2));
     assertThat(status()).isEqualTo(Status.SUSPECT);
     tick(config.suspicionNanos(2) + SECOND);
@@ -172,11 +172,11 @@ class MemberTableTest {
   @Test
   void aSmallChangeOfTheRoundTripIsNoChangeOfTheView() {
     table.onAlive(0, one.alive(), out);
-    table.onRoundTrip(peer(1), 8_000);
+    table.links().onRoundTrip(peer(1), 8_000);
     long before = table.changes();
-    table.onRoundTrip(peer(1), 8_100);
+    table.links().onRoundTrip(peer(1), 8_100);
     assertThat(table.changes()).isEqualTo(before);
-    table.onRoundTrip(peer(1), 80_000);
+    table.links().onRoundTrip(peer(1), 80_000);
     assertThat(table.changes()).isGreaterThan(before);
   }
 
@@ -269,8 +269,8 @@ class MemberTableTest {
   @Test
   void roundTripsAreSmoothed() {
     table.onAlive(0, one.alive(), out);
-    table.onRoundTrip(peer(1), 800);
-    table.onRoundTrip(peer(1), 1600);
+    table.links().onRoundTrip(peer(1), 800);
+    table.links().onRoundTrip(peer(1), 1600);
     assertThat(peer(1).rttNanos).isEqualTo(900L);
   }
 
@@ -296,7 +296,7 @@ class MemberTableTest {
   private void meet(int... nodes) {
     for (int node : nodes) {
       table.onAlive(0, node == 1 ? one.alive() : own(node, 1).alive(), out);
-      table.onAnswer(0, peer(node), PacketSource.Link.DATAGRAM, out);
+      table.links().onAnswer(0, peer(node), PacketSource.Link.DATAGRAM, out);
       table.onHeard(0, sender(node));
     }
   }
