@@ -10,7 +10,7 @@ import io.rhizome.scheduler.Router;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** Runs here while there is room, else at any other holder. Stateless. */
+/** Runs locally while a slot is free, otherwise on a random holder. Stateless. */
 public final class LocalFirst implements Router {
   @Override
   public String name() {

@@ -15,7 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/** Q-routing (Boyan, Littman, NIPS 1993): Q is how long an answer takes once a holder has it. */
+/** Q-routing (Boyan, Littman, NIPS 1993): Q estimates a request's time on a holder. */
 public final class QRouting implements Router {
   private record Key(String model, NodeId holder) {}
 
@@ -44,7 +44,7 @@ public final class QRouting implements Router {
   public synchronized void onOutcome(long nowNanos, Request request, Outcome outcome) {
     if (outcome.failure() != null) {
       learn(request.model(), outcome.holder(), 1e9);
-    } else if (outcome.load() == null && !outcome.cold()) { // It ran here: a peer says it itself.
+    } else if (outcome.load() == null && !outcome.cold()) { // Local run; peers send their own Q.
       learn(request.model(), outcome.holder(), (double) outcome.elapsedNanos());
     }
   }
@@ -57,9 +57,9 @@ public final class QRouting implements Router {
 
   @Override
   public synchronized void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
-    double said = word.length == Double.BYTES ? ByteBuffer.wrap(word).getDouble() : -1;
-    if (said >= 0 && said < 1e12) {
-      learn(model, peer, said);
+    double nanos = word.length == Double.BYTES ? ByteBuffer.wrap(word).getDouble() : -1;
+    if (nanos >= 0 && nanos < 1e12) {
+      learn(model, peer, nanos);
     }
   }
 
