@@ -13,7 +13,7 @@ class BroadcastQueueTest {
   private final BroadcastQueue queue = new BroadcastQueue(3);
 
   @Test
-  void tellsAChangeAsOftenAsTheLimitSays() {
+  void sendsAnUpdateUpToTheLimit() {
     queue.add(accusation(1, 0));
     assertThat(queue.take(ROOM, 2)).hasSize(1);
     assertThat(queue.take(ROOM, 2)).hasSize(1);
@@ -22,7 +22,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void tellsTheLeastToldFirstAndTheNewestAmongThem() {
+  void sendsTheLeastSentFirstThenTheNewest() {
     queue.add(accusation(1, 0));
     queue.take(ROOM, 9);
     queue.add(accusation(2, 0));
@@ -32,7 +32,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void whatOneAccuserSaysAnewReplacesWhatItSaidAndNotWhatOthersSay() {
+  void aSuspicionReplacesOnlyThatOfTheSameSource() {
     SuspectMessage anew = accusation(1, 2L << 32, 0);
     queue.add(accusation(1, 0));
     queue.add(accusation(1, 2));
@@ -70,7 +70,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void whenFullTheMostToldGoes() {
+  void aFullQueueDropsTheMostSent() {
     queue.add(accusation(1, 0));
     queue.take(ROOM, 9);
     queue.add(accusation(2, 0));

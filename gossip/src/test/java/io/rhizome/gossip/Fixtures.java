@@ -68,7 +68,7 @@ public final class Fixtures {
     return new OwnRecords(id(node), bootEpoch, state(node, 0), authority(node));
   }
 
-  /** What one node says against the first life of another. */
+  /** A suspect message about a node's first incarnation. */
   static SuspectMessage accusation(int accused, int accuser) {
     return accusation(accused, 1L << 32, accuser);
   }
@@ -83,7 +83,7 @@ public final class Fixtures {
         record.owner(), record.key(), record.version(), record.value(), Bytes.of(new byte[] {1}));
   }
 
-  /** What a state machine said. */
+  /** Records the output of a state machine. */
   static final class Recorder implements SwimOutput {
     final List<Packet> packets = new ArrayList<>();
     final List<Packet> streamed = new ArrayList<>();

@@ -60,7 +60,7 @@ class LazyPushTest {
   }
 
   @Test
-  void whatWasNotAskedForIsKnownAndNotAnnounced() {
+  void anUnrequestedRecordIsStoredButNotAnnounced() {
     rumours.learn(labels);
     assertThat(rumours.announce(10)).isEmpty();
     assertThat(rumours.get(labels.id())).isEqualTo(labels);
@@ -78,14 +78,14 @@ class LazyPushTest {
   }
 
   @Test
-  void asksNobodyForWhatIsOldAlready() {
+  void doesNotRequestSupersededRecords() {
     rumours.add(labels);
     rumours.end(labels);
     assertThat(rumours.onHave(0, List.of(labels.id()))).isEmpty();
   }
 
   @Test
-  void pressesWhileTheNamesAreFewAndWhileTheyFillAPacket() {
+  void usesDedicatedPacketsForVeryFewOrVeryManyIds() {
     assertThat(rumours.isPressing()).isFalse();
     rumours.add(labels);
     assertThat(rumours.isPressing()).isTrue();

@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** One test per arrow of the table in {@link MemberTable}. */
+/** Tests each transition of {@link MemberTable}. */
 class MemberTableTest {
   private static final long SECOND = 1_000_000_000L;
 
@@ -64,7 +64,7 @@ class MemberTableTest {
   }
 
   @Test
-  void whatOneMemberSaysIsRoutedAroundAtOnceAndEndsWithoutADeath() {
+  void anUnconfirmedSuspicionAffectsRoutingButCausesNoDeath() {
     meet(1, 2, 3);
     table.onHeard(10 * SECOND, sender(3));
     accuse(10 * SECOND, 2);
@@ -77,7 +77,7 @@ class MemberTableTest {
   }
 
   @Test
-  void whoAnsweredThisNodeJustNowIsReachedWhateverOthersSay() {
+  void aRecentAckOutweighsSuspicions() {
     meet(1, 2, 3);
     table.links().onAnswer(10 * SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     accuse(10 * SECOND + 1, 2);
@@ -133,7 +133,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aSuspectThatAnswersThisNodeIsNotBuriedByIt() {
+  void aSuspectThatAcksIsNotDeclaredDead() {
     suspect();
     table.links().onAnswer(SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
     tick(config.suspicionNanos(2));
@@ -143,7 +143,7 @@ class MemberTableTest {
   }
 
   @Test
-  void anOpenSuspicionIsPutToTheAccusedTwiceBeforeItsTimeIsOver() {
+  void aSuspectIsChallengedTwiceBeforeTheTimeout() {
     suspect();
     long time = config.suspicionNanos(2);
     List<NodeId> called = new ArrayList<>();
@@ -154,7 +154,7 @@ class MemberTableTest {
   }
 
   @Test
-  void anOlderLifeHearsTheNewestThatItSaidItselfOnceThatIsGone() {
+  void aStaleAliveOfAnUnusableMemberGetsItsLatestRecord() {
     OwnRecords lost = own(1, 1);
     OwnRecords known = own(1, 5);
     table.onAlive(0, known.alive(), out);
@@ -226,7 +226,7 @@ class MemberTableTest {
   }
 
   @Test
-  void theDeadIsForgottenInTimeAndItsOldIncarnationStaysBuried() {
+  void aDeadMemberIsEventuallyReplacedByATombstone() {
     kill();
     tick(config.suspicionNanos(2) + config.forgetAfterNanos());
     assertThat(status()).isNull();
@@ -238,7 +238,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aHigherBootEpochReplacesTheOldSelfAndAllItSaid() {
+  void aHigherBootEpochDiscardsEarlierRecords() {
     OwnRecords loaded = own(1, 1);
     table.onAlive(0, loaded.alive(), out);
     loaded.publish(state(1, 3)).forEach(table::onRecord);
@@ -250,7 +250,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aFullTableForgetsTheGoneForTheNewAndKeepsTheLiving() {
+  void aFullTableEvictsOnlyUnusableMembers() {
     GossipConfig small =
         new GossipConfig(
             1000, 500, 3, 4, 200, 3, 500, 4, 1000, 1000, 9000, 1, 1, 2, GossipConfig.Lifeguard.ON);

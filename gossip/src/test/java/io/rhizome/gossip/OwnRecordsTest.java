@@ -16,12 +16,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What one node says, and what {@link OwnerRecords} of another makes of it. */
+/** Tests the records that a node signs and their effect on a peer's {@link OwnerRecords}. */
 class OwnRecordsTest {
   private final OwnRecords own = own(1, 1);
 
   @Test
-  void onlyWhatChangedIsSaidAnew() {
+  void signsOnlyChangedRecords() {
     assertThat(own.publish(state(1, 2))).hasSize(2);
     assertThat(own.publish(state(1, 3))).extracting(r -> r.key().model()).containsExactly("m3");
     assertThat(own.publish(state(1, 3))).isEmpty();
@@ -46,7 +46,7 @@ class OwnRecordsTest {
   }
 
   @Test
-  void versionsOfALaterLifeAreHigher() {
+  void versionsOfALaterBootEpochAreHigher() {
     own.publish(state(1, 100));
     own.outlive(own.incarnation());
     OwnRecords next = own(1, 2);

@@ -9,7 +9,7 @@ import io.rhizome.gossip.Probe.Step;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One test per arrow of the table in {@link Probe}. */
+/** Tests each transition of {@link Probe}. */
 class ProbeTest {
   private static final long MILLI = 1_000_000;
   private static final long TIMEOUT = 150 * MILLI;
@@ -57,7 +57,7 @@ class ProbeTest {
   }
 
   @Test
-  void isRelayedWhereAHelperHadAnAnswerAndThisNodeGotNoneInTheTimeOfOneMore() {
+  void isRelayedIfNoDirectAckFollowsARelayedAck() {
     probe.next(0);
     askOthers(TIMEOUT, 2, 3);
     probe.onRelayed(id(3));
@@ -94,7 +94,7 @@ class ProbeTest {
   }
 
   @Test
-  void onlyHelpersThatOweAWordCountAgainstThisNode() {
+  void onlyMissingNacksDegradeLocalHealth() {
     probe.next(0);
     askOthers(TIMEOUT, 2, 3, 4);
     assertThat(probe.onNack(id(2))).isTrue();

@@ -33,7 +33,7 @@ class RangeSumsTest {
   }
 
   @Test
-  void whoIsNoLongerInUseAddsNothing() {
+  void anUnusableMemberContributesNothing() {
     inUse.add(peer);
     inUse.remove(peer);
     assertThat(sums.of(1)).containsExactly(0);

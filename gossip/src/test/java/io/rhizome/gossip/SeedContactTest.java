@@ -37,7 +37,7 @@ class SeedContactTest {
   }
 
   @Test
-  void inCompanyOnlyASeedThatIsNoMemberIsTried() {
+  void aJoinedNodeTriesOnlySeedsThatAreNotMembers() {
     contact.join(0, List.of(endpoint(1), endpoint(2)));
     assertThat(contact.attempt(0, inUse(1)).seeds()).containsExactly(endpoint(2));
     long now = contact.nextDeadlineNanos();

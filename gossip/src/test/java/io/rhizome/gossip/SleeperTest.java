@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 sleeps, which is that no time reaches it; it knew nodes 1 and 2. */
+/** Node 0 knows nodes 1 and 2 and is then suspended, so it gets no ticks. */
 class SleeperTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long FORGOTTEN = GossipConfig.defaults().forgetAfterNanos();
@@ -37,7 +37,7 @@ class SleeperTest {
   }
 
   @Test
-  void itAsksItsSeedAndWhomItKnewToBeLetIn() {
+  void rejoinsThroughItsSeedAndFormerMembers() {
     swim.join(now, List.of(SEED));
     meetBoth();
     out.clear();
@@ -48,7 +48,7 @@ class SleeperTest {
   }
 
   @Test
-  void itOutlivesWhatWasSaidOfItAndSaysTheSameOfItselfAsBefore() {
+  void raisesItsIncarnationAndKeepsItsState() {
     meetBoth();
     wakeAfter(FORGOTTEN + 5 * SECOND);
     Member itself = swim.view().member(id(0)).orElseThrow();
@@ -61,7 +61,7 @@ class SleeperTest {
   }
 
   @Test
-  void whomItMeetsAgainItTakesInAndWhomItDoesNotItNamesToNobody() {
+  void gossipsOnlyMembersThatItMeetsAgain() {
     meetBoth();
     wakeAfter(FORGOTTEN + 5 * SECOND);
     out.clear();

@@ -70,7 +70,7 @@ class SuspicionTest {
   }
 
   @Test
-  void isPutToTheAccusedAgainAndAgain() {
+  void challengesTheSuspectRepeatedly() {
     Suspicion suspicion = raise(MEMBERS);
     long call = -SECOND + shortest / 2;
     for (int i = 0; i < 20; i++) {

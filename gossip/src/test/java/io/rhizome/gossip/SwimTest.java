@@ -20,7 +20,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 runs; nodes 1, 2, 3 are what it hears. */
+/** Runs node 0 with scripted packets from nodes 1, 2 and 3. */
 class SwimTest {
   private static final long SECOND = 1_000_000_000L;
 
@@ -73,7 +73,7 @@ class SwimTest {
   }
 
   @Test
-  void doesNotLetInWhoIsNotAdmittedNorWhoBringsTheRecordOfAnother() {
+  void rejectsAJoinWithoutAdmissionOrWithAForeignRecord() {
     hear(1, new Message.Join(forged(one.alive())));
     hear(3, new Message.Join(two.alive()));
     assertThat(swim.view().members()).containsOnlyKeys(id(0));
@@ -127,7 +127,7 @@ class SwimTest {
   }
 
   @Test
-  void whomItCannotTakeInMakesItCompareNoMoreOften() {
+  void anInadmissibleMemberDoesNotSpeedUpAntiEntropy() {
     meet(1, 2);
     Message.Digest ofAStranger =
         new Message.Digest(false, 0, -1, List.of(claimed(9, Status.ALIVE)));
@@ -213,7 +213,7 @@ class SwimTest {
   }
 
   @Test
-  void beginsALifeAboveARecordOfItsOwnThatOutranksIt() {
+  void raisesItsBootEpochAboveANewerRecordOfItself() {
     OwnRecords later = own(0, 9);
     hear(1, new Message.Statement(forged(later.alive())));
     assertThat(swim.view().members().get(id(0)))
@@ -248,7 +248,7 @@ class SwimTest {
     assertThat(out.events).isEmpty();
   }
 
-  /** The copy of a disk starts on another machine, and no third node passes on what they say. */
+  /** A cloned disk boots on another machine, and no third node forwards their records. */
   @Test
   void twoProcessesWithOneKeyLearnOfEachOtherWithinSeconds() {
     Swim copy =
@@ -301,7 +301,7 @@ class SwimTest {
   }
 
   @Test
-  void hearsayFromADigestIsPutToTheAccusedAndNotBelieved() {
+  void aDigestClaimCausesAChallengeButNoStatusChange() {
     meet(1, 2);
     out.clear();
     hear(2, new Message.Digest(true, 0, 0, List.of(claimed(1, Status.DEAD))));
@@ -311,7 +311,7 @@ class SwimTest {
   }
 
   @Test
-  void hearsayThatTheAccusedDoesNotRefuteIsAskedToBeProved() {
+  void pullsTheEvidenceForAnUnrefutedDigestClaim() {
     meet(1, 2);
     hear(2, new Message.Digest(true, 0, 0, List.of(claimed(1, Status.DEAD))));
     now += 3 * SECOND;
@@ -322,7 +322,7 @@ class SwimTest {
   }
 
   @Test
-  void asksForNewsThatItDoesNotHoldAndGivesWhatItHolds() {
+  void requestsMissingRecordsAndServesWantedOnes() {
     meet(1);
     out.clear();
     SignedRecord labels = one.announce().get(0);
@@ -390,7 +390,7 @@ class SwimTest {
   }
 
   @Test
-  void knocksOnTheDeadNowAndThen() {
+  void pingsDeadMembersPeriodically() {
     meet(1);
     run(20 * SECOND);
     assertThat(status(1)).isEqualTo(Status.DEAD);
@@ -465,7 +465,7 @@ class SwimTest {
     }
   }
 
-  /** Until node 2 is asked to ping node 1. */
+  /** Advances time until node 2 is asked to ping node 1. */
   private Message.PingRequest nextRequest() {
     for (int i = 0; i < 200; i++) {
       out.to(2, Message.Ping.class).forEach(ping -> hear(2, new Message.Ack(ping.nonce())));

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 hears node 1 accuse others. */
+/** Node 0 receives node 1's suspicions of other members. */
 class UnconfirmedSuspicionsTest {
   private static final int MEMBERS = 64;
   private static final long INCARNATION = 1L << 32;
@@ -41,7 +41,7 @@ class UnconfirmedSuspicionsTest {
   }
 
   @Test
-  void whomAnotherAccusesTooIsAvoidedAndSuspected() {
+  void aConfirmedSuspicionCountsDespiteTheLimit() {
     meet(MEMBERS - 1);
     accuse(1, 2, MEMBERS - 1);
     accuse(2, 40, 50);
@@ -60,7 +60,7 @@ class UnconfirmedSuspicionsTest {
   }
 
   @Test
-  void whomTheAccusedRefutesIsBelievedAgainLater() {
+  void refutationsBringASourceBackBelowItsLimit() {
     meet(MEMBERS - 1);
     accuse(1, 2, 9);
     accuse(1, 20, 20);

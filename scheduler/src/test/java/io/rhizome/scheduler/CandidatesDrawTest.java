@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Taking few of many {@link Candidates} by chance. */
+/** Tests random sampling of {@link Candidates}. */
 class CandidatesDrawTest {
   private static final Request REQUEST = Request.entering(MODEL, 0, 100);
 

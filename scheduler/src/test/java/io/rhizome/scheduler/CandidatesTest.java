@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class CandidatesTest {
   private static final Place BERLIN = new Place("eu", "berlin", "core", "de", 3);
 
-  /** Where everything may pass. */
+  /** A place that every rule allows as a relay. */
   private static final Place GUARDED = new Place("eu", "hq", "core", "de", 4);
 
   private static final Place PARIS = new Place("eu", "paris", "edge", "fr", 1);
@@ -66,7 +66,7 @@ class CandidatesTest {
   }
 
   @Test
-  void atANodeThatAPeerSentItToAreOfTheVersionThatThePeerMeant() {
+  void aForwardedRequestUsesTheSendersVersion() {
     ClusterView view =
         new Views().holder(0, 0, 0, 1, 2).holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).from(0);
 
@@ -163,7 +163,7 @@ class CandidatesTest {
   }
 
   @Test
-  void ofWhatAPeerSentHereInVainAreTheOthers() {
+  void aForwardedRequestThatCannotRunHereGoesToOtherHolders() {
     ClusterView view = new Views().holder(1, 0, 0, 1).holder(2, 0, 0, 1).from(0);
 
     assertThat(actions(onItsWay(List.of(node(2)), 3, null), view))
@@ -178,7 +178,7 @@ class CandidatesTest {
   }
 
   @Test
-  void behindARelayAreNoneWhereThatIsOfNoUse() {
+  void excludeHoldersBehindAnUnusableRelay() {
     NodeView relay = bare(2);
     RouteRules rules = new RouteRules(List.of("de"), List.of(), 0);
     NodeView holder = with(with(bare(1), new Reachability.Via(node(2))), BERLIN);
@@ -215,7 +215,7 @@ class CandidatesTest {
   }
 
   @Test
-  void atARelayAreTheHolderThatItWasGivenForAndNobodyElse() {
+  void aRelayForwardsOnlyToTheTarget() {
     Views views = new Views().holder(1, 9 * MILLI, 0, 1).holder(2, MILLI, 0, 1, 2);
     Request passing = onItsWay(List.of(node(3)), 3, node(1));
 
@@ -324,7 +324,7 @@ class CandidatesTest {
     return new RouteRules(List.of(), List.of(tiers), 0);
   }
 
-  /** Node 1 holds it and is reached through that node. */
+  /** Node 1 holds the model and is reachable through the given relay. */
   private static Views behindRelay(NodeView relay) {
     return new Views().holder(with(bare(1), new Reachability.Via(relay.id())), 1).put(relay);
   }
@@ -400,7 +400,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatRefusedOthersLikeItUnlessItIsOnItsWay() {
+  void onlyTheEntryNodeSkipsOverloadedHolders() {
     Views views = new Views().holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).full(1, 9);
 
     assertThat(ids(Candidates.of(request(0), views.from(0)))).containsExactly(node(2));
@@ -450,7 +450,7 @@ class CandidatesTest {
     return candidates.all().stream().map(NodeView::id).toList();
   }
 
-  /** The decisions for each of them. */
+  /** Returns the action for each candidate. */
   private static List<Action> actions(Request request, ClusterView view) {
     Candidates candidates = Candidates.of(request, view);
     List<Action> actions = new ArrayList<>();

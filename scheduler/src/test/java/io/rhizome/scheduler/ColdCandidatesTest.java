@@ -37,7 +37,7 @@ class ColdCandidatesTest {
     return new Views().rules(ON_DEMAND);
   }
 
-  /** All of these have version 1 on disk. */
+  /** The given nodes have version 1 on disk. */
   private static Views stored(int... numbers) {
     Views views = mesh();
     for (int number : numbers) {
@@ -252,7 +252,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void ofWhatAPeerSentHereAreThisNodeOrNobody() {
+  void aForwardedRequestLoadsHereOrIsRejected() {
     assertThat(action(onItsWay(5, null), stored(0, 1, 2, 3).from(0)))
         .isEqualTo(new Action.RunHere(1));
     assertThat(chosen(onItsWay(5, null), stored(1, 2, 3).from(0))).isEmpty();

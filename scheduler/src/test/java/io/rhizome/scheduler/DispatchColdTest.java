@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class DispatchColdTest extends DispatchFixture {
   private static final RouteRules ON_DEMAND = RouteRules.NONE.loadingOnDemand(true);
 
-  /** These have it on disk only. */
+  /** The given nodes have the model only on disk. */
   private static Views cold(long nowNanos, int... numbers) {
     Views views = new Views().rules(ON_DEMAND).at(nowNanos);
     for (int number : numbers) {
@@ -28,7 +28,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void anAttemptThatHasToLoadHasNeitherTimeNorHedge() {
+  void aColdAttemptHasNoTimeoutOrHedge() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
 
@@ -45,7 +45,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void howLongItTookCountsForNoOtherRequestAndRoutersAreToldThatItLoaded() {
+  void aColdAttemptIsReportedAsColdAndRecordsNoLatency() {
     answersTake10Millis();
     long before = timeout();
     for (int i = 0; i < 50; i++) {

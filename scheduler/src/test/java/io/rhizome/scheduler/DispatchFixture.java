@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.random.RandomGenerator;
 
-/** A request, its router and what it shares, under the eyes of a test. */
+/** Shared set-up for tests of {@link Dispatch}. */
 abstract class DispatchFixture {
   static final long DEADLINE = 1_000 * MILLI;
   static final Request REQUEST = Request.entering(MODEL, 0, 9);
@@ -32,7 +32,7 @@ abstract class DispatchFixture {
   final Nearest router = new Nearest();
   final Resilience resilience = budgets(9, 9);
 
-  /** Takes the candidate that would answer soonest, and keeps what it is told. */
+  /** Picks the lowest estimated latency and records its callbacks. */
   static class Nearest implements Router {
     final List<NodeId> ask = new ArrayList<>();
     final List<Action> sent = new ArrayList<>();
@@ -68,7 +68,7 @@ abstract class DispatchFixture {
     return new Resilience(budget(retries), budget(hedges), new Latencies());
   }
 
-  /** That many and no more. */
+  /** A budget with a fixed number of tokens. */
   static Budget budget(int tokens) {
     Budget budget = new Budget(0, 0, tokens + 1);
     assertThat(budget.tryTake(0)).isTrue();
@@ -87,9 +87,7 @@ abstract class DispatchFixture {
     return new Dispatch(request, router, DEADLINE, config, shared, new Random(7));
   }
 
-  /**
-   * Holders 0 (this node), 1, 2 ...: each 1 ms further than the one before, none heard of lately.
-   */
+  /** Holders 0 (this node), 1, 2 ..., each 1 ms farther away, without recent load reports. */
   static ClusterView holders(long nowNanos, int... numbers) {
     Views views = new Views();
     for (int number : numbers) {
@@ -118,7 +116,7 @@ abstract class DispatchFixture {
     return ((Step.Fail) last).error();
   }
 
-  /** As if this model had been answered often, each time after 10 ms. */
+  /** Records many latencies of 10 ms for the model. */
   final void answersTake10Millis() {
     for (int i = 0; i < 100; i++) {
       resilience.latencies().add(0, MODEL, 10 * MILLI);

@@ -30,10 +30,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Requests among nodes that each believe something else about the mesh, that fail, fall silent and
- * answer as it pleases them.
- */
+/** Dispatches requests among nodes with inconsistent views that randomly fail, hang or respond. */
 class DispatchPropertyTest {
   private static final DispatchConfig CONFIG = DispatchConfig.DEFAULT;
   private static final int REQUESTS = 20;
@@ -164,7 +161,7 @@ class DispatchPropertyTest {
     }
   }
 
-  /** One request at one node. */
+  /** The state of one request on one node. */
   private static final class Serving {
     final Mesh mesh;
     final int self;
@@ -298,7 +295,7 @@ class DispatchPropertyTest {
       }
     }
 
-    /** The peer that sent it does not want it any more. */
+    /** Simulates cancellation by the sending peer. */
     void cancel() {
       if (!out.isEmpty()) {
         hear(out.first(), new Failure(Failure.Kind.CANCELLED, "not wanted"));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The arrows of the table above {@link Dispatch} that begin or end a stream. */
+/** Tests the transitions of {@link Dispatch} that begin or end a stream. */
 class DispatchStreamTest extends DispatchFixture {
   private Dispatch streaming() {
     Dispatch dispatch = dispatch();
@@ -67,7 +67,7 @@ class DispatchStreamTest extends DispatchFixture {
   }
 
   @Test
-  void streamsTeachNothingOfTheTimeInWhichAnAnswerIsDue() {
+  void streamsRecordNoLatency() {
     for (int i = 0; i < 100; i++) {
       streaming().onAnswer(holders(9 * MILLI, 1, 2), 1, null);
     }

@@ -23,7 +23,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The arrows of the table above {@link Dispatch} that do not wait for a time, one test each. */
+/** Tests the transitions of {@link Dispatch} that need no timer. */
 class DispatchTest extends DispatchFixture {
   // NEW
 
@@ -42,7 +42,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void nobodyIsTriedWhomTheRequestMustNotGoTo() {
+  void skipsNodesThatThePathExcludes() {
     TreeSet<NodeId> barred = new TreeSet<>(List.of(node(1)));
     Request request = REQUEST.withPath(Request.Path.ENTRY.withTried(barred));
 
@@ -165,7 +165,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void newsOfAnAttemptThatWasNeverMadeIsNone() {
+  void ignoresResultsOfUnknownAttempts() {
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2));
 
@@ -175,7 +175,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void answersTellHowLongTheyTakeWhereTheRequestEntered() {
+  void onlyTheEntryNodeRecordsLatency() {
     for (int i = 0; i < 20; i++) {
       Dispatch dispatch = dispatch();
       dispatch.start(holders(0, 1));
@@ -308,7 +308,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void whatMayNotRunTwiceIsNotResentOnceItMayHaveRun() {
+  void aNonIdempotentRequestIsNotRetriedIfItMayHaveRun() {
     Dispatch dispatch = dispatch(REQUEST.once());
     dispatch.start(holders(0, 1, 2));
 
@@ -321,7 +321,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void whatMayNotRunTwiceIsResentWhereItProvablyDidNotRun() {
+  void aNonIdempotentRequestIsRetriedIfItDidNotRun() {
     Dispatch dispatch = dispatch(REQUEST.once());
     dispatch.start(holders(0, 1, 2));
 

@@ -18,7 +18,7 @@ import io.rhizome.scheduler.resilience.Resilience;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The arrows of the table above {@link Dispatch} that time brings: time-outs and hedges. */
+/** Tests the timed transitions of {@link Dispatch}: time-outs and hedges. */
 class DispatchTimersTest extends DispatchFixture {
   // PENDING: time-outs
 
@@ -42,7 +42,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void whoWasMerelySilentIsTriedAgainOnceNobodyElseIsLeft() {
+  void retriesATimedOutHolderIfNoOtherIsLeft() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(2, 0);
     dispatch.start(holders(0, 1, 2));
@@ -56,7 +56,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void whoWasSilentIsTriedAgainWithMoreTimeWhereTheOnlyOtherHolderIsSilentToo() {
+  void retriesWithALongerTimeoutIfBothHoldersTimeOut() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(2, 0);
     dispatch.start(holders(0, 1, 2));
@@ -71,7 +71,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aHolderThatSpokeSinceAndIsSoBusyIsNotGivenUp() {
+  void aNewLoadReportExtendsTheTimeout() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
     dispatch.start(holders(0, 1, 2));
@@ -83,7 +83,7 @@ class DispatchTimersTest extends DispatchFixture {
     assertThat(dispatch.onTimer(views.at(over).from(0))).isEmpty();
     assertThat(dispatch.nextTimerNanos()).isEqualTo(260 * MILLI);
 
-    // That long it might take. It is not left out for it, as it speaks.
+    // The extended time-out has passed. The holder still reports its load, so it is not ejected.
     assertThat(dispatch.onTimer(views.at(260 * MILLI).from(0)))
         .containsExactly(new Step.GiveUp(1, false), forward(2, 2, DEADLINE - 260 * MILLI));
   }
@@ -93,14 +93,14 @@ class DispatchTimersTest extends DispatchFixture {
     return dispatch(REQUEST, DispatchConfig.DEFAULT, shared);
   }
 
-  /** Lets the time to hedge pass, in which nothing happens; the next time that something may. */
+  /** Passes the hedge delay without a hedge, and returns the time of the next timer. */
   private static long passTimeToHedge(Dispatch dispatch, int... numbers) {
     assertThat(dispatch.onTimer(holders(dispatch.nextTimerNanos(), numbers))).isEmpty();
     return dispatch.nextTimerNanos();
   }
 
   @Test
-  void whatTheChosenNodeSaysOfItsQueueIsAddedToItsTime() {
+  void theTimeoutIncludesTheReportedQueueTime() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
     dispatch.start(new Views().holder(1, MILLI, 50 * MILLI, 1).from(0));
@@ -121,7 +121,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void whatMayNotRunTwiceAndWhatAPeerSentIsNotWatched() {
+  void nonIdempotentAndForwardedRequestsHaveNoAttemptTimeout() {
     answersTake10Millis();
     Dispatch once = dispatch(REQUEST.once());
     once.start(holders(0, 1, 2));
@@ -261,7 +261,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void whoIsSilentBehindARelayIsNotLeftForThatRelay() {
+  void aTimedOutAttemptIsNotRetriedOnItsRelay() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
     dispatch.start(behindRelay(true));

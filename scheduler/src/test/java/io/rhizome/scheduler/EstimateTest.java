@@ -12,7 +12,7 @@ class EstimateTest {
   }
 
   @Test
-  void whatAPeerClaimsNeitherWrapsNorPays() {
+  void clampsHugeAndNegativeParts() {
     long max = Long.MAX_VALUE;
     assertThat(new Estimate(1, 0, max, max).totalNanos()).isEqualTo(max);
     assertThat(new Estimate(max, max, max, max).totalNanos()).isEqualTo(max);

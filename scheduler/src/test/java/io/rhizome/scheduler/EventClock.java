@@ -4,7 +4,7 @@ package io.rhizome.scheduler;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** A clock that jumps from event to event; those of one moment happen in the order of planning. */
+/** A clock that jumps from event to event. Simultaneous events run in scheduling order. */
 public final class EventClock {
   private final PriorityQueue<Event> due =
       new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::order));
@@ -21,7 +21,7 @@ public final class EventClock {
     return nowNanos;
   }
 
-  /** Plans something for then. */
+  /** Schedules a task after a delay. */
   public void after(long nanos, Runnable what) {
     due.add(new Event(nowNanos + nanos, planned++, what));
   }

@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class HoldersTest {
-  /** The order of versions 1, 2 ... that so many nodes hold. */
+  /** Returns the order of versions 1, 2 ... for the given holder counts. */
   private static List<Long> order(int... counts) {
     SortedMap<Long, List<NodeId>> nodes = new TreeMap<>();
     for (int i = 0; i < counts.length; i++) {

@@ -18,18 +18,18 @@ class LoadTest {
   }
 
   @Test
-  void whatWaitsIsDoneOneAfterAnotherAtEachPlace() {
+  void theQueueDrainsInParallelAcrossSlots() {
     assertThat(new Load(8, 8, 0, 100).drainNanos()).isZero();
     assertThat(new Load(24, 8, 0, 100).drainNanos()).isEqualTo(200);
   }
 
   @Test
-  void moreThatFindPlacesDoNotWait() {
+  void addedRequestsWithinTheLimitDoNotQueue() {
     assertThat(new Load(2, 4, 0, 100).plus(2)).isEqualTo(new Load(4, 4, 0, 100));
   }
 
   @Test
-  void moreThanThereArePlacesWaitForTheirTurn() {
+  void addedRequestsAboveTheLimitQueue() {
     assertThat(new Load(3, 4, 0, 100).plus(3)).isEqualTo(new Load(6, 4, 50, 100));
     assertThat(new Load(6, 4, 50, 100).plus(1)).isEqualTo(new Load(7, 4, 75, 100));
   }

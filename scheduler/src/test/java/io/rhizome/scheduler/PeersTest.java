@@ -72,7 +72,7 @@ class PeersTest {
   }
 
   @Test
-  void ofAPeerThatSaidNothingHoldsWhatMembershipTells() {
+  void usesMembershipDataWithoutAReport() {
     NodeView told = NodeView.unheard(A, true, Reachability.NONE, 5 * MILLI, Place.UNKNOWN);
 
     assertThat(peers.learnt(0, told)).isEqualTo(told);
@@ -81,7 +81,7 @@ class PeersTest {
   }
 
   @Test
-  void whatAPeersRouterSaysIsHeardByThoseOfItsNameOnly() {
+  void deliversAPayloadOnlyToRoutersOfTheSameName() {
     peers.onWord(0, A, MODEL, new RouterWord("listening", new byte[Router.MAX_WORD_BYTES]));
     peers.onWord(0, B, MODEL, new RouterWord("another", new byte[1]));
 
@@ -89,7 +89,7 @@ class PeersTest {
   }
 
   @Test
-  void whatNoRouterMayHaveSaidIsDropped() {
+  void dropsPayloadsOfInvalidSize() {
     peers.onWord(0, A, MODEL, new RouterWord("listening", new byte[Router.MAX_WORD_BYTES + 1]));
     peers.onWord(0, A, MODEL, new RouterWord("listening", Router.NO_WORD));
 
@@ -97,7 +97,7 @@ class PeersTest {
   }
 
   @Test
-  void aRefusalStandsForOthersLikeItForAPartOfTheQueue() {
+  void aRejectionWithholdsSimilarRequestsForPartOfTheDrainTime() {
     Request request = Request.entering(MODEL, 0, 10);
     Load full = new Load(328, 8, 0, MILLI);
     peers.onRefusal(0, A, request, 70 * MILLI, full);
@@ -135,7 +135,7 @@ class PeersTest {
   }
 
   @Test
-  void hearsayTellsOfLoadWhereNoNewerWordIsKnownAndNothingOfReach() {
+  void aNewerIndirectReportUpdatesLoadButNotReachability() {
     Load busy = new Load(9, 8, 5 * MILLI, MILLI);
     peers.onHearsay(SECOND, A, MODEL, busy);
 
@@ -151,7 +151,7 @@ class PeersTest {
   }
 
   @Test
-  void aPeerThatSpokeJustNowIsReachedAndWellWhateverOthersSay() {
+  void aRecentReportOutweighsSuspicion() {
     report(0, A, MILLI, SMALL, IDLE);
 
     NodeView now = view(SECOND, A, true, Reachability.NONE);
@@ -163,7 +163,7 @@ class PeersTest {
   }
 
   @Test
-  void whatWasSentSinceAReportCountsAsThereAndWhatEndedWithItDoesNot() {
+  void loadIncludesOnlyRequestsSentSinceTheReport() {
     peers.onSent(A);
     peers.onSent(A);
     peers.onEnded(A);
@@ -191,14 +191,14 @@ class PeersTest {
   }
 
   @Test
-  void aSlowLinkIsBelievedLessTheOlderTheWord() {
+  void transferTimeDecaysWithAge() {
     report(0, A, 1_024 * 16_000, MIB, IDLE);
 
     assertThat(view(3 * SECOND, A).transferNanosPerKib()).isEqualTo(2_000);
   }
 
   @Test
-  void aQuestionMeasuresTheWayWhereNoRequestHasLately() {
+  void aLoadProbeMeasuresRttWithoutARecentRequest() {
     report(0, A, 2 * MILLI, SMALL, IDLE);
     peers.onLoad(MILLI * 10, 0, A, MODEL, IDLE);
     assertThat(view(MILLI * 10, A).rttNanos()).as("requests know better").isEqualTo(2 * MILLI);
@@ -241,7 +241,7 @@ class PeersTest {
   }
 
   @Test
-  void whoLeftIsForgottenAndLeavesItsPlaceAmongThoseLeftOut() {
+  void aDepartedPeerNoLongerCountsAsEjected() {
     peers.onSent(A);
     peers.onFailure(0, A, true);
     peers.onSent(B);

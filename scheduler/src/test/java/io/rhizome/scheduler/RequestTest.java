@@ -34,7 +34,7 @@ class RequestTest {
   }
 
   @Test
-  void whatAHopTakesAlongIsNotWhatWasTriedHere() {
+  void forwardingClearsTheTriedNodes() {
     TreeSet<NodeId> tried = new TreeSet<>(List.of(node(7)));
     Request left = request.withPath(request.path().withTried(tried));
     tried.clear();

@@ -13,7 +13,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 class RouterWordTest {
-  /** Says that many bytes. */
+  /** A router whose payload has the given size. */
   private record Talkative(int count) implements Router {
     @Override
     public String name() {
@@ -32,13 +32,13 @@ class RouterWordTest {
   }
 
   @Test
-  void aRouterThatSaysNothingHasNoWord() {
+  void anEmptyPayloadIsNotSent() {
     assertThat(RouterWord.of(new RandomChoice(), 0, MODEL, node(0))).isNull();
     assertThat(RouterWord.of(new Talkative(0), 0, MODEL, node(0))).isNull();
   }
 
   @Test
-  void aRouterSaysUpToSixtyFourBytesUnderItsName() {
+  void aPayloadHasTheRoutersNameAndUpToSixtyFourBytes() {
     RouterWord word = Objects.requireNonNull(RouterWord.of(new Talkative(64), 0, MODEL, node(0)));
 
     assertThat(word.router()).isEqualTo("talkative");
@@ -46,7 +46,7 @@ class RouterWordTest {
   }
 
   @Test
-  void oneThatSaysMoreIsRefusedByNameWithTheBound() {
+  void anOversizedPayloadIsRejected() {
     assertThatThrownBy(() -> RouterWord.of(new Talkative(65), 0, MODEL, node(0)))
         .isInstanceOf(IllegalStateException.class)
         .hasMessage("router talkative returned a payload of 65 bytes; the limit is 64");

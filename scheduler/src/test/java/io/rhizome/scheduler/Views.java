@@ -119,12 +119,12 @@ public final class Views {
     return holder(at(bare(number), rttNanos, new Load(0, 8, queueNanos, MILLI)), versions);
   }
 
-  /** That node, as a holder of these versions. */
+  /** Adds a warm holder of these versions. */
   public Views holder(NodeView node, long... versions) {
     return put(node, holders, versions);
   }
 
-  /** That node, as one that has these versions on disk only. */
+  /** Adds a cold holder of these versions. */
   public Views cold(NodeView node, long... versions) {
     return put(node, cold, versions);
   }
@@ -150,13 +150,13 @@ public final class Views {
     return holder(with(bare(number), Reachability.NONE), versions);
   }
 
-  /** It refuses such requests, and may have room in so many nanoseconds. */
+  /** Marks a node as overloaded, with the given retry delay. */
   public Views full(int number, long retryNanos) {
     full.put(node(number), retryNanos);
     return this;
   }
 
-  /** That node, holding nothing. */
+  /** Adds a node that holds no model. */
   public Views put(NodeView node) {
     nodes.put(node.id(), node);
     return this;
@@ -172,7 +172,7 @@ public final class Views {
     return this;
   }
 
-  /** What the node of that number sees, as things stand now. */
+  /** Returns a snapshot as seen by the given node. */
   public ClusterView from(int self) {
     return new Snapshot(
         node(self),

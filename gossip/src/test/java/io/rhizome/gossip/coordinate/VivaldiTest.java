@@ -71,7 +71,7 @@ class VivaldiTest {
     assertThat(vivaldi.coordinate()).isEqualTo(before);
   }
 
-  /** A liar's coordinate, certainty and delay are of its choosing. */
+  /** A malicious peer controls its coordinate, error and delay. */
   @Property(tries = 500)
   void oneAnswerMovesANodeByNoMoreThanAStep(
       @ForAll("coordinates") Coordinate lie, @ForAll("roundTrips") long rttNanos) {
@@ -87,7 +87,7 @@ class VivaldiTest {
         .isLessThanOrEqualTo(Vivaldi.MAX_STEP_SECONDS / 10);
   }
 
-  /** {@link Coordinate#of} refuses what is out of bounds, so that no exception is the proof. */
+  /** {@link Coordinate#of} throws on out-of-range values, so finishing proves the property. */
   @Property(tries = 20)
   void nothingThatPeersSayLeavesTheBounds(@ForAll long seed) {
     Random random = new Random(seed);

@@ -84,7 +84,7 @@ class GossipCodecTest {
   }
 
   @Example
-  void whatIsAboutAStrangerIsLeftOut() throws MalformedPacketException {
+  void skipsMessagesAboutUnknownMembers() throws MalformedPacketException {
     Message.Ack ack = new Message.Ack(1);
     List<Message> packet = List.of(new Message.Ping(1, Fixtures.id(KNOWN + 1)), ack);
     assertThat(GossipCodec.decode(ByteBuffer.wrap(GossipCodec.encode(packet)), NAMES))
@@ -191,7 +191,7 @@ class GossipCodecTest {
     return Arbitraries.integers().between(0, KNOWN).map(Fixtures::id);
   }
 
-  /** Empty where it is malformed; anything else than messages or that exception fails the test. */
+  /** Returns an empty list for a malformed packet. Any other exception fails the test. */
   private static List<Message> readOrMalformed(byte[] bytes) {
     try {
       return GossipCodec.decode(ByteBuffer.wrap(bytes), NAMES);

@@ -147,7 +147,7 @@ class GossipLoopTest {
   }
 
   @Test
-  void whatAnotherSealedThanTheEndOfTheStreamIsCountedAndDropped() throws Exception {
+  void dropsAndCountsStreamPacketsSealedByAThirdNode() throws Exception {
     HeldStreams streams = new HeldStreams();
     GossipLoop one = start(1, freePort(), KEY, List.of(), MESH, streams);
     streams.deliver(Fixtures.id(3), sealed(2, MESH, joinOf(2)));
@@ -279,7 +279,7 @@ class GossipLoopTest {
             () -> assertThat(condition.getAsBoolean()).as("seen from %s", loop.view()).isTrue());
   }
 
-  /** Streams from which the test says what comes. */
+  /** A stream transport into which the test injects packets. */
   private static final class HeldStreams implements StreamTransport {
     private final CompletableFuture<Receiver> receiver = new CompletableFuture<>();
 

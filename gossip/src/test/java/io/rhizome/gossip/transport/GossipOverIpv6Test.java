@@ -21,7 +21,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Real sockets; passed over where the machine has no IPv6. */
+/** Uses real sockets. Skipped if the machine has no IPv6. */
 class GossipOverIpv6Test {
   private static final Bytes KEY = Bytes.of(new byte[PacketSeal.KEY_BYTES]);
 
@@ -41,7 +41,7 @@ class GossipOverIpv6Test {
     awaitAllMeet();
   }
 
-  /** Bound to every address, a node hears both families; a name of both is tried at both. */
+  /** A wildcard socket receives both address families, and a dual-stack name is tried on both. */
   @Test
   void nodesOfEitherFamilyMeetThroughOneOfBoth() throws Exception {
     int port = freePort("::");

@@ -20,10 +20,9 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bad packets on their way in: random bytes, and those of a small mesh and of many joiners with
- * bits flipped, cut, spliced, repeated and overwritten, as datagrams from strangers, and sealed by
- * a member. {@code -Drhizome.fuzz.packets=10000000} for a long run, {@code -Drhizome.fuzz.seed} for
- * another.
+ * Fuzzes the receive path with random bytes and mutated real packets, both unsealed and sealed by a
+ * member. Set {@code -Drhizome.fuzz.packets=10000000} for a long run and {@code
+ * -Drhizome.fuzz.seed} for another seed.
  */
 class PacketFuzzTest {
   private static final long PACKETS = Long.getLong("rhizome.fuzz.packets", 200_000);
@@ -133,7 +132,7 @@ class PacketFuzzTest {
     return runtime.totalMemory() - runtime.freeMemory();
   }
 
-  /** Whatever is answered must fit into packets. */
+  /** Checks that every reply fits into a packet. */
   private static final class Answers implements SwimOutput {
     long count;
 

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Makes bad packets of good ones, and some of nothing. */
+/** Generates mutated and random packets. */
 final class PacketMutator {
   private static final int MOST_BYTES = 1_300;
   private static final int[] EXTREMES = {0x00, 0x01, 0x7f, 0x80, 0xff};
@@ -23,7 +23,7 @@ final class PacketMutator {
     return originals.get(random.nextInt(originals.size()));
   }
 
-  /** A packet that is bad, or at times as good as it was. */
+  /** Returns a packet that is usually, but not always, invalid. */
   byte[] next() {
     if (random.nextInt(8) == 0) {
       byte[] junk = new byte[random.nextInt(MOST_BYTES)];
@@ -33,7 +33,7 @@ final class PacketMutator {
     return mutated(original());
   }
 
-  /** That packet with one to three changes; the packet itself stays as it is. */
+  /** Returns a copy of the packet with one to three mutations. */
   byte[] mutated(byte[] packet) {
     byte[] changed = packet.clone();
     int changes = 1 + random.nextInt(3);

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What a few members say to each other while one loads models, one dies and one leaves, and what
- * many joiners ask: packets of every kind, as bytes before they are sealed.
+ * Records unsealed packets of every kind from a small mesh with model loads, a death, a leave and
+ * many joins.
  */
 final class SmallMesh {
   private static final int MEMBERS = 6;
@@ -33,7 +33,7 @@ final class SmallMesh {
   private final List<Swim> members = new ArrayList<>();
   private long now;
 
-  /** The same for the same seed. */
+  /** Returns the packets, which depend only on the seed. */
   static List<byte[]> packets(long seed) {
     SmallMesh mesh = new SmallMesh();
     mesh.live(seed);

@@ -96,7 +96,7 @@ class DownloadTest {
   }
 
   @Test
-  void aPeerThatFailsRestsAndIsOutAfterItsLastFailure() {
+  void backsOffFromAFailingPeerAndFinallyBansIt() {
     Download download = download(1);
     DownloadStep.Ask first = asks(download.onPeers(0, List.of(one))).get(0);
 
@@ -149,7 +149,7 @@ class DownloadTest {
   }
 
   @Test
-  void whatWasAskedOfAPeerThatLeftIsAskedElsewhereAndOneThatComesIsAsked() {
+  void reassignsTheChunksOfADepartedPeerAndUsesNewPeers() {
     Download download = download(2);
     DownloadStep.Ask orphan = asks(download.onPeers(0, List.of(one))).get(0);
 

@@ -12,7 +12,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** {@link Admission} against a bookkeeper, under random requests, ends and cancels. */
+/**
+ * Checks {@link Admission} against a model under random arrivals, completions and cancellations.
+ */
 class AdmissionPropertyTest {
   private static final long MILLI = 1_000_000L;
 
@@ -119,7 +121,7 @@ class AdmissionPropertyTest {
       assertThat(load.inFlight()).isEqualTo(running.size() + waiting.size());
       assertThat(load.limit()).isBetween(1, config.maxLimit());
       assertThat(waiting.size()).isLessThanOrEqualTo(config.queueCapacity());
-      // A free place is left only to spread the starts of the less urgent, while something runs.
+      // A slot stays free only to pace low-priority starts, and only while a request runs.
       if (!waiting.isEmpty() && running.size() < load.limit()) {
         assertThat(running).isNotEmpty();
         assertThat(waiting).noneMatch(ticket -> ticket.priority() == Priority.INTERACTIVE);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One test per arrow of the table above {@link Admission}, and what its goals promise. */
+/** Tests each transition and goal of {@link Admission}. */
 class AdmissionTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000_000_000L;
@@ -41,13 +41,13 @@ class AdmissionTest {
     return ticket(work, Priority.STANDARD);
   }
 
-  /** Offers one that finds a free place. */
+  /** Offers a request that must start immediately. */
   private Ticket<String> run(Admission<String> admission, Ticket<String> ticket) {
     assertThat(admission.offer(now, ticket).run()).containsExactly(ticket);
     return ticket;
   }
 
-  /** Offers one that has to wait. */
+  /** Offers a request that must be queued. */
   private Ticket<String> queue(Admission<String> admission, Ticket<String> ticket) {
     assertNothing(admission.offer(now, ticket));
     return ticket;
@@ -66,14 +66,14 @@ class AdmissionTest {
     return change.refused().get(0);
   }
 
-  /** Makes known how long a request runs. */
+  /** Primes the estimate of the execution time. */
   private void teach(Admission<String> admission, long ranNanos) {
     Ticket<String> first = run(admission, standard("first"));
     now += ranNanos;
     assertNothing(admission.onEnd(now, first, ranNanos));
   }
 
-  /** What runs until nothing waits, one after another. */
+  /** Drains the queue and returns the execution order. */
   private List<String> order(Admission<String> admission, Ticket<String> running) {
     List<String> order = new ArrayList<>();
     List<Ticket<String>> next = List.of(running);
@@ -189,7 +189,7 @@ class AdmissionTest {
   }
 
   @Test
-  void oneThatRunsIsTheDriversToStop() {
+  void cancelIgnoresARunningRequest() {
     Ticket<String> running = run(one, standard("running"));
 
     assertThat(one.cancel(running)).isFalse();
@@ -240,7 +240,7 @@ class AdmissionTest {
 
     assertThat(refused.ticket()).isSameAs(sixth);
     assertThat(refused.why()).isEqualTo("it would wait about 600 ms");
-    // The queue, and this one refusal in half a second: two a second, at 100 ms each.
+    // The queue time, plus two rejections per second (one in half a second) at 100 ms each.
     assertThat(refused.retryNanos()).isEqualTo(800 * MILLI);
     queue(one, ticket("patient", "", Priority.INTERACTIVE, 2 * SECOND));
   }
@@ -271,7 +271,7 @@ class AdmissionTest {
   }
 
   @Test
-  void reckonsWithMoreUrgentOnesThatWillComeAndPassBy() {
+  void theWaitEstimateIncludesFutureHigherPriorityRequests() {
     teach(one, 10 * MILLI);
     for (int i = 0; i < 50; i++) {
       Ticket<String> urgent = run(one, ticket("urgent", Priority.INTERACTIVE));
@@ -281,7 +281,7 @@ class AdmissionTest {
     }
     run(one, ticket("running", Priority.INTERACTIVE));
 
-    // They took half of the time: so batch gets the other half, and a turn takes 20 ms.
+    // Higher priorities use half the capacity, so each batch request takes 20 ms.
     assertThat(refused(one.offer(now, ticket("b", "", Priority.BATCH, 38 * MILLI))).why())
         .isEqualTo("it would wait about 20 ms");
     queue(one, ticket("c", "", Priority.BATCH, 44 * MILLI));
@@ -317,7 +317,7 @@ class AdmissionTest {
     assertThat(refused.retryNanos()).isEqualTo(20 * MILLI);
   }
 
-  /** Waiting ones of many models and one tenant. */
+  /** Queues requests of one tenant for many models. */
   private void fill(Admission<String> admission, int count, Priority priority) {
     for (int i = 0; i < count; i++) {
       queue(admission, new Ticket<>("m" + i, "", priority, now + SECOND, "w" + i));
@@ -406,7 +406,7 @@ class AdmissionTest {
     }
 
     assertThat(evicted).containsExactly("a6", "a5", "a4");
-    // Four to three: another of b's would turn that round.
+    // The tenants have four and three queued requests. Admitting b3 would reverse that.
     assertThat(refused(small.offer(now, ticket("b3", "b", Priority.STANDARD, SECOND))).why())
         .isEqualTo("the queue is full: 7 requests wait");
     assertThat(order(small, running)).containsExactly("a0", "b0", "a1", "b1", "a2", "b2", "a3");

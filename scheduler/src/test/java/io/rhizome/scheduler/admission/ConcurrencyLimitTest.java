@@ -19,7 +19,7 @@ class ConcurrencyLimitTest {
 
   private final EventClock time = new EventClock();
 
-  /** As many requests as the limit lets through, always. */
+  /** Keeps as many requests in flight as the limit allows. */
   private final class Saturation {
     final FakeWorkers executor;
     final ConcurrencyLimit limit;
@@ -173,11 +173,11 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void whatMetTheQueueOfAnotherLimitIsNotCounted() {
+  void ignoresRequestsSubmittedUnderThePreviousLimit() {
     ConcurrencyLimit limit = new ConcurrencyLimit(64, 64);
     end(limit, 11, 10 * MILLI, 25 * MILLI, 100 * MILLI);
     assertThat(limit.now()).isEqualTo(32);
-    // Handed over before that, and so no news.
+    // Requests submitted before the limit changed are ignored.
     end(limit, 100, 10 * MILLI, 25 * MILLI, MILLI / 10);
     assertThat(limit.now()).isEqualTo(32);
   }

@@ -7,7 +7,7 @@ import java.util.Deque;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** An executor under virtual time: some workers that take what they are given in its order. */
+/** A FIFO executor with several workers, in virtual time. */
 final class FakeWorkers {
   private final EventClock time;
   private final LongSupplier runNanos;
@@ -21,13 +21,13 @@ final class FakeWorkers {
     this.runNanos = runNanos;
   }
 
-  /** From now on that many; what runs, runs on. */
+  /** Changes the number of workers without interrupting running requests. */
   void resize(int now) {
     workers = now;
     work();
   }
 
-  /** Runs one more, and tells how long it ran once it ended. */
+  /** Submits a request and reports its execution time on completion. */
   void run(LongConsumer onEnd) {
     queue.addLast(onEnd);
     work();

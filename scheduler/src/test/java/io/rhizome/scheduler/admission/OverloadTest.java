@@ -16,16 +16,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * {@link Admission} before an executor of 16 workers and 20 ms that gets twice what it can run:
- * half its capacity of interactive requests, one and a half times that of batch, 2 s to the
- * deadline.
+ * Runs {@link Admission} at twice the capacity of 16 workers with 20 ms runs: 50% interactive and
+ * 150% batch load, with deadlines of 2 s.
  */
 class OverloadTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000_000_000L;
   private static final long RUN = 20 * MILLI;
 
-  /** Of the run time. */
+  /** The latency bound as a multiple of the run time. */
   private static final double URGENT_BOUND = 1.5;
 
   private static final int WORKERS = 16;
@@ -42,7 +41,7 @@ class OverloadTest {
   private int expired;
   private long slowestRefusal;
 
-  /** When it was offered. */
+  /** A request with its arrival time. */
   private record Work(long sentNanos, Priority priority) {}
 
   @ParameterizedTest

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@link Admission} spreads the starts of the less urgent while more urgent ones come. */
+/** {@link Admission} paces low-priority starts while higher-priority requests arrive. */
 class SpreadStartsTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
@@ -23,7 +23,7 @@ class SpreadStartsTest {
     return new Ticket<>("digits", "", priority, now + 10 * SECOND, work);
   }
 
-  /** Offers one that starts at once. */
+  /** Offers a request that must start immediately. */
   private Ticket<String> run(Admission<String> admission, Ticket<String> ticket) {
     assertThat(admission.offer(now, ticket).run()).containsExactly(ticket);
     return ticket;
@@ -42,7 +42,7 @@ class SpreadStartsTest {
     }
     now += SECOND / 2;
 
-    // 20 runs of 20 ms that began together end together: one each ms is as fast as they end.
+    // 20 runs of 20 ms end together. The sustainable pace is one start per ms.
     List<Ticket<String>> begun = endAll(admission, running, 20 * MILLI);
     assertThat(begun).describedAs("one now, and one that is made up for").hasSize(2);
     for (int i = 0; i < 5; i++) {
@@ -54,7 +54,7 @@ class SpreadStartsTest {
     }
   }
 
-  /** Ends them one after the other; gives what began meanwhile. */
+  /** Completes the requests in order and returns those that started as a result. */
   private List<Ticket<String>> endAll(
       Admission<String> admission, List<Ticket<String>> running, long ranNanos) {
     List<Ticket<String>> begun = new ArrayList<>();

@@ -33,7 +33,7 @@ class LatenciesTest {
   }
 
   @Test
-  void bothAreOfTheSlowestTwentieth() {
+  void timeoutAndHedgeUseThe95thPercentile() {
     add(940, "digits", 50 * MILLI);
     add(40, "digits", 100 * MILLI);
     add(20, "digits", 200 * MILLI);
@@ -43,7 +43,7 @@ class LatenciesTest {
   }
 
   @Test
-  void theFewThatAHungNodeAnswersLateTeachNoPatience() {
+  void aFewLateResponsesDoNotRaiseTheTimeout() {
     add(980, "digits", 10 * MILLI);
     add(20, "digits", 2_000 * MILLI);
 

@@ -8,7 +8,7 @@ import io.rhizome.scheduler.Views;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One test per arrow of the table above {@link OutlierDetector}, and its bounds. */
+/** Tests each transition and limit of {@link OutlierDetector}. */
 class OutlierDetectorTest {
   private static final long MILLI = 1_000_000L;
   private static final int PEERS = 5;
@@ -92,7 +92,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void whoFailsOnIsLeftOutOnceThereIsRoom() {
+  void aFailingPeerIsEjectedOnceTheLimitAllows() {
     breakConnection(A, PEERS);
     assertThat(breakConnection(B, PEERS)).isFalse();
     detector.onAnswer(A);
@@ -113,7 +113,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void whoIsNotLeftOutIsNotAsked() {
+  void probesOnlyEjectedPeers() {
     fail(A);
     fail(A);
     now += 60_000 * MILLI;
@@ -121,7 +121,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void whoLeftIsForgottenAndMakesRoom() {
+  void aDepartedPeerNoLongerCountsTowardsTheLimit() {
     breakConnection(A, PEERS);
     detector.forget(A);
     assertThat(detector.isEjected(A)).isFalse();

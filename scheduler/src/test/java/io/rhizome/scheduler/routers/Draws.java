@@ -20,7 +20,7 @@ final class Draws {
 
   private Draws() {}
 
-  /** How often each node, by its number, is chosen in that many draws; nothing is sent. */
+  /** Counts the choices of each node number, without sending requests. */
   static SortedMap<Integer, Integer> counts(Router router, ClusterView view, int draws) {
     Random random = new Random(1);
     SortedMap<Integer, Integer> counts = new TreeMap<>();
@@ -30,19 +30,19 @@ final class Draws {
     return counts;
   }
 
-  /** Where one request goes, and that it was sent. */
+  /** Routes one request, reports it as sent, and returns the node number. */
   static int send(Router router, ClusterView view, Random random) {
     RouteDecision decision = router.route(REQUEST, view, random);
     router.onSent(view.nowNanos(), REQUEST, decision);
     return number(decision);
   }
 
-  /** A request was answered there after that long. */
+  /** Reports a successful attempt to the router. */
   static void answered(Router router, long nowNanos, NodeId holder, long elapsedNanos) {
     router.onOutcome(nowNanos, REQUEST, new Outcome(holder, null, elapsedNanos, null));
   }
 
-  /** The number of the node that is to run it; -1 for a refusal. */
+  /** The number of the chosen holder; -1 for a rejection. */
   static int number(RouteDecision decision) {
     if (decision.action() instanceof Action.Refuse) {
       return -1;

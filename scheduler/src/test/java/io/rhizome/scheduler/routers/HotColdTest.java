@@ -67,7 +67,7 @@ class HotColdTest {
   }
 
   @Test
-  void leavesAloneWhomOthersMayFillMeanwhile() {
+  void avoidsANodeThatOtherSendersMayFill() {
     Views views =
         new Views()
             .holder(at(bare(1), MILLI, new Load(7, 8, 0, 10 * MILLI)), 1)
@@ -82,7 +82,7 @@ class HotColdTest {
   }
 
   @Test
-  void triesNoneOfManyThatItKnowsNothingOfWhileItKnowsTwo() {
+  void ignoresUnknownHoldersWhileItHasTwoReports() {
     Views views = views(1_000);
     for (int i = 1; i <= 2; i++) {
       views.holder(at(bare(i), 50 * MILLI, new Load(8, 8, 9 * MILLI, MILLI)), 1);
@@ -157,7 +157,7 @@ class HotColdTest {
   }
 
   @Test
-  void looksAtFewOfManyAndAmongThemAtItselfAndWhomItHeardOf() {
+  void shortlistsTheLocalNodeAndHoldersWithReports() {
     Views views = views(1_000).holder(0, 0, 50 * MILLI, 1);
     for (int i = 1; i <= 40; i++) {
       router.onLoad(0, MODEL, node(i), Load.UNKNOWN);
@@ -194,7 +194,7 @@ class HotColdTest {
   }
 
   @Test
-  void usesWhatItHeardOfOneOfManyForOneRequestOnly() {
+  void usesEachReportOnceAmongManyHolders() {
     ClusterView view = views(1_000).holder(77, MILLI / 2, 0, 1).from(0);
     router.onLoad(0, MODEL, node(77), Load.UNKNOWN);
     List<Integer> sent = new ArrayList<>();
@@ -234,7 +234,7 @@ class HotColdTest {
     return decision.considered().stream().map(Considered::node).toList();
   }
 
-  /** That many holders, just heard of. */
+  /** Creates holders with fresh load reports. */
   private static Views views(int holders) {
     Views views = new Views();
     for (int i = 1; i <= holders; i++) {

@@ -63,7 +63,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void comesBackToASlowOneWithoutWordOfIt() {
+  void returnsToASlowHolderAsItsAverageDecays() {
     answered(0, 1, 100);
     for (long now = 0; now <= 60 * SECOND; now += SECOND) {
       answered(now, 2, 10);
@@ -149,7 +149,7 @@ class PeakEwmaTest {
     router.onOutcome(now, Draws.REQUEST, new Outcome(node(holder), kind, MILLI / 10, load));
   }
 
-  /** The one that is always chosen; 0 where it is now one, now the other. */
+  /** Returns the node that is always chosen; 0 if the choice varies. */
   private int chosen(ClusterView view) {
     var counts = Draws.counts(router, view, 40);
     return counts.size() == 1 ? counts.firstKey() : 0;

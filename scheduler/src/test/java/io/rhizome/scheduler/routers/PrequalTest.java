@@ -97,7 +97,7 @@ class PrequalTest {
 
   @Test
   void whereAllAreHotTakesTheOneOfFewestInFlight() {
-    // Long ago all had little to do, and so the quantile is low.
+    // Earlier reports showed little load, so the quantile is low.
     for (int i = 1; i <= 100; i++) {
       heard(0, i, 1, 1);
     }
@@ -116,7 +116,7 @@ class PrequalTest {
 
     assertThat(Draws.send(router, view, random)).isEqualTo(1);
 
-    // One in flight, which is more than the quantile: hot.
+    // Node 1 now has one request in flight, above the quantile, so it is hot.
     assertThat(Draws.send(router, view, random)).isNotEqualTo(1);
   }
 
@@ -211,7 +211,7 @@ class PrequalTest {
     router.onLoad(now, MODEL, node(holder), new Load(inFlight, 8, 0, latencyMillis * MILLI));
   }
 
-  /** The numbers of those that are looked at. */
+  /** Returns the numbers of the considered nodes. */
   private List<Integer> pool(ClusterView view) {
     List<Integer> numbers = new ArrayList<>();
     for (Considered one : router.route(Draws.REQUEST, view, random).considered()) {

@@ -90,7 +90,7 @@ class RingHashTest {
     int first = holder(router, 7, views.from(0));
     views.holder(at(bare(first), MILLI, new Load(3, 8, 0, MILLI)), 1);
 
-    // Four in flight with this one, of four: a share of one, times 1.25 and rounded up is two.
+    // Four requests on four holders give a share of 1, so the bound is ceil(1.25) = 2.
     RouteDecision decision = router.route(request(7), views.from(0), random);
 
     assertThat(Draws.number(decision)).isNotEqualTo(first);
@@ -120,7 +120,7 @@ class RingHashTest {
     int first = holder(router, 7, views.from(0));
     int other = 3 - first;
 
-    // Of ten in flight seven are six sevenths of a share of two thirds, but above one of a half.
+    // With ten requests in flight, seven are below the bound for a 2/3 share, but not for 1/2.
     views.holder(at(bare(other), MILLI, new Load(2, 4, 0, MILLI)), 1);
     views.holder(at(bare(first), MILLI, new Load(7, 8, 0, MILLI)), 1);
     assertThat(holder(router, 7, views.from(0))).isEqualTo(first);

@@ -41,7 +41,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
-/** Whatever the view, and whatever a router learnt: what holds of all of them. */
+/** Properties of all routers, for any view and router state. */
 class RoutersPropertyTest {
   private static final Routers ROUTERS =
       new Routers(ServiceLoader.load(Router.class).stream().toList());
