@@ -5,25 +5,22 @@ import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.rhizome.node.policy.LastConfirmed;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Remembers when this voter last had what a leader had, and when each voter last followed it. */
-final class ContactTracker extends ForwardingProtocol {
+final class ContactTracker implements RaftInterceptor {
   private final LongSupplier nanoTime;
   private final Map<MemberId, Long> followedNanos = new ConcurrentHashMap<>();
   private final LastConfirmed led = new LastConfirmed();
   private volatile @Nullable MemberId lastLeader;
 
-  ContactTracker(RaftServerProtocol next, LongSupplier nanoTime) {
-    super(next);
+  ContactTracker(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
@@ -57,9 +54,15 @@ final class ContactTracker extends ForwardingProtocol {
   }
 
   @Override
-  public CompletableFuture<AppendResponse> append(MemberId to, AppendRequest request) {
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onSend(RaftRpc.APPEND, this::sendAppend);
+    dispatcher.onReceive(RaftRpc.APPEND, this::receiveAppend);
+  }
+
+  private CompletableFuture<AppendResponse> sendAppend(
+      MemberId to, AppendRequest request, Next<AppendRequest, AppendResponse> next) {
     long sent = nanoTime.getAsLong();
-    return super.append(to, request)
+    return next.apply(request)
         .whenComplete(
             (response, error) -> {
               if (error == null
@@ -70,22 +73,17 @@ final class ContactTracker extends ForwardingProtocol {
             });
   }
 
-  @Override
-  public void registerAppendHandler(
-      Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    super.registerAppendHandler(
-        request -> {
-          long heard = nanoTime.getAsLong();
-          return handler
-              .apply(request)
-              .whenComplete(
-                  (response, error) -> {
-                    if (error == null && response.succeeded()) {
-                      lastLeader = request.leader();
-                      led.onVersion(response.lastLogIndex());
-                      led.onNewest(request.commitIndex(), heard);
-                    }
-                  });
-        });
+  private CompletableFuture<AppendResponse> receiveAppend(
+      AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    long heard = nanoTime.getAsLong();
+    return next.apply(request)
+        .whenComplete(
+            (response, error) -> {
+              if (error == null && response.succeeded()) {
+                lastLeader = request.leader();
+                led.onVersion(response.lastLogIndex());
+                led.onNewest(request.commitIndex(), heard);
+              }
+            });
   }
 }

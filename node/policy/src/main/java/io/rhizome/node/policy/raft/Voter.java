@@ -67,9 +67,10 @@ final class Voter implements AutoCloseable {
   private final VoterFailure failure = new VoterFailure();
   private final LogForce force;
   private final PolicyReplica replica;
-  private final ContactTracker protocol;
+  private final RaftServerProtocol protocol;
+  private final ContactTracker contacts;
   private final Proposer proposer;
-  private final EarlyVote early;
+  private final EarlyVoteGuard early;
   private final RaftContext raft;
   private final VoterProbes peers;
   private final AdaptiveTimeouts pace;
@@ -110,16 +111,18 @@ final class Voter implements AutoCloseable {
             executor,
             () -> pace.callNanos(config.call().toNanos()));
     VoteFile votes = new VoteFile(config.directory().resolve("votes"), failure);
-    early = new EarlyVote(guarded(wire, guard, votes));
-    NoStaleEntry entries = new NoStaleEntry(early);
-    protocol = new ContactTracker(entries, nanoTime);
+    early = new EarlyVoteGuard();
+    StaleEntryGuard entries = new StaleEntryGuard();
+    contacts = new ContactTracker(nanoTime);
+    interceptors(guard, votes, entries).forEach(each -> each.install(wire.dispatcher()));
+    protocol = wire.dispatcher().protocol();
     proposer = new Proposer(self, protocol, replica);
     peers = new VoterProbes(transport, this::others, nanoTime, pace);
     UnforcedSegments.remove(config.directory());
     raft = open();
     afresh = raft.getCluster().getConfiguration() == null;
-    entries.guard(raft);
-    early.guard(raft);
+    entries.attach(raft);
+    early.attach(raft);
     raft.getCluster().addListener(this::onMembers);
     lostVote = new LostVote(config, peers, protocol, executor, failure);
     measuring =
@@ -131,14 +134,21 @@ final class Voter implements AutoCloseable {
     begin(() -> transport.serve(VoterProbes.answering(this::voters, wire::handle)));
   }
 
-  private RaftServerProtocol guarded(RaftWire wire, ProposalGuard guard, VoteFile votes) {
-    RaftServerProtocol forced =
-        new ForcedLog(wire, force, task -> raft.getThreadContext().execute(task));
-    RaftServerProtocol commands =
-        new GuardedCommands(forced, guard, () -> replica.feed().image().snapshot(), force);
-    RaftServerProtocol voting = new OneVotePerTerm(commands, config.self(), votes);
-    RaftServerProtocol members = new SameConfiguration(voting, this::configuration);
-    return new StepDownFirst(new NoLostTail(new NoLostAnswer(new NoStaleCommit(members))));
+  /** Lists the interceptors in order from the wire to Atomix. */
+  private List<RaftInterceptor> interceptors(
+      ProposalGuard guard, VoteFile votes, StaleEntryGuard entries) {
+    return List.of(
+        new DurableAppendGuard(force, task -> raft.getThreadContext().execute(task)),
+        new CommandGuard(guard, () -> replica.feed().image().snapshot(), force),
+        new DoubleVoteGuard(config.self(), votes),
+        new PromotionGuard(this::configuration),
+        new StaleCommitGuard(),
+        new LostResponseGuard(),
+        new LogTruncationGuard(),
+        new StepDownGuard(),
+        early,
+        entries,
+        contacts);
   }
 
   private @Nullable Configuration configuration() {
@@ -344,8 +354,8 @@ final class Voter implements AutoCloseable {
   long ageNanos() {
     List<MemberId> others = ids(others());
     boolean mayHaveLed = isLeader() || !others.isEmpty();
-    long sinceMajority = mayHaveLed ? protocol.sinceMajorityNanos(others) : Long.MAX_VALUE;
-    return Math.min(sinceMajority, protocol.sinceLedNanos());
+    long sinceMajority = mayHaveLed ? contacts.sinceMajorityNanos(others) : Long.MAX_VALUE;
+    return Math.min(sinceMajority, contacts.sinceLedNanos());
   }
 
   long electionMillis() {
@@ -371,7 +381,7 @@ final class Voter implements AutoCloseable {
 
   private void onMembers(RaftClusterEvent event) {
     MemberId member = event.subject().memberId();
-    if (event.type() == RaftClusterEvent.Type.LEAVE && member.equals(protocol.lastLeader())) {
+    if (event.type() == RaftClusterEvent.Type.LEAVE && member.equals(contacts.lastLeader())) {
       leaving = new Leaving(member, raft.getTerm());
     }
   }

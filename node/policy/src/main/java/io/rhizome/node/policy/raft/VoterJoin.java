@@ -23,14 +23,14 @@ final class VoterJoin {
 
   private final RaftContext raft;
   private final Collection<MemberId> seeds;
-  private final EarlyVote early;
+  private final EarlyVoteGuard early;
   private final ScheduledExecutorService executor;
   private final BooleanSupplier closed;
 
   VoterJoin(
       RaftContext raft,
       Collection<MemberId> seeds,
-      EarlyVote early,
+      EarlyVoteGuard early,
       ScheduledExecutorService executor,
       BooleanSupplier closed) {
     this.raft = raft;

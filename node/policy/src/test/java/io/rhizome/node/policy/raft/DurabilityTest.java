@@ -11,7 +11,7 @@ import io.atomix.primitive.service.impl.DefaultBackupInput;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.CommandRequest;
-import io.atomix.protocols.raft.protocol.CommandResponse;
+import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.storage.buffer.HeapBuffer;
@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,7 +73,7 @@ class DurabilityTest {
   @Test
   void aLeaderHearsOfNoAcknowledgementBeforeItHasForced() {
     Deque<Runnable> later = new ArrayDeque<>();
-    ForcedLog guard = new ForcedLog(far, force, later::add);
+    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, later::add));
 
     CompletableFuture<AppendResponse> first = guard.append(OTHER, append(4, 2, 1, 4));
     CompletableFuture<AppendResponse> second =
@@ -93,7 +92,7 @@ class DurabilityTest {
   @Test
   void entriesThatWereReplacedBeforeTheirForceDoNotCountAsForced() {
     Deque<Runnable> later = new ArrayDeque<>();
-    ForcedLog guard = new ForcedLog(far, force, later::add);
+    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, later::add));
     guard.registerAppendHandler(
         request -> CompletableFuture.completedFuture(RecordedProtocol.success(request)));
 
@@ -112,7 +111,7 @@ class DurabilityTest {
 
   @Test
   void aLeaderThatCannotForceHearsOfNoAcknowledgement() {
-    ForcedLog guard = new ForcedLog(far, force, Runnable::run);
+    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
     force.broken = true;
 
     assertThatThrownBy(() -> guard.append(OTHER, append(4, 2, 1, 4)).join())
@@ -123,7 +122,7 @@ class DurabilityTest {
 
   @Test
   void aFollowerForcesEntriesBeforeItAcknowledgesThem() {
-    ForcedLog guard = new ForcedLog(far, force, Runnable::run);
+    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
     CompletableFuture<AppendResponse> written = new CompletableFuture<>();
     guard.registerAppendHandler(request -> written);
 
@@ -137,7 +136,7 @@ class DurabilityTest {
 
   @Test
   void aFollowerForcesAgainWhatReplacedForcedEntries() {
-    ForcedLog guard = new ForcedLog(far, force, Runnable::run);
+    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
     guard.registerAppendHandler(
         request -> CompletableFuture.completedFuture(RecordedProtocol.success(request)));
 
@@ -172,7 +171,7 @@ class DurabilityTest {
 
   @Test
   void anUncomparedEmptyAppendCommitsNothing() {
-    NoStaleCommit guard = new NoStaleCommit(far);
+    RaftServerProtocol guard = far.with(new StaleCommitGuard());
     List<AppendRequest> reached = new ArrayList<>();
     guard.registerAppendHandler(
         request -> {
@@ -189,7 +188,7 @@ class DurabilityTest {
 
   @Test
   void anAppendThatComesAgainTakesNothingBack() {
-    NoLostTail guard = new NoLostTail(far);
+    RaftServerProtocol guard = far.with(new LogTruncationGuard());
     List<AppendRequest> reached = new ArrayList<>();
     guard.registerAppendHandler(
         request -> {
@@ -281,24 +280,15 @@ class DurabilityTest {
   @Test
   void aProposalHasTheNumberOfItsRulesInTheLogAndNotOnTheWire() {
     List<CommandRequest> sent = new ArrayList<>();
-    ForwardingProtocol wire =
-        new ForwardingProtocol(far) {
-          private Function<CommandRequest, CompletableFuture<CommandResponse>> handler = r -> null;
-
-          @Override
-          public CompletableFuture<CommandResponse> command(MemberId to, CommandRequest request) {
-            sent.add(request);
-            return handler.apply(request);
-          }
-
-          @Override
-          public void registerCommandHandler(
-              Function<CommandRequest, CompletableFuture<CommandResponse>> registered) {
-            handler = registered;
-          }
-        };
-    GuardedCommands guard =
-        new GuardedCommands(wire, (policy, proposal) -> {}, () -> PolicySnapshot.EMPTY, force);
+    RaftDispatcher dispatcher =
+        new RaftDispatcher(
+            (to, subject, request) -> {
+              sent.add((CommandRequest) request);
+              return new CompletableFuture<>();
+            });
+    new CommandGuard((policy, proposal) -> {}, () -> PolicySnapshot.EMPTY, force)
+        .install(dispatcher);
+    RaftServerProtocol guard = dispatcher.protocol();
     List<CommandRequest> received = new ArrayList<>();
     guard.registerCommandHandler(
         request -> {
@@ -312,8 +302,10 @@ class DurabilityTest {
             .withOperation(PrimitiveOperation.operation(PolicyReplica.PROPOSE, proposal()))
             .build();
 
-    var unused = guard.command(OTHER, proposed);
-    var unusedToo = guard.command(OTHER, received.get(0));
+    var unusedProposed = guard.command(OTHER, proposed);
+    var unusedAtFollower = dispatcher.receive("command", sent.get(0));
+    var unusedForwarded = guard.command(OTHER, received.get(0));
+    var unusedAtLeader = dispatcher.receive("command", sent.get(1));
 
     assertThat(received)
         .extracting(request -> request.operation().id())

@@ -3,24 +3,23 @@ package io.rhizome.node.policy.raft;
 
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Guard: an append whose previous entry nobody compared commits nothing. Atomix does not compare
  * where the previous entry's term is 0, which is so after the leader compacted its log, and then
  * takes the leader's commit index for whatever entries it has.
  */
-final class NoStaleCommit extends ForwardingProtocol {
-  NoStaleCommit(RaftServerProtocol next) {
-    super(next);
-  }
+final class StaleCommitGuard implements RaftInterceptor {
 
   @Override
-  public void registerAppendHandler(
-      Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    super.registerAppendHandler(request -> handler.apply(uncommitting(request)));
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onReceive(RaftRpc.APPEND, this::receiveAppend);
+  }
+
+  private CompletableFuture<AppendResponse> receiveAppend(
+      AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    return next.apply(uncommitting(request));
   }
 
   private static AppendRequest uncommitting(AppendRequest request) {

@@ -5,14 +5,12 @@ import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.protocol.PollResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
 import io.atomix.protocols.raft.roles.ActiveRole;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,15 +23,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Not before a leader took it in, though: a voter that lost its disk is a stranger until all
  * that it may have acknowledged is in a majority without it, and a leader takes nobody in before.
  */
-final class EarlyVote extends ForwardingProtocol {
+final class EarlyVoteGuard implements RaftInterceptor {
   private volatile @Nullable RaftContext raft;
 
-  EarlyVote(RaftServerProtocol next) {
-    super(next);
-  }
-
   /** Whose votes those are. */
-  void guard(RaftContext guarded) {
+  void attach(RaftContext guarded) {
     raft = guarded;
   }
 
@@ -45,29 +39,33 @@ final class EarlyVote extends ForwardingProtocol {
   }
 
   @Override
-  public void registerPollHandler(Function<PollRequest, CompletableFuture<PollResponse>> handler) {
-    super.registerPollHandler(request -> answer(request, handler, Joining::onPoll));
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onReceive(RaftRpc.POLL, this::receivePoll);
+    dispatcher.onReceive(RaftRpc.VOTE, this::receiveVote);
   }
 
-  @Override
-  public void registerVoteHandler(Function<VoteRequest, CompletableFuture<VoteResponse>> handler) {
-    super.registerVoteHandler(request -> answer(request, handler, Joining::vote));
+  private CompletableFuture<PollResponse> receivePoll(
+      PollRequest request, Next<PollRequest, PollResponse> next) {
+    return answer(request, next, Joining::onPoll);
+  }
+
+  private CompletableFuture<VoteResponse> receiveVote(
+      VoteRequest request, Next<VoteRequest, VoteResponse> next) {
+    return answer(request, next, Joining::vote);
   }
 
   private <Q, R> CompletableFuture<R> answer(
-      Q request,
-      Function<Q, CompletableFuture<R>> handler,
-      BiFunction<Joining, Q, CompletableFuture<R>> early) {
+      Q request, Next<Q, R> next, BiFunction<Joining, Q, CompletableFuture<R>> early) {
     RaftContext guarded = raft;
     if (guarded == null) {
-      return handler.apply(request);
+      return next.apply(request);
     }
     return CompletableFuture.completedFuture(request)
         .thenComposeAsync(
             asked ->
                 guarded.getRole() == RaftServer.Role.PROMOTABLE && mayBeCounted()
                     ? early.apply(new Joining(guarded), asked)
-                    : handler.apply(asked),
+                    : next.apply(asked),
             guarded.getThreadContext());
   }
 

@@ -10,57 +10,54 @@ import io.atomix.protocols.raft.protocol.CommandResponse;
 import io.atomix.protocols.raft.protocol.OpenSessionRequest;
 import io.atomix.protocols.raft.protocol.OpenSessionResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ProposalGuard;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Guard: a voter passes on, and a leader appends, only proposals that their proof allows. The
  * leader adds the number of the rules that decide them; between voters they have none.
  */
-final class GuardedCommands extends ForwardingProtocol {
+final class CommandGuard implements RaftInterceptor {
   private final ProposalGuard guard;
   private final Supplier<PolicySnapshot> policy;
   private final LogForce log;
 
-  GuardedCommands(
-      RaftServerProtocol next, ProposalGuard guard, Supplier<PolicySnapshot> policy, LogForce log) {
-    super(next);
+  CommandGuard(ProposalGuard guard, Supplier<PolicySnapshot> policy, LogForce log) {
     this.guard = guard;
     this.policy = policy;
     this.log = log;
   }
 
   @Override
-  public void registerCommandHandler(
-      Function<CommandRequest, CompletableFuture<CommandResponse>> handler) {
-    super.registerCommandHandler(
-        request -> {
-          try {
-            log.checkRoom();
-            check(request.operation());
-          } catch (PolicyException e) {
-            return refused(e.code(), e);
-          } catch (IllegalArgumentException e) {
-            return refused(PolicyException.Code.INVALID, e);
-          } catch (IllegalStateException e) {
-            return CompletableFuture.failedFuture(e); // Another voter may lead soon.
-          }
-          return handler.apply(
-              renamed(request, PolicyReplica.PROPOSE, PolicyReplica.PROPOSE_BY_RULES_1));
-        });
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onSend(RaftRpc.COMMAND, this::sendCommand);
+    dispatcher.onReceive(RaftRpc.COMMAND, this::receiveCommand);
+    dispatcher.onReceive(RaftRpc.OPEN_SESSION, this::receiveOpenSession);
+  }
+
+  private CompletableFuture<CommandResponse> receiveCommand(
+      CommandRequest request, Next<CommandRequest, CommandResponse> next) {
+    try {
+      log.checkRoom();
+      check(request.operation());
+    } catch (PolicyException e) {
+      return refused(e.code(), e);
+    } catch (IllegalArgumentException e) {
+      return refused(PolicyException.Code.INVALID, e);
+    } catch (IllegalStateException e) {
+      return CompletableFuture.failedFuture(e); // Another voter may lead soon.
+    }
+    return next.apply(renamed(request, PolicyReplica.PROPOSE, PolicyReplica.PROPOSE_BY_RULES_1));
   }
 
   /** A voter that does not lead passes on what it was given. */
-  @Override
-  public CompletableFuture<CommandResponse> command(MemberId to, CommandRequest request) {
-    return super.command(
-        to, renamed(request, PolicyReplica.PROPOSE_BY_RULES_1, PolicyReplica.PROPOSE));
+  private CompletableFuture<CommandResponse> sendCommand(
+      MemberId to, CommandRequest request, Next<CommandRequest, CommandResponse> next) {
+    return next.apply(renamed(request, PolicyReplica.PROPOSE_BY_RULES_1, PolicyReplica.PROPOSE));
   }
 
   private static CommandRequest renamed(CommandRequest request, OperationId from, OperationId to) {
@@ -74,18 +71,14 @@ final class GuardedCommands extends ForwardingProtocol {
   }
 
   /** A session takes an entry, too. */
-  @Override
-  public void registerOpenSessionHandler(
-      Function<OpenSessionRequest, CompletableFuture<OpenSessionResponse>> handler) {
-    super.registerOpenSessionHandler(
-        request -> {
-          try {
-            log.checkRoom();
-          } catch (IllegalStateException e) {
-            return CompletableFuture.failedFuture(e);
-          }
-          return handler.apply(request);
-        });
+  private CompletableFuture<OpenSessionResponse> receiveOpenSession(
+      OpenSessionRequest request, Next<OpenSessionRequest, OpenSessionResponse> next) {
+    try {
+      log.checkRoom();
+    } catch (IllegalStateException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return next.apply(request);
   }
 
   /** Who may begin policy anew, {@link SenderAuthorization} has checked: this node only. */

@@ -4,43 +4,37 @@ package io.rhizome.node.policy.raft;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Guard: an append that was repeated, or came late, takes nothing back. Where its previous entry's
  * term is 0 Atomix empties the log before it writes; what this voter acknowledged in the same term
  * would go. Within a term a leader only ever adds, so all that was acknowledged is still its log.
  */
-final class NoLostTail extends ForwardingProtocol {
+final class LogTruncationGuard implements RaftInterceptor {
   private long term;
   private long acknowledged;
 
-  NoLostTail(RaftServerProtocol next) {
-    super(next);
+  @Override
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onReceive(RaftRpc.APPEND, this::receiveAppend);
   }
 
-  @Override
-  public void registerAppendHandler(
-      Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    super.registerAppendHandler(
-        request -> {
-          long known = known(request.term());
-          boolean resets = request.prevLogTerm() == 0 && !request.entries().isEmpty();
-          if (resets && request.prevLogIndex() < known) {
-            return CompletableFuture.completedFuture(already(request.term(), known));
-          }
-          return handler
-              .apply(request)
-              .thenApply(
-                  response -> {
-                    if (response.succeeded() && !request.entries().isEmpty()) {
-                      acknowledged(request.term(), response.lastLogIndex());
-                    }
-                    return response;
-                  });
-        });
+  private CompletableFuture<AppendResponse> receiveAppend(
+      AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    long known = known(request.term());
+    boolean resets = request.prevLogTerm() == 0 && !request.entries().isEmpty();
+    if (resets && request.prevLogIndex() < known) {
+      return CompletableFuture.completedFuture(already(request.term(), known));
+    }
+    return next.apply(request)
+        .thenApply(
+            response -> {
+              if (response.succeeded() && !request.entries().isEmpty()) {
+                acknowledged(request.term(), response.lastLogIndex());
+              }
+              return response;
+            });
   }
 
   private synchronized long known(long inTerm) {

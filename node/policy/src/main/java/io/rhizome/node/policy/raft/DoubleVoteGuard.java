@@ -3,32 +3,35 @@ package io.rhizome.node.policy.raft;
 
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import io.atomix.protocols.raft.protocol.VoteResponse;
 import io.rhizome.gossip.NodeId;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * Guard: one vote in a term. Atomix forgets its vote whenever it finds or loses a leader. A
  * candidate's asking is its vote for itself.
  */
-final class OneVotePerTerm extends ForwardingProtocol {
+final class DoubleVoteGuard implements RaftInterceptor {
   private final NodeId self;
   private final VoteFile votes;
 
-  OneVotePerTerm(RaftServerProtocol next, NodeId self, VoteFile votes) {
-    super(next);
+  DoubleVoteGuard(NodeId self, VoteFile votes) {
     this.self = self;
     this.votes = votes;
   }
 
   @Override
-  public CompletableFuture<VoteResponse> vote(MemberId to, VoteRequest request) {
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onSend(RaftRpc.VOTE, this::sendVote);
+    dispatcher.onReceive(RaftRpc.VOTE, this::receiveVote);
+  }
+
+  private CompletableFuture<VoteResponse> sendVote(
+      MemberId to, VoteRequest request, Next<VoteRequest, VoteResponse> next) {
     try {
       if (votes.claim(request.term(), self)) {
-        return super.vote(to, request);
+        return next.apply(request);
       }
     } catch (IllegalStateException e) {
       return CompletableFuture.failedFuture(e);
@@ -37,10 +40,9 @@ final class OneVotePerTerm extends ForwardingProtocol {
         new IllegalStateException("this node has voted in term " + request.term()));
   }
 
-  @Override
-  public void registerVoteHandler(Function<VoteRequest, CompletableFuture<VoteResponse>> handler) {
-    super.registerVoteHandler(
-        request -> handler.apply(request).thenApply(response -> once(request, response)));
+  private CompletableFuture<VoteResponse> receiveVote(
+      VoteRequest request, Next<VoteRequest, VoteResponse> next) {
+    return next.apply(request).thenApply(response -> once(request, response));
   }
 
   private VoteResponse once(VoteRequest request, VoteResponse response) {

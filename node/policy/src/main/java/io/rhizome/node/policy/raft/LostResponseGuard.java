@@ -5,7 +5,6 @@ import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,19 +17,20 @@ import org.jspecify.annotations.Nullable;
  * may follow, for ever. So that empty append is answered as if they had not arrived: they are sent
  * once more, to no harm.
  */
-final class NoLostAnswer extends ForwardingProtocol {
+final class LostResponseGuard implements RaftInterceptor {
   private final Map<MemberId, Unanswered> unanswered = new ConcurrentHashMap<>();
-
-  NoLostAnswer(RaftServerProtocol next) {
-    super(next);
-  }
 
   /** What a voter was sent in that term, after that index, and did not say that it has. */
   private record Unanswered(long term, long after) {}
 
   @Override
-  public CompletableFuture<AppendResponse> append(MemberId to, AppendRequest request) {
-    return super.append(to, request)
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onSend(RaftRpc.APPEND, this::sendAppend);
+  }
+
+  private CompletableFuture<AppendResponse> sendAppend(
+      MemberId to, AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    return next.apply(request)
         .whenComplete((response, error) -> note(to, request, error))
         .thenApply(response -> answer(to, request, response));
   }
@@ -38,7 +38,7 @@ final class NoLostAnswer extends ForwardingProtocol {
   private void note(MemberId to, AppendRequest request, @Nullable Throwable error) {
     if (error != null && !request.entries().isEmpty()) {
       Unanswered sent = new Unanswered(request.term(), request.prevLogIndex());
-      unanswered.merge(to, sent, NoLostAnswer::earlier);
+      unanswered.merge(to, sent, LostResponseGuard::earlier);
     }
   }
 

@@ -4,10 +4,8 @@ package io.rhizome.node.policy.raft;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 
 /**
  * Guard: what a majority acknowledged, the leader and each follower of it have forced. Atomix
@@ -16,7 +14,7 @@ import java.util.function.Function;
  * of no acknowledgement before that is done. A lone voter forces when it applies, see {@link
  * PolicyReplica}.
  */
-final class ForcedLog extends ForwardingProtocol {
+final class DurableAppendGuard implements RaftInterceptor {
   private final LogForce log;
   private final Executor afterSending;
 
@@ -25,15 +23,20 @@ final class ForcedLog extends ForwardingProtocol {
    *
    * @param afterSending where a leader forces: runs what it is given after what called it
    */
-  ForcedLog(RaftServerProtocol next, LogForce log, Executor afterSending) {
-    super(next);
+  DurableAppendGuard(LogForce log, Executor afterSending) {
     this.log = log;
     this.afterSending = afterSending;
   }
 
   @Override
-  public CompletableFuture<AppendResponse> append(MemberId to, AppendRequest request) {
-    CompletableFuture<AppendResponse> answer = super.append(to, request);
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onSend(RaftRpc.APPEND, this::sendAppend);
+    dispatcher.onReceive(RaftRpc.APPEND, this::receiveAppend);
+  }
+
+  private CompletableFuture<AppendResponse> sendAppend(
+      MemberId to, AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    CompletableFuture<AppendResponse> answer = next.apply(request);
     if (request.entries().isEmpty()) {
       return answer;
     }
@@ -41,26 +44,21 @@ final class ForcedLog extends ForwardingProtocol {
         .thenCombine(answer, (forced, response) -> response);
   }
 
-  @Override
-  public void registerAppendHandler(
-      Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    super.registerAppendHandler(
-        request -> {
-          if (request.entries().isEmpty()) {
-            return handler.apply(request);
-          }
-          log.checkRoom();
-          log.replacingAfter(request.prevLogIndex());
-          return handler
-              .apply(request)
-              .thenApply(
-                  response -> {
-                    if (response.succeeded()) {
-                      log.through(last(request));
-                    }
-                    return response;
-                  });
-        });
+  private CompletableFuture<AppendResponse> receiveAppend(
+      AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    if (request.entries().isEmpty()) {
+      return next.apply(request);
+    }
+    log.checkRoom();
+    log.replacingAfter(request.prevLogIndex());
+    return next.apply(request)
+        .thenApply(
+            response -> {
+              if (response.succeeded()) {
+                log.through(last(request));
+              }
+              return response;
+            });
   }
 
   private static long last(AppendRequest request) {

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft;
 
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.protocol.ReconfigureRequest;
 import io.atomix.protocols.raft.protocol.ReconfigureResponse;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,18 +13,21 @@ import org.jspecify.annotations.Nullable;
  * that it knows by an index and a term; a new leader tells it the old one in its own term, and then
  * Atomix refuses the promotion, for ever. The index alone says which membership it is.
  */
-final class SameConfiguration extends ForwardingProtocol {
+final class PromotionGuard implements RaftInterceptor {
   private final Supplier<@Nullable Configuration> newest;
 
-  SameConfiguration(RaftServerProtocol next, Supplier<@Nullable Configuration> newest) {
-    super(next);
+  PromotionGuard(Supplier<@Nullable Configuration> newest) {
     this.newest = newest;
   }
 
   @Override
-  public void registerReconfigureHandler(
-      Function<ReconfigureRequest, CompletableFuture<ReconfigureResponse>> handler) {
-    super.registerReconfigureHandler(request -> handler.apply(inItsTerm(request)));
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onReceive(RaftRpc.RECONFIGURE, this::receiveReconfigure);
+  }
+
+  private CompletableFuture<ReconfigureResponse> receiveReconfigure(
+      ReconfigureRequest request, Next<ReconfigureRequest, ReconfigureResponse> next) {
+    return next.apply(inItsTerm(request));
   }
 
   private ReconfigureRequest inItsTerm(ReconfigureRequest request) {

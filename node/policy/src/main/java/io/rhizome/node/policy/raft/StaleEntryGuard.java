@@ -5,11 +5,9 @@ import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.impl.RaftServiceManager;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
-import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.log.RaftLogReader;
 import java.lang.reflect.Field;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,32 +16,29 @@ import org.jspecify.annotations.Nullable;
  * to apply, and to compare, what is no longer in the log. So its readers read anew after an append
  * that may have replaced anything, before any entry is applied.
  */
-final class NoStaleEntry extends ForwardingProtocol {
+final class StaleEntryGuard implements RaftInterceptor {
   private volatile @Nullable Log log;
-
-  NoStaleEntry(RaftServerProtocol next) {
-    super(next);
-  }
 
   /**
    * Whose readers those are.
    *
    * @throws IllegalStateException where Atomix is not the one that this guard was written for
    */
-  void guard(RaftContext raft) {
+  void attach(RaftContext raft) {
     log = new Log(raft);
   }
 
   @Override
-  public void registerAppendHandler(
-      Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
-    super.registerAppendHandler(
-        request -> {
-          Log guarded = log;
-          return guarded == null || request.entries().isEmpty()
-              ? handler.apply(request)
-              : guarded.append(request, handler);
-        });
+  public void install(RaftDispatcher dispatcher) {
+    dispatcher.onReceive(RaftRpc.APPEND, this::receiveAppend);
+  }
+
+  private CompletableFuture<AppendResponse> receiveAppend(
+      AppendRequest request, Next<AppendRequest, AppendResponse> next) {
+    Log guarded = log;
+    return guarded == null || request.entries().isEmpty()
+        ? next.apply(request)
+        : guarded.append(request, next);
   }
 
   /** What is done on Raft's thread, in whose order entries are written and applied. */
@@ -69,7 +64,7 @@ final class NoStaleEntry extends ForwardingProtocol {
     }
 
     CompletableFuture<AppendResponse> append(
-        AppendRequest request, Function<AppendRequest, CompletableFuture<AppendResponse>> handler) {
+        AppendRequest request, Next<AppendRequest, AppendResponse> next) {
       CompletableFuture<AppendResponse> response = new CompletableFuture<>();
       raft.getThreadContext()
           .execute(
@@ -77,7 +72,7 @@ final class NoStaleEntry extends ForwardingProtocol {
                 written = Math.max(written, raft.getLogWriter().getLastIndex());
                 boolean mayReplace = request.prevLogIndex() < written;
                 written = Math.max(written, request.prevLogIndex() + request.entries().size());
-                var unused = handler.apply(request).whenComplete((r, e) -> pass(r, e, response));
+                var unused = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
                 if (mayReplace) {
                   raft.getThreadContext().execute(this::readAnew);
                 }
