@@ -75,7 +75,7 @@ final class JobAcceptor {
     }
     parts.journal().room().require(0, 0);
     FutureTask<Optional<Job>> elsewhere = ask(spec.id());
-    ItemsFile items = parts.journal().upload(spec.id(), spec.tenant());
+    ItemsFile items = parts.journal().uploads().open(spec.id(), spec.tenant());
     boolean fits = false;
     try {
       if (firstItem == 0) {
@@ -243,7 +243,7 @@ final class JobAcceptor {
       parts.journal().room().require(items.items(), 0);
       Job job = new Job(spec, items.items(), parts.clock().millis());
       try {
-        return JobAcceptor.this.accept(parts.journal().end(job, items), elsewhere);
+        return JobAcceptor.this.accept(parts.journal().uploads().complete(job, items), elsewhere);
       } catch (IOException e) {
         throw full(e);
       }

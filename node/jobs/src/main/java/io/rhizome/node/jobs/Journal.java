@@ -4,13 +4,11 @@ package io.rhizome.node.jobs;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FilePieces;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -55,11 +53,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A driver: does IO, blocks, owns no thread. Any thread; one at a time of each upload.
  */
 public final class Journal {
-  private static final int WHO_CHARS = 32;
 
   private final Path jobs;
   private final AnswerFiles answers;
-  private final Path uploads;
+  private final JobUploads uploads;
   private final Path coming;
   private final Path aside;
   private final JournalRoom room;
@@ -75,8 +72,6 @@ public final class Journal {
 
   /** The same by when they came. */
   private final NavigableMap<Long, JobId> arrivals = new TreeMap<>();
-
-  private final StaleFiles leftovers = new StaleFiles();
 
   /** Those whose files are not what they were: they are replaced where others have them. */
   private final Set<JobId> damaged = ConcurrentHashMap.newKeySet();
@@ -96,11 +91,11 @@ public final class Journal {
     DiskReserve reserve = DiskReserve.of(Files.createDirectories(directory));
     this.jobs = directory.resolve("jobs");
     this.answers = new AnswerFiles(directory.resolve("answers"), maxBytes, reserve);
-    this.uploads = directory.resolve("uploads");
+    this.uploads = new JobUploads(directory.resolve("uploads"));
     this.coming = directory.resolve("coming");
     this.aside = directory.resolve("aside");
     this.ran = new RunningTime(nanoTime, directory.resolve("ran"));
-    this.room = new JournalRoom(maxBytes, reserve, List.of(uploads, coming, aside));
+    this.room = new JournalRoom(maxBytes, reserve, List.of(uploads.directory(), coming, aside));
     this.warnings = warnings;
   }
 
@@ -115,14 +110,14 @@ public final class Journal {
       Path directory, long maxBytes, LongSupplier nanoTime, Consumer<String> warnings)
       throws IOException {
     Journal journal = new Journal(directory, maxBytes, nanoTime, warnings);
-    for (Path part : List.of(journal.jobs, journal.uploads, journal.coming)) {
+    for (Path part : List.of(journal.jobs, journal.uploads.directory(), journal.coming)) {
       Files.createDirectories(part);
     }
     List<Path> unread = children(journal.aside);
     for (Path job : children(journal.jobs)) {
       journal.load(job);
     }
-    for (Path upload : children(journal.uploads)) {
+    for (Path upload : children(journal.uploads.directory())) {
       journal.finish(upload);
     }
     for (Path arrival : children(journal.coming)) {
@@ -258,44 +253,16 @@ public final class Journal {
   /** True if a tenant has a job or a submission of that id here. */
   boolean has(JobId id, String tenant) {
     return entry(id).map(entry -> entry.job().spec().tenant().equals(tenant)).orElse(false)
-        || Files.exists(submission(id, tenant));
+        || uploads.has(id, tenant);
   }
 
-  /** How many items of a tenant's submission are here. */
-  int uploaded(JobId id, String tenant) throws IOException {
-    if (!Files.exists(submission(id, tenant))) {
-      return 0;
-    }
-    try (ItemsFile items = upload(id, tenant)) {
-      return items.items();
-    }
-  }
-
-  /** Takes in a submission's items, after those that are here. */
-  ItemsFile upload(JobId id, String tenant) throws IOException {
-    return ItemsFile.open(submission(id, tenant));
-  }
-
-  /** Where a submission's items lie: what one tenant sent is never another's. */
-  private Path submission(Job job) {
-    return submission(job.id(), job.spec().tenant());
-  }
-
-  private Path submission(JobId id, String tenant) {
-    String who = Digest.sha256(tenant.getBytes(StandardCharsets.UTF_8)).toString();
-    return uploads.resolve(id.text() + "@" + who.substring(0, WHO_CHARS));
+  JobUploads uploads() {
+    return uploads;
   }
 
   /** Bounds what jobs may take of this disk. */
   JournalRoom room() {
     return room;
-  }
-
-  /** Makes a job of a submission: it can be read, and is to be sealed. */
-  JournalEntry end(Job job, ItemsFile items) throws IOException {
-    JournalEntry entry = new JournalEntry(job, items.slices(job.sliceItems()));
-    items.end(JobFile.trailer(entry));
-    return entry;
   }
 
   /** Forces a submission that has ended to disk, and makes it visible, unless that is done. */
@@ -305,9 +272,9 @@ public final class Journal {
       requireSame(here.get(), entry);
       return;
     }
-    Path made = submission(entry.job());
+    Path made = uploads.file(entry.job());
     force(made);
-    force(uploads);
+    force(uploads.directory());
     publish(made, entry);
   }
 
@@ -456,7 +423,8 @@ public final class Journal {
   /** Where it lies now: a submission that has ended gets its final name while others read it. */
   private FileChannel open(Job job) throws IOException {
     synchronized (naming) {
-      return FileChannel.open(entry(job.id()).isPresent() ? file(job.id()) : submission(job), READ);
+      return FileChannel.open(
+          entry(job.id()).isPresent() ? file(job.id()) : uploads.file(job), READ);
     }
   }
 
@@ -486,17 +454,6 @@ public final class Journal {
       arrivals.remove(gone.number());
       room.onRemoved(gone.entry());
     }
-  }
-
-  /** Deletes submissions that broke off an hour ago, as this node has seen. One thread. */
-  void clearUploads(long nowNanos) throws IOException {
-    List<Path> all = children(uploads);
-    for (Path upload : all) {
-      if (leftovers.isOld(upload, nowNanos)) {
-        Files.deleteIfExists(upload);
-      }
-    }
-    leftovers.retain(Set.copyOf(all));
   }
 
   /** The files of a directory, ordered by name; none where there is no such directory. */

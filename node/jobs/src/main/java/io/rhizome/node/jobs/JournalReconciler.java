@@ -162,7 +162,7 @@ public final class JournalReconciler implements AutoCloseable {
   /** Deletes what nobody needs any more, whatever the store knows. */
   private void clear() throws IOException {
     Journal journal = parts.journal();
-    journal.clearUploads(parts.clock().nanos());
+    journal.uploads().deleteStale(parts.clock().nanos());
     for (JournalEntry entry : journal.entries()) {
       Job job = entry.job();
       if (journal.left(job).compareTo(Duration.ZERO) <= 0) {

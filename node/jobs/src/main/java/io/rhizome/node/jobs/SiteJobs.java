@@ -148,7 +148,7 @@ public final class SiteJobs implements Jobs {
       return known.get().items();
     }
     try {
-      return parts.journal().uploaded(id, tenant);
+      return parts.journal().uploads().itemCount(id, tenant);
     } catch (IOException e) {
       throw JobAcceptor.full(e);
     }

@@ -50,11 +50,11 @@ final class ClaimQueueTest {
   private Job here(String name, int priority, int items) throws IOException {
     JobId id = new JobId(name);
     JobSpec spec = new JobSpec(id, "", "digits", 0, priority, Duration.ofDays(7));
-    try (ItemsFile file = journal.upload(id, "")) {
+    try (ItemsFile file = journal.uploads().open(id, "")) {
       for (int i = 0; i < items; i++) {
         file.add(new byte[] {1});
       }
-      JournalEntry entry = journal.end(new Job(spec, items, 7), file);
+      JournalEntry entry = journal.uploads().complete(new Job(spec, items, 7), file);
       journal.seal(entry);
       return entry.job();
     }

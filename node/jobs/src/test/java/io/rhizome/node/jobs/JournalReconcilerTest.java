@@ -44,9 +44,10 @@ final class JournalReconcilerTest {
 
   /** A job of one item that is in that node's journal only. */
   private static Job sealed(TestNode node, long submittedMillis) throws IOException {
-    try (ItemsFile items = node.journal.upload(SPEC.id(), "lab")) {
+    try (ItemsFile items = node.journal.uploads().open(SPEC.id(), "lab")) {
       items.add(new byte[1]);
-      JournalEntry entry = node.journal.end(new Job(SPEC, 1, submittedMillis), items);
+      JournalEntry entry =
+          node.journal.uploads().complete(new Job(SPEC, 1, submittedMillis), items);
       node.journal.seal(entry);
       return entry.job();
     }
@@ -175,7 +176,7 @@ final class JournalReconcilerTest {
     TestNode one = node("a", new MemoryJobStore("a"));
     sealed(one, TestNode.NOW);
     JobId broken = new JobId("broken");
-    try (ItemsFile items = one.journal.upload(broken, "lab")) {
+    try (ItemsFile items = one.journal.uploads().open(broken, "lab")) {
       items.add(new byte[1]);
     }
     one.open = false;
@@ -183,6 +184,6 @@ final class JournalReconcilerTest {
     one.pass(Duration.ofHours(2));
     assertThatThrownBy(one.upkeep::once).isInstanceOf(JobException.class);
     assertThat(one.journal.entries()).isEmpty();
-    assertThat(one.journal.uploaded(broken, "lab")).isZero();
+    assertThat(one.journal.uploads().itemCount(broken, "lab")).isZero();
   }
 }

@@ -36,11 +36,11 @@ final class JournalTest {
   }
 
   private static JournalEntry sealed(Journal journal, int items) throws IOException {
-    try (ItemsFile file = journal.upload(ID, "lab")) {
+    try (ItemsFile file = journal.uploads().open(ID, "lab")) {
       for (int i = 0; i < items; i++) {
         file.add(item(i));
       }
-      JournalEntry entry = journal.end(new Job(SPEC, items, 7), file);
+      JournalEntry entry = journal.uploads().complete(new Job(SPEC, items, 7), file);
       journal.seal(entry);
       return entry;
     }
@@ -82,7 +82,7 @@ final class JournalTest {
   @Test
   void anUploadGoesOnAfterTheLastWholeItem() throws Exception {
     Journal journal = open();
-    try (ItemsFile file = journal.upload(ID, "lab")) {
+    try (ItemsFile file = journal.uploads().open(ID, "lab")) {
       file.add(item(0));
       file.add(item(1));
     }
@@ -90,12 +90,12 @@ final class JournalTest {
       Path upload = uploads.findFirst().orElseThrow();
       Files.write(upload, new byte[] {0, 0, 9, 9, 1}, StandardOpenOption.APPEND);
     }
-    assertThat(open().uploaded(ID, "lab")).isEqualTo(2);
-    assertThat(open().uploaded(ID, "another")).isZero();
+    assertThat(open().uploads().itemCount(ID, "lab")).isEqualTo(2);
+    assertThat(open().uploads().itemCount(ID, "another")).isZero();
     assertThat(open().room().incomingBytes()).isEqualTo(2L * (4 + item(0).length));
-    try (ItemsFile file = open().upload(ID, "lab")) {
+    try (ItemsFile file = open().uploads().open(ID, "lab")) {
       file.add(item(2));
-      JournalEntry entry = journal.end(new Job(SPEC, 3, 7), file);
+      JournalEntry entry = journal.uploads().complete(new Job(SPEC, 3, 7), file);
       journal.seal(entry);
       assertThat(TestNode.items(journal, entry, 0)).containsExactly(item(0), item(1), item(2));
     }
@@ -104,9 +104,9 @@ final class JournalTest {
   @Test
   void aSubmissionThatHasEndedIsReadBeforeItIsSealedAsAfter() throws Exception {
     Journal journal = open();
-    try (ItemsFile file = journal.upload(ID, "lab")) {
+    try (ItemsFile file = journal.uploads().open(ID, "lab")) {
       file.add(item(0));
-      JournalEntry entry = journal.end(new Job(SPEC, 1, 7), file);
+      JournalEntry entry = journal.uploads().complete(new Job(SPEC, 1, 7), file);
       assertThat(journal.entry(ID)).isEmpty();
       ByteBuffer before = ByteBuffer.allocate((int) entry.bytes());
       journal.read(entry, before::put);
@@ -166,8 +166,8 @@ final class JournalTest {
             () -> {
               JournalRoom.Growth one = small.room().new Growth();
               JournalRoom.Growth two = small.room().new Growth();
-              try (ItemsFile first = small.upload(ID, "lab");
-                  ItemsFile second = small.upload(ID, "acme")) {
+              try (ItemsFile first = small.uploads().open(ID, "lab");
+                  ItemsFile second = small.uploads().open(ID, "acme")) {
                 while (true) {
                   one.add(item.length, 0);
                   first.add(item);
@@ -223,7 +223,7 @@ final class JournalTest {
   void anItemThatLooksLikeTheEndOfAJobIsNone() throws Exception {
     int endBytes = JobFile.trailer(forged(new byte[1])).remaining();
     byte[] began = ByteBuffer.allocate(5).putInt(1 + endBytes).array();
-    try (ItemsFile file = open().upload(ID, "lab")) {
+    try (ItemsFile file = open().uploads().open(ID, "lab")) {
       file.add(
           ByteBuffer.allocate(1 + endBytes)
               .put((byte) 0)
@@ -232,7 +232,7 @@ final class JournalTest {
     }
 
     assertThat(open().entries()).isEmpty();
-    assertThat(open().uploaded(ID, "lab")).isEqualTo(1);
+    assertThat(open().uploads().itemCount(ID, "lab")).isEqualTo(1);
   }
 
   /** Says that these bytes are a job. */

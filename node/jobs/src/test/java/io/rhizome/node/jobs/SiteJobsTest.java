@@ -151,9 +151,9 @@ final class SiteJobsTest {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store, SiteJobsTest::echo);
     TestNode two = node("b", store, SiteJobsTest::echo);
-    try (ItemsFile items = one.journal.upload(SPEC.id(), "lab")) {
+    try (ItemsFile items = one.journal.uploads().open(SPEC.id(), "lab")) {
       items.add(item(7));
-      one.journal.seal(one.journal.end(new Job(SPEC, 1, TestNode.NOW), items));
+      one.journal.seal(one.journal.uploads().complete(new Job(SPEC, 1, TestNode.NOW), items));
     }
     assertThat(store.jobs()).isEmpty();
     assertThat(one.jobs.status(SPEC.id()).state()).isEqualTo(State.RUNNING);
@@ -387,16 +387,16 @@ final class SiteJobsTest {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store, SiteJobsTest::echo);
     TestNode two = node("b", store, SiteJobsTest::echo);
-    try (ItemsFile items = two.journal.upload(SPEC.id(), "lab")) {
+    try (ItemsFile items = two.journal.uploads().open(SPEC.id(), "lab")) {
       items.add(item(7));
-      two.journal.seal(two.journal.end(new Job(SPEC, 1, TestNode.NOW), items));
+      two.journal.seal(two.journal.uploads().complete(new Job(SPEC, 1, TestNode.NOW), items));
     }
     assertThatThrownBy(() -> submit(one, SPEC, 20))
         .hasMessageContaining("another job is called night-1 here");
     JobSpec later = new JobSpec(new JobId("night-2"), "lab", "digits", 0, 0, Duration.ofHours(1));
-    try (ItemsFile items = two.journal.upload(later.id(), "lab")) {
+    try (ItemsFile items = two.journal.uploads().open(later.id(), "lab")) {
       items.add(item(8));
-      two.journal.seal(two.journal.end(new Job(later, 1, TestNode.NOW), items));
+      two.journal.seal(two.journal.uploads().complete(new Job(later, 1, TestNode.NOW), items));
     }
     two.upkeep.once();
     two.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
