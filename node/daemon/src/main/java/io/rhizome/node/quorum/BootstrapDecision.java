@@ -15,25 +15,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Decides whether a node that may found the mesh's policy, and knows of none, founds it.
+ * Decides whether the founder, which has no policy, bootstraps a new one.
  *
- * <p>Goals: a fresh mesh has policy at once; there are never two policies in one mesh, even where
- * the founder has lost its disk. Algorithm: others are asked first, and what most of them know
- * counts. Example: the founder starts with an empty directory; of three others, two say that a, b
- * and c vote: it follows those.
+ * <p>Goals: a new mesh gets its policy at once, and a mesh never has two policies, even if the
+ * founder lost its disk. Algorithm: ask other nodes first, and follow the voter set that is
+ * reported most often. Example: the founder starts with an empty directory. Two of three peers
+ * report the voters a, b and c, so it follows them.
  *
- * @param self this node
- * @param firstStart whether it has never run before, as far as its directory shows. A directory
- *     that was copied anew after its disk was lost shows it too.
- * @param hasPeers whether the mesh was made for more nodes than this one
+ * @param firstStart whether the directory shows no earlier run; also true for a fresh copy of the
+ *     directory after a disk loss
+ * @param hasPeers whether the mesh was created with more than one node
  */
 public record BootstrapDecision(NodeId self, boolean firstStart, boolean hasPeers) {
-  /** Time without any other node after which a node that was made to be alone decides. */
+  /** The time that the founder of a single-node mesh waits for other nodes. */
   static final long ALONE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * The same for a node with peers. They may have policy, and be down or cut off for the moment, so
-   * that to found another one would split the mesh.
+   * The time that a founder with peers waits for one. The peers may have a policy and be
+   * unreachable for now, in which case a second policy would split the mesh.
    */
   static final long PEERLESS_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -42,22 +41,22 @@ public record BootstrapDecision(NodeId self, boolean firstStart, boolean hasPeer
     /** Ask other nodes again. */
     record Wait() implements Verdict {}
 
-    /** Found policy. */
+    /** Bootstrap a new policy. */
     record Found() implements Verdict {}
 
     /** Follow these voters. */
     record Follow(SortedSet<NodeId> voters) implements Verdict {}
 
-    /** Leave it to an operator. */
+    /** Wait for an operator to intervene. */
     record Stranded(String why) implements Verdict {}
   }
 
   /**
-   * Decides.
+   * Decides the next step.
    *
-   * @param waitedNanos the time since this node began to ask
-   * @param others the number of other nodes that can be reached
-   * @param answers the answers of those that answered
+   * @param waitedNanos the time since the first query
+   * @param others the number of reachable peers
+   * @param answers the responses received
    */
   Verdict decide(long waitedNanos, int others, Collection<PeerPolicy> answers) {
     long patienceNanos = hasPeers ? PEERLESS_NANOS : ALONE_NANOS;

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class BootstrapProbe {
   private static final Logger log = LoggerFactory.getLogger(BootstrapProbe.class);
   private static final int MAX_ASKED = 16;
-  private static final long AGAIN_MILLIS = 100;
+  private static final long RETRY_MILLIS = 100;
   private static final long STRANDED_MILLIS = TimeUnit.SECONDS.toMillis(15);
 
   private final BootstrapDecision decision;
@@ -35,15 +35,14 @@ final class BootstrapProbe {
   private long startedNanos;
 
   /**
-   * The ends of a probe.
+   * Callbacks that end a probe.
    *
-   * @param moot whether this node has policy from elsewhere meanwhile
-   * @param found founds policy
-   * @param follow follows voters that other nodes know
+   * @param moot whether this node has meanwhile obtained a policy elsewhere
+   * @param found bootstraps a new policy
+   * @param follow follows the voters that other nodes reported
    */
   record Outcome(BooleanSupplier moot, Runnable found, Consumer<SortedSet<NodeId>> follow) {}
 
-  /** A probe that has not started. */
   BootstrapProbe(
       BootstrapDecision decision,
       EpochExchange exchange,
@@ -59,16 +58,16 @@ final class BootstrapProbe {
     this.outcome = outcome;
   }
 
-  /** Asks, and asks again, unless it does so already. */
+  /** Starts polling, unless it is already running. */
   void start() {
     if (!running) {
       running = true;
       startedNanos = nanoTime.getAsLong();
-      ask();
+      queryPeers();
     }
   }
 
-  private void ask() {
+  private void queryPeers() {
     if (outcome.moot().getAsBoolean()) {
       running = false;
       return;
@@ -96,13 +95,13 @@ final class BootstrapProbe {
       outcome.follow().accept(follow.voters());
     } else if (verdict instanceof BootstrapDecision.Verdict.Stranded stranded) {
       log.error("{}", stranded.why());
-      again(STRANDED_MILLIS);
+      retryAfter(STRANDED_MILLIS);
     } else {
-      again(AGAIN_MILLIS);
+      retryAfter(RETRY_MILLIS);
     }
   }
 
-  private void again(long millis) {
-    var unused = thread.schedule(this::ask, millis, TimeUnit.MILLISECONDS);
+  private void retryAfter(long millis) {
+    var unused = thread.schedule(this::queryPeers, millis, TimeUnit.MILLISECONDS);
   }
 }

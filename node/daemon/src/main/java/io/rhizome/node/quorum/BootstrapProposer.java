@@ -14,7 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes the first policy, made of the first nodes' files, once this node leads. Uses one thread.
+ * Proposes the initial policy, built from the initial nodes' files, once this node is the leader.
+ * Runs on one thread.
  */
 public final class BootstrapProposer {
   private static final Logger log = LoggerFactory.getLogger(BootstrapProposer.class);
@@ -41,7 +42,7 @@ public final class BootstrapProposer {
     this.thread = thread;
   }
 
-  /** Begins to look whether the mesh has to be founded. */
+  /** Schedules the next check for a missing initial policy. */
   public void start() {
     var unused = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -50,7 +51,7 @@ public final class BootstrapProposer {
     if (admitted.now().policy().version() > 0) {
       return;
     }
-    start(); // First, so that an exception below does not end it.
+    start(); // Reschedule first, so that an exception below does not stop the checks.
     if (proposing || store.status().role() != Role.LEADER) {
       return;
     }

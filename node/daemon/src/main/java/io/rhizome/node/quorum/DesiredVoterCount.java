@@ -8,7 +8,7 @@ import io.rhizome.node.policy.Resource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The number of nodes that are to vote, from policy's resources of kind {@code Mesh}. */
+/** Reads the desired number of voters from the resources of kind {@code Mesh}. */
 final class DesiredVoterCount {
   private static final Logger log = LoggerFactory.getLogger(DesiredVoterCount.class);
   private static final int DEFAULT = 3;
@@ -16,14 +16,14 @@ final class DesiredVoterCount {
 
   private DesiredVoterCount() {}
 
-  /** The largest number that any of them asks for; 3 if none does. */
+  /** Returns the largest number that any resource sets, or 3 if none does. */
   static int of(PolicySnapshot policy) {
     int wanted = 0;
     for (Resource mesh : policy.list("Mesh").values()) {
       try {
         wanted = Math.max(wanted, JSON.readTree(mesh.body()).path("voters").asInt(0));
       } catch (JsonProcessingException e) {
-        log.warn("{} is not understood: {}", mesh.key(), e.getOriginalMessage());
+        log.warn("cannot parse {}: {}", mesh.key(), e.getOriginalMessage());
       }
     }
     return wanted == 0 ? DEFAULT : wanted;

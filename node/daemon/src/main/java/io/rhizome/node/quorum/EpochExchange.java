@@ -14,47 +14,47 @@ import java.util.function.Function;
 
 /**
  * Exchanges epochs and voter sets with other nodes, and remembers which of them know this node's
- * epoch. Any thread.
+ * epoch. Thread-safe.
  */
 final class EpochExchange {
-  private static final int MAX_TOLD_AT_ONCE = 256;
+  private static final int MAX_NOTIFIED_AT_ONCE = 256;
 
   private final Function<NodeId, CompletionStage<PeerPolicy>> exchange;
-  private final Set<NodeId> told = new ConcurrentSkipListSet<>();
+  private final Set<NodeId> notified = new ConcurrentSkipListSet<>();
 
   EpochExchange(Function<NodeId, CompletionStage<PeerPolicy>> exchange) {
     this.exchange = exchange;
   }
 
   /**
-   * Tells the epoch to nodes that have come since the last time, some at a time.
+   * Sends the epoch to a bounded number of nodes that have not received it yet.
    *
-   * @param begun whether there is an epoch to tell of
+   * @param begun whether an epoch has been declared
    */
-  void tell(Collection<NodeId> usable, boolean begun) {
-    told.retainAll(usable);
+  void announceEpoch(Collection<NodeId> usable, boolean begun) {
+    notified.retainAll(usable);
     if (!begun) {
       return;
     }
     usable.stream()
-        .filter(node -> !told.contains(node))
-        .limit(MAX_TOLD_AT_ONCE)
+        .filter(node -> !notified.contains(node))
+        .limit(MAX_NOTIFIED_AT_ONCE)
         .forEach(
             node -> {
-              told.add(node);
+              notified.add(node);
               var unused =
                   exchange
                       .apply(node)
                       .whenComplete(
                           (answer, failure) -> {
                             if (failure != null) {
-                              told.remove(node);
+                              notified.remove(node);
                             }
                           });
             });
   }
 
-  /** Asks all of these nodes; completes with the answers of those that answer. */
+  /** Queries all given nodes. Completes with the successful responses. */
   CompletionStage<List<PeerPolicy>> askAll(Collection<NodeId> nodes) {
     List<PeerPolicy> answers = Collections.synchronizedList(new ArrayList<>());
     List<CompletableFuture<?>> asked = new ArrayList<>();

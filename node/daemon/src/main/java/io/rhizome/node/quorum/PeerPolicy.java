@@ -5,9 +5,9 @@ import io.rhizome.gossip.NodeId;
 import java.util.SortedSet;
 
 /**
- * Policy as another node knows it.
+ * A peer's view of policy.
  *
- * @param voters the nodes with a vote, as far as that node knows
- * @param version the newest policy version that it has
+ * @param voters the voters that the peer knows
+ * @param version the peer's newest policy version
  */
 public record PeerPolicy(SortedSet<NodeId> voters, long version) {}

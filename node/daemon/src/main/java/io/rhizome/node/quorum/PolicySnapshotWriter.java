@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a voter's policy to the copy beside its log, every few seconds if it has changed. After a
- * restart the node shows that copy until its vote is back. The copy may be older than the log, and
- * is never newer than what was committed.
+ * Saves a voter's policy to the follower copy every few seconds, if it has changed. After a restart
+ * the node serves that copy until its voter is ready. The copy may lag behind the log, and contains
+ * only committed changes.
  */
 final class PolicySnapshotWriter {
   private static final Logger log = LoggerFactory.getLogger(PolicySnapshotWriter.class);
@@ -32,7 +32,7 @@ final class PolicySnapshotWriter {
     this.lastNanos = nanoTime.getAsLong() - INTERVAL_NANOS;
   }
 
-  /** Begins to write if that is due; on one thread, does not block. */
+  /** Starts a write if one is due. Call from one thread only. Does not block. */
   void tick() {
     long now = nanoTime.getAsLong();
     if (isDue() && now - lastNanos >= INTERVAL_NANOS) {

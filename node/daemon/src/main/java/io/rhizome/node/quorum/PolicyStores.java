@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stores of one node: a follower's copy of policy, and a voter while one is open. One of the
- * two is shown. Any thread; {@link #follow} and {@link #close} block on disk.
+ * Holds a node's follower store and, while one is open, its voter. Readers see exactly one of them.
+ * Thread-safe; {@link #follow} and {@link #close} block on disk.
  */
 final class PolicyStores implements AutoCloseable {
   private final PolicySource source;
@@ -36,9 +36,9 @@ final class PolicyStores implements AutoCloseable {
   private final Object copying = new Object();
 
   /**
-   * Shows the copy that is on disk.
+   * Starts with the follower copy on disk.
    *
-   * @param elapsedNanos goes on while the machine sleeps
+   * @param elapsedNanos a clock that advances while the machine sleeps
    */
   PolicyStores(
       PolicySource source,
@@ -63,7 +63,7 @@ final class PolicyStores implements AutoCloseable {
     return shown;
   }
 
-  /** The copy; it is shown unless a voter is. */
+  /** Returns the follower store, which readers see unless a voter is active. */
   FollowerPolicyStore follower() {
     return follower;
   }
@@ -73,7 +73,7 @@ final class PolicyStores implements AutoCloseable {
     return voter;
   }
 
-  /** The label of the epoch that the voter opened last is of. */
+  /** Returns the epoch label of the most recently opened voter. */
   String voterEpoch() {
     return voterEpoch;
   }
@@ -88,7 +88,7 @@ final class PolicyStores implements AutoCloseable {
     return one.snapshot().version() >= other.snapshot().version() ? one : other;
   }
 
-  /** Closes any voter, and shows a copy that begins with that image and follows those voters. */
+  /** Closes any voter and switches to a follower store with the given voters and image. */
   void follow(List<NodeId> voters, PolicyImage image) throws IOException {
     synchronized (copying) {
       FollowerPolicyStore.keep(copy, voters, image);
@@ -103,9 +103,9 @@ final class PolicyStores implements AutoCloseable {
   }
 
   /**
-   * Writes the policy of the voter that is shown to the follower's copy.
+   * Saves the active voter's policy to the follower copy.
    *
-   * @return the version that the copy has; -1 if no voter is shown
+   * @return the saved version, or -1 if no voter is active
    */
   long copyVoter() throws IOException {
     synchronized (copying) {
@@ -119,7 +119,7 @@ final class PolicyStores implements AutoCloseable {
     }
   }
 
-  /** Takes over a voter of that epoch that was just opened, or closes it if these are closed. */
+  /** Takes ownership of a newly opened voter, or closes it if this object is closed. */
   synchronized void add(VotingPolicyStore opened, String epoch) {
     if (closed) {
       opened.close();

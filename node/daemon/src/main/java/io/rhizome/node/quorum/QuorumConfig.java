@@ -6,13 +6,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The settings of voter membership at one node.
+ * A node's settings for voter membership.
  *
  * @param directory the node's policy directory
- * @param self this node
- * @param founder the node that may found policy, and is followed while no other voter is known
- * @param bootstrap whether and when this node may found policy
- * @param replaceVoterAfter how long a voter must have been gone until another node gets its vote
+ * @param founder the node that may bootstrap policy; followed while no other voter is known
+ * @param bootstrap decides whether this node bootstraps policy
+ * @param replaceVoterAfter how long a voter must be unreachable before it is replaced
  */
 public record QuorumConfig(
     Path directory,

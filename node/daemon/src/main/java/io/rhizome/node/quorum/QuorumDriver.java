@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives {@link QuorumState}: passes events to it on policy's thread, and carries out its actions.
- * Work on disk is done in steps where blocking is allowed. Each step makes one durable change, so
- * that a crash or a failure between any two can be resumed from.
+ * Drives {@link QuorumState}: passes events to it on the policy thread and executes its actions.
+ * Disk work runs in steps on the blocking executor. Each step makes one durable change, so work can
+ * resume after a crash or failure between any two.
  */
 final class QuorumDriver {
   private static final Logger log = LoggerFactory.getLogger(QuorumDriver.class);
@@ -54,7 +54,9 @@ final class QuorumDriver {
   private final PolicyStores stores;
   private final BootstrapProbe probe;
 
-  /* On policy's thread only. */
+  /*
+   * Confined to the policy thread.
+   */
   private final QuorumState state;
   private @Nullable CompletableFuture<Long> recovered;
   private String lastFailure = "";
@@ -103,9 +105,9 @@ final class QuorumDriver {
     return stores.shown().status().voters();
   }
 
-  /** Lets time pass; on policy's thread. */
+  /** Advances time. Call on the policy thread. */
   void tick() {
-    act(state.onTick(nanoTime.getAsLong(), voters()));
+    execute(state.onTick(nanoTime.getAsLong(), voters()));
   }
 
   /** True if this node has a vote; on policy's thread. */
@@ -125,7 +127,7 @@ final class QuorumDriver {
                   Code.CONFLICT, "this node's vote is changing; try again in some seconds");
             }
             recovered = version;
-            act(state.onRecoveryOrder(order));
+            execute(state.onRecoveryOrder(order));
           } catch (PolicyException | RuntimeException e) {
             version.completeExceptionally(e);
           }
@@ -133,9 +135,11 @@ final class QuorumDriver {
     return version;
   }
 
-  /** Passes an event to the state machine, on policy's thread, and carries out what follows. */
+  /**
+   * Passes an event to the state machine on the policy thread and executes the resulting actions.
+   */
   void on(Function<QuorumState, List<Action>> event) {
-    post(() -> act(event.apply(state)));
+    post(() -> execute(event.apply(state)));
   }
 
   private void post(Runnable event) {
@@ -153,11 +157,11 @@ final class QuorumDriver {
     }
   }
 
-  private void act(List<Action> actions) {
-    actions.forEach(this::act);
+  private void execute(List<Action> actions) {
+    actions.forEach(this::execute);
   }
 
-  private void act(Action action) {
+  private void execute(Action action) {
     if (action instanceof Action.Load) {
       load();
     } else if (action instanceof Action.Probe) {
@@ -181,7 +185,7 @@ final class QuorumDriver {
     }
   }
 
-  /** Does those steps one by one, then the event. Any failure is an event instead. */
+  /** Runs the steps in order, then posts the event. If a step fails, posts the failure instead. */
   private void inSteps(List<Step> steps, Runnable event) {
     runNext(new ArrayDeque<>(steps), event);
   }
@@ -204,11 +208,11 @@ final class QuorumDriver {
             runNext(steps, event);
           });
     } catch (RejectedExecutionException e) {
-      post(() -> fail(new IOException("too much else waits for the disk", e)));
+      post(() -> fail(new IOException("the queue for disk work is full", e)));
     }
   }
 
-  /** The cause is said once, until it changes or this node has its vote again. */
+  /** Logs a cause only once, until it changes or this node is a voter again. */
   private void fail(Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
@@ -219,8 +223,7 @@ final class QuorumDriver {
     if (!reason.equals(lastFailure)) {
       lastFailure = reason;
       log.error(
-          "this node's vote on policy is out of use: {}; it is tried again in {} s, then less and"
-              + " less often",
+          "this node's policy voter failed: {}; retrying in {} s, then with backoff",
           reason,
           TimeUnit.NANOSECONDS.toSeconds(pauseNanos));
       log.debug("the failure of this node's vote", cause);
@@ -274,25 +277,25 @@ final class QuorumDriver {
   private void onOpened() {
     VotingPolicyStore opened = stores.voter();
     if (opened == null) {
-      return; // This node stops.
+      return; // The node is shutting down.
     }
     stores.follower().onVoters(List.copyOf(others(opened.status())));
-    act(state.onOpened(stores.voterEpoch()));
+    execute(state.onOpened(stores.voterEpoch()));
     var unused =
         opened.ready().whenComplete((ready, failure) -> post(() -> onReady(opened, failure)));
   }
 
   private void onReady(VotingPolicyStore opened, @Nullable Throwable failure) {
     if (stores.voter() != opened || state.state() != State.JOINING) {
-      return; // Given up meanwhile, or this node stops.
+      return; // The voter has resigned, or the node is shutting down.
     }
     if (failure == null) {
       log.info("this node has a vote on policy");
       lastFailure = "";
-      act(state.onVote());
+      execute(state.onVote());
     } else if (opened.beganAfresh()) {
       log.error("this node got no vote on policy: {}", failure.getMessage());
-      act(state.onRefused(voters()));
+      execute(state.onRefused(voters()));
     } else {
       fail(failure);
     }
@@ -311,17 +314,17 @@ final class QuorumDriver {
   private void resign(Action.Resign resign) {
     if (resign.keepLog()) {
       log.error(
-          "another node goes on alone: this node's vote on policy is of an epoch that is over and"
-              + " counts no more; its log is kept in {}",
+          "another node recovered policy in a newer epoch, so this node is no longer a voter;"
+              + " its log is kept in {}",
           directory.aside());
     } else {
-      log.warn("this node has no vote on policy any more: it follows from now on");
+      log.warn("this node is no longer a policy voter and becomes a follower");
     }
     inSteps(
         List.of(
             () -> stores.follow(resign.voters(), stores.newest()),
             resign.keepLog() ? directory::setAside : directory::delete),
-        () -> act(state.onResigned()));
+        () -> execute(state.onResigned()));
   }
 
   /** State that the steps of a recovery share. */
@@ -347,15 +350,15 @@ final class QuorumDriver {
             () -> recovery.declare(run.epoch)),
         () -> {
           log.error(
-              "at operator {}'s order this node goes on alone with policy version {}; whoever voted"
-                  + " until now counts no more, and what only they knew is lost",
+              "operator {} made this node the only voter, at policy version {}; changes that"
+                  + " only the previous voters had are lost",
               run.epoch.operator().shortName(),
               run.image.snapshot().version());
           beginAlone(run);
         });
   }
 
-  /** All that this node's disk has; its voter then takes no further part. */
+  /** Retires the voter and returns the newest policy on this node's disk. */
   private PolicyImage lastImage() {
     VotingPolicyStore voter = stores.voter();
     return voter == null
@@ -364,7 +367,7 @@ final class QuorumDriver {
   }
 
   private void resume() {
-    log.warn("this node goes on with the recovery of policy that it began earlier");
+    log.warn("resuming an interrupted policy recovery");
     RecoveryRun run = new RecoveryRun(epochs.current().orElseThrow());
     inSteps(
         List.of(() -> run.image = recovery.unfinished(run.epoch).orElseThrow()),
@@ -385,7 +388,7 @@ final class QuorumDriver {
   private void beginWith(RecoveryRun run) {
     VotingPolicyStore opened = stores.voter();
     if (opened == null) {
-      return; // This node stops.
+      return; // The node is shutting down.
     }
     var unused =
         opened
@@ -405,12 +408,12 @@ final class QuorumDriver {
     inSteps(
         List.of(
             () -> recovery.finish(run.epoch),
-            () -> stores.shown().switchTo(opened)), // Whatever version was shown before.
+            () -> stores.shown().switchTo(opened)), // Even if the version was higher before.
         () -> {
           long version = run.image.snapshot().version();
-          log.warn("policy goes on with version {}", version);
+          log.warn("policy is recovered at version {}", version);
           lastFailure = "";
-          act(state.onRecovered(run.epoch.label()));
+          execute(state.onRecovered(run.epoch.label()));
           endRecovery(waiting -> waiting.complete(version));
         });
   }

@@ -30,10 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's part in the quorum that decides on policy. A node starts as a follower. It becomes a
- * voter if it founds the mesh, if a known voter invites it, or if it was a voter before the
- * restart. {@link QuorumDriver} sees to its own vote. While it leads, it invites others until
- * enough vote. Any thread.
+ * Manages this node's role in the policy quorum. A node starts as a follower. It becomes a voter if
+ * it founds the mesh, if a known voter invites it, or if it was a voter before the restart; see
+ * {@link QuorumDriver}. The leader invites other nodes until there are enough voters. Thread-safe.
  */
 public final class QuorumMember implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuorumMember.class);
@@ -46,7 +45,7 @@ public final class QuorumMember implements AutoCloseable {
   private final PolicyStores stores;
   private final PolicySnapshotWriter snapshots;
   private final VoterPlanner planner;
-  private final VoterReconciler upkeep;
+  private final VoterReconciler reconciler;
   private final QuorumDriver driver;
 
   /**
@@ -83,31 +82,31 @@ public final class QuorumMember implements AutoCloseable {
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
     planner = new VoterPlanner(ports.admitted(), config.replaceVoterAfter().toNanos(), nanoTime);
     EpochExchange exchange = new EpochExchange(ports.exchange());
-    upkeep = new VoterReconciler(planner, exchange, ports);
+    reconciler = new VoterReconciler(planner, exchange, ports);
     driver = new QuorumDriver(config, ports, stores, planner, exchange, blocking, thread, nanoTime);
   }
 
-  /** Takes this node's part. Until then it has the policy that it had when it stopped. */
+  /** Starts following or voting. Until then the node serves the policy that it last saved. */
   public void start() {
     driver.on(QuorumState::onStart);
     repeat(TICK_MILLIS, driver::tick);
     repeat(TICK_MILLIS, snapshots::tick);
-    repeat(TICK_MILLIS, this::lookAtVoters);
+    repeat(TICK_MILLIS, this::checkVoters);
   }
 
-  /** Policy as this node has it. */
+  /** Returns this node's view of policy. */
   public PolicyStore store() {
     return stores.shown();
   }
 
-  /** The thread of policy's small work; must not be blocked. */
+  /** Returns the policy thread, which must not be blocked. */
   public ScheduledExecutorService thread() {
     return thread;
   }
 
   /**
-   * Repeats a small task on policy's thread, with that pause. An exception is logged and does not
-   * end it, as it would end a task of the thread itself.
+   * Repeats a short task on the policy thread with a fixed delay. An exception is logged and does
+   * not cancel later runs.
    */
   public void repeat(long pauseMillis, Runnable task) {
     var unused =
@@ -116,7 +115,7 @@ public final class QuorumMember implements AutoCloseable {
               try {
                 task.run();
               } catch (RuntimeException e) {
-                log.warn("a part of policy's upkeep failed and is tried again: {}", e.toString());
+                log.warn("a periodic policy task failed and will be retried: {}", e.toString());
               }
             },
             pauseMillis,
@@ -124,15 +123,15 @@ public final class QuorumMember implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
-  /** The label of the epoch that this node's vote is of. */
+  /** Returns the epoch label of this node's voter. */
   public String votesIn() {
     return stores.voterEpoch();
   }
 
   /**
-   * Takes a vote beside those voters, at the word of one that this node follows.
+   * Accepts an invitation to join the given voters.
    *
-   * @return false if that node has no vote, as far as is known here
+   * @return false if the sender is not a known voter
    */
   public boolean invited(NodeId by, List<NodeId> voters) {
     if (!store().status().voters().contains(by)) {
@@ -143,16 +142,16 @@ public final class QuorumMember implements AutoCloseable {
   }
 
   /**
-   * Goes on alone, with the policy that this node has, at an operator's order.
+   * Makes this node the only voter of a new epoch, on an operator's order.
    *
-   * @return the version that its policy begins with; or a {@link PolicyException}, after which the
-   *     order may be repeated
+   * @return the first version of the epoch, or a {@link PolicyException}, after which the order may
+   *     be retried
    */
   public CompletionStage<Long> recover(EpochStatement order) {
     return driver.recover(order);
   }
 
-  private void lookAtVoters() {
+  private void checkVoters() {
     SortedMap<NodeId, Member> usable = new TreeMap<>(ports.membership().get().members());
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
@@ -162,18 +161,18 @@ public final class QuorumMember implements AutoCloseable {
       return;
     }
     if (status.role() == Role.VOTER && status.ageNanos() >= LOST_NANOS) {
-      // Another voter may lead and know why this node hears no leader.
+      // Another voter may be the leader and may have removed this node.
       SortedSet<NodeId> others = new TreeSet<>(status.voters());
       others.remove(self);
       VoterSetQuery.ask(ports.source(), others, voting -> onVoting(voting, voter, others));
     } else if (status.role() == Role.LEADER) {
-      upkeep.tick(usable.keySet(), status, store().snapshot(), voter);
+      reconciler.tick(usable.keySet(), status, store().snapshot(), voter);
     }
   }
 
   /**
-   * While this node was away, its vote may have gone to another; it may be invited again. Only the
-   * leader's word counts, and that may be a voter that this node does not know yet.
+   * Resigns if this voter was replaced while it was away. Only the leader's answer is
+   * authoritative, and the leader may be a voter that this node does not know yet.
    */
   private void onVoting(Voting voting, VotingPolicyStore voter, Set<NodeId> asked) {
     if (voting.voters().contains(self)) {

@@ -18,15 +18,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The means by which voter membership reaches other nodes and stores. None of them blocks, except
- * {@link VoterOpening}; a call to another node may be lost.
+ * The ports through which voter membership reaches other nodes and stores. Only {@link
+ * VoterOpening} blocks. A call to another node may be lost.
  *
  * @param source reaches voters
- * @param voters opens this node's own voter
- * @param invite invites a node to take a vote beside those voters
- * @param exchange tells a node of this node's epoch, and asks for its policy's voters and version
- * @param epochs the newest epoch that is known
- * @param membership the members that gossip sees
+ * @param voters opens this node's voter
+ * @param invite invites a node to join the given voters
+ * @param exchange sends this node's epoch to a peer, and returns the peer's voters and version
+ * @param epochs the newest known epoch
+ * @param membership the gossip view
  * @param admitted the nodes that belong to the mesh
  */
 public record QuorumPorts(
@@ -41,17 +41,17 @@ public record QuorumPorts(
   @FunctionalInterface
   public interface VoterOpening {
     /**
-     * Opens the voter of that directory; blocks on disk.
+     * Opens the voter in a directory. Blocks on disk.
      *
-     * @param epoch the label of the epoch that it votes in
-     * @param beside the voters to join; empty where the directory knows, or to found
-     * @param mayJoin tells which nodes may take a vote beside this one
-     * @param isGone tells which voters have been gone for long enough to lose their vote
+     * @param epoch the label of the voter's epoch
+     * @param seeds the voters to join; empty to bootstrap or to use the stored configuration
+     * @param mayJoin tests whether a node may become a voter
+     * @param isGone tests whether a voter has been unreachable long enough to be removed
      */
     VotingPolicyStore open(
         Path directory,
         String epoch,
-        SortedSet<NodeId> beside,
+        SortedSet<NodeId> seeds,
         Predicate<NodeId> mayJoin,
         Predicate<NodeId> isGone,
         ScheduledExecutorService thread)

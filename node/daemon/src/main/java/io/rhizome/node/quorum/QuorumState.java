@@ -11,9 +11,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The vote of one node on policy, as a state machine. It owns no thread, clock, file or store: its
- * driver, {@link QuorumDriver}, passes in time and events, one at a time, and carries out the
- * returned actions in their order.
+ * The state machine of a node's voter role. It owns no thread, clock, file or store: its driver,
+ * {@link QuorumDriver}, passes in time and events, one at a time, and carries out the returned
+ * actions in their order.
  *
  * <pre>
  * state       event                                   next        actions
@@ -50,10 +50,10 @@ final class QuorumState {
   private final NodeId founder;
   private State state = State.LOADING;
 
-  /** The newest epoch that is known; null in the time before the first. */
+  /** The newest known epoch; null before the first recovery. */
   private @Nullable EpochStatement epoch;
 
-  /** The label of the epoch that the voter on disk is of. */
+  /** The epoch label of the voter on disk. */
   private String voteEpoch = "";
 
   private long pauseNanos = MIN_RETRY_NANOS;
@@ -82,7 +82,7 @@ final class QuorumState {
     /**
      * Follow these voters.
      *
-     * @param exclusively whatever voters were known before; otherwise only if none were
+     * @param exclusively true to replace the known voters; false to apply only if none are known
      */
     record Follow(List<NodeId> voters, boolean exclusively) implements Action {}
 
@@ -93,37 +93,37 @@ final class QuorumState {
      */
     record Open(SortedSet<NodeId> beside) implements Action {}
 
-    /** Show the voter's policy from now on. */
+    /** Serve the voter's policy to readers. */
     record Serve() implements Action {}
 
     /**
-     * Follow these voters in place of voting: {@link #onResigned}.
+     * Stop voting and follow these voters: {@link #onResigned}.
      *
-     * @param keepLog whether the log is set aside for people to look at, or deleted
+     * @param keepLog true to keep the log for inspection, false to delete it
      */
     record Resign(List<NodeId> voters, boolean keepLog) implements Action {}
 
     /** Begin that epoch as its only voter: {@link #onRecovered}. */
     record Recover(EpochStatement order) implements Action {}
 
-    /** Go on with the recovery that an earlier run began: {@link #onRecovered}. */
+    /** Resume an interrupted recovery: {@link #onRecovered}. */
     record Resume() implements Action {}
   }
 
   /**
-   * The vote that is on disk.
+   * The voter state on disk.
    *
-   * @param exists whether there is one
-   * @param epoch the label of its epoch
-   * @param recovering whether this node began the newest epoch and has not finished that
+   * @param exists whether a voter directory exists
+   * @param epoch its epoch label
+   * @param recovering whether this node declared the newest epoch and has not finished the recovery
    */
   record StoredVote(boolean exists, String epoch, boolean recovering) {}
 
   /**
-   * A node that has read nothing yet.
+   * Starts in LOADING.
    *
-   * @param founder the node that may found policy, and is followed while no other voter is known
-   * @param epoch the newest epoch that is known
+   * @param founder the node that may bootstrap policy; followed while no other voter is known
+   * @param epoch the newest known epoch
    */
   QuorumState(NodeId self, NodeId founder, @Nullable EpochStatement epoch) {
     this.self = self;
@@ -147,7 +147,7 @@ final class QuorumState {
     return List.of(new Action.Load());
   }
 
-  /** The disk was read; those voters are known from the copy of policy. */
+  /** The disk was read. The voters come from the follower copy. */
   List<Action> onLoaded(StoredVote stored, Collection<NodeId> voters) {
     require(State.LOADING);
     if (stored.recovering()) {
@@ -167,7 +167,7 @@ final class QuorumState {
     return actions;
   }
 
-  /** A voter that this node follows asks it to vote beside these. */
+  /** A known voter invited this node to join the given voters. */
   List<Action> onInvited(Collection<NodeId> voters) {
     return state == State.FOLLOWER ? open(voters) : List.of();
   }
@@ -178,10 +178,10 @@ final class QuorumState {
   }
 
   /**
-   * Time has passed.
+   * Advances time.
    *
-   * @param voters the voters that are known; a follower that is among them has lost its directory,
-   *     so that it gives that vote up and joins anew
+   * @param voters the known voters. A follower that is among them has lost its directory, so it
+   *     leaves and joins again.
    */
   List<Action> onTick(long nowNanos, Collection<NodeId> voters) {
     if (state == State.FAILED && nowNanos - retryNanos >= 0) {
@@ -191,7 +191,7 @@ final class QuorumState {
     return state == State.FOLLOWER && counted ? open(voters) : List.of();
   }
 
-  /** The voter is open, and is of the epoch with that label. */
+  /** The voter was opened in the given epoch. */
   List<Action> onOpened(String openedEpoch) {
     require(State.OPENING);
     state = State.JOINING;
@@ -199,7 +199,7 @@ final class QuorumState {
     return resignIfOutdated();
   }
 
-  /** The open voter has its vote. */
+  /** The open voter became a voting member. */
   List<Action> onVote() {
     if (state != State.JOINING) {
       return List.of();
@@ -208,17 +208,17 @@ final class QuorumState {
     return enter(State.VOTER, new Action.Serve());
   }
 
-  /** The open voter got no vote, and its log is new: nothing is lost with it. */
+  /** The join was refused. The log is new, so deleting it loses nothing. */
   List<Action> onRefused(Collection<NodeId> voters) {
     return state == State.JOINING ? resign(List.copyOf(others(voters)), false) : List.of();
   }
 
-  /** The voters have decided that these vote, without this node. */
+  /** The leader confirmed a voter set without this node. */
   List<Action> onLostVote(Collection<NodeId> voters) {
     return state == State.VOTER ? resign(List.copyOf(voters), false) : List.of();
   }
 
-  /** The vote is given up. */
+  /** The resignation is complete. */
   List<Action> onResigned() {
     require(State.RESIGNING);
     state = State.FOLLOWER;
@@ -238,7 +238,7 @@ final class QuorumState {
     };
   }
 
-  /** An operator orders this node to go on alone; {@link #canRecover} was true. */
+  /** An operator ordered a recovery from this node. Requires {@link #canRecover}. */
   List<Action> onRecoveryOrder(EpochStatement order) {
     if (!canRecover()) {
       throw new IllegalStateException("cannot recover while " + state);
@@ -256,9 +256,9 @@ final class QuorumState {
   }
 
   /**
-   * The step that was under way failed, or the voter did.
+   * The current step or the voter failed.
    *
-   * @return for how long nothing is tried
+   * @return the delay before the retry, in nanoseconds
    */
   long onFailure(long nowNanos) {
     state = State.FAILED;
@@ -302,7 +302,7 @@ final class QuorumState {
     return epoch == null ? "" : epoch.label();
   }
 
-  /** The other node whose word counts when the newest epoch begins. */
+  /** Returns the first voter of the newest epoch, unless it is this node. */
   private List<NodeId> trusted() {
     NodeId first = epoch == null ? founder : epoch.node();
     return first.equals(self) ? List.of() : List.of(first);

@@ -20,18 +20,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files by which a recovery survives any crash. The image that an epoch begins with is on disk
- * before the epoch is declared, and stays until this node's voter has committed it. It is kept
- * under the epoch's number, so that one that was never declared cannot begin another.
+ * Keeps the files that make a recovery crash-safe. An epoch's initial image is saved before the
+ * epoch is declared, and stays until this node's voter has committed it. The file name contains the
+ * epoch number, so the image of an undeclared epoch cannot start another one.
  *
  * @param policy the policy directory
- * @param directory the voter's
+ * @param directory the voter's directory
  */
 record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epochs) {
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Passes an order that this node must follow. */
+  /** Throws unless the order is valid and a recovery is needed. */
   void check(EpochStatement order, PolicyStatus status) throws PolicyException {
     if (!order.node().equals(self)) {
       throw new PolicyException(
@@ -50,8 +50,8 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
     if (status.ageNanos() < CURRENT_NANOS) {
       throw new PolicyException(
           Code.CONFLICT,
-          "a majority of the voters is there, so nothing is to be recovered; a voter that is gone"
-              + " loses its vote by itself");
+          "a majority of the voters is reachable, so no recovery is needed; a lost voter is"
+              + " replaced automatically");
     }
   }
 
@@ -64,12 +64,12 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
     return new PolicyCopyFile(policy.resolve("recovering"));
   }
 
-  /** Keeps the image that an epoch is to begin with. */
+  /** Saves an epoch's initial image. */
   void prepare(EpochStatement order, PolicyImage begun) throws IOException {
     image(order).save(PolicyCodec.encode(begun));
   }
 
-  /** Begins the epoch: from the return of this on there is no way back for the old voters. */
+  /** Declares the epoch, which permanently fences the previous voters. */
   void declare(EpochStatement order) throws IOException {
     if (epochs.hear(order) != Epochs.Standing.SAME) {
       throw new IOException("the order cannot be kept on disk, or a newer one is known");
@@ -81,7 +81,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
     String label = directory.exists() ? directory.label() : "";
     Optional<EpochStatement> mine = epochs.current().filter(epoch -> epoch.node().equals(self));
     if (directory.exists() && !directory.hasLog()) {
-      directory.delete(); // It never had a vote.
+      directory.delete(); // No voter was ever opened in it.
     }
     boolean finished = directory.exists() && label.equals(epochs.label());
     if (finished) {
@@ -91,7 +91,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
     return new StoredVote(directory.exists(), label, recovering);
   }
 
-  /** The image that this epoch of this node begins with, if that is not finished. */
+  /** Returns the epoch's initial image if this node's recovery is unfinished. */
   Optional<PolicyImage> unfinished(EpochStatement epoch) throws IOException {
     PolicyCopyFile file = image(epoch);
     if (!Files.exists(file.file())) {
@@ -112,7 +112,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
     }
   }
 
-  /** The answer to an order that failed. */
+  /** Builds the error for a failed order. */
   static PolicyException failed(String reason, Throwable cause) {
     return new PolicyException(
         Code.FAILED,
@@ -121,7 +121,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
         cause);
   }
 
-  /** This node's voter has committed the image. */
+  /** Completes the recovery after the voter has committed the image. */
   void finish(EpochStatement epoch) throws IOException {
     directory.label(epoch.label());
     deleteImages();

@@ -11,17 +11,17 @@ import java.nio.file.StandardCopyOption;
 import java.util.stream.Stream;
 
 /**
- * The directory of a voter's log. A node that has one is a voter when it starts. The directory
- * names its epoch, and counts in no other. A crash leaves it either whole or absent.
+ * The directory of a voter's log. A node that has one starts as a voter. The directory is labelled
+ * with an epoch and is valid only in that epoch. A crash leaves it either complete or absent.
  *
- * @param path the log's
- * @param aside keeps the last log that counts no more
+ * @param path the log directory
+ * @param aside keeps the most recent obsolete log
  */
 public record VoterDirectory(Path path, Path aside) {
   private static final String LABEL = "epoch";
   private static final String UNFINISHED = "unfinished";
 
-  /** The one within that policy directory. */
+  /** Returns the voter directory inside a policy directory. */
   public static VoterDirectory in(Path policy) {
     return new VoterDirectory(policy.resolve("raft"), policy.resolve("raft.old"));
   }
@@ -31,7 +31,7 @@ public record VoterDirectory(Path path, Path aside) {
     return Files.isDirectory(path);
   }
 
-  /** A new one, of the epoch with that label; empty for the time before the first. */
+  /** Creates the directory. The epoch label is empty before the first recovery. */
   void create(String label) throws IOException {
     Files.createDirectories(path);
     if (!label.isEmpty()) {
@@ -39,23 +39,23 @@ public record VoterDirectory(Path path, Path aside) {
     }
   }
 
-  /** A new one that is of no epoch until {@link #label(String)} says so. */
+  /** Creates a directory that belongs to no epoch until {@link #label(String)} is called. */
   void createUnfinished() throws IOException {
     create(UNFINISHED);
   }
 
-  /** Makes it one of that epoch. */
+  /** Sets the epoch label. */
   void label(String label) throws IOException {
     DurableFiles.replace(path.resolve(LABEL), label.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** The label of its epoch. */
+  /** Returns the epoch label. */
   String label() throws IOException {
     Path file = path.resolve(LABEL);
     return Files.exists(file) ? Files.readString(file, StandardCharsets.US_ASCII) : "";
   }
 
-  /** Takes it out of use, and keeps its log for people to look at if it was ever finished. */
+  /** Moves the log aside for inspection, or deletes it if it is empty or unfinished. */
   void setAside() throws IOException {
     if (!exists()) {
       return;
@@ -76,8 +76,8 @@ public record VoterDirectory(Path path, Path aside) {
   }
 
   /**
-   * Deletes it with all that is in it. It is renamed first: a voter that has lost a part of its
-   * files could vote twice.
+   * Deletes the directory. Renames it first, because a voter with only some of its files could vote
+   * twice.
    */
   public void delete() throws IOException {
     Path deleted = path.resolveSibling(path.getFileName() + ".deleted");

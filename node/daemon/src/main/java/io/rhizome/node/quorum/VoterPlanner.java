@@ -21,42 +21,42 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the next change of the voter set, one at a time, from how long the leader has seen each
- * node usable or gone. A voter that is gone for long loses its vote if another node can have it.
- * One thread, except {@link #isGone} and {@link #mayJoin}.
+ * Plans one change of the voter set at a time, based on how long the leader has seen each node
+ * usable or unreachable. A voter that stays unreachable is removed if a replacement exists. Not
+ * thread-safe, except for {@link #isGone} and {@link #mayJoin}.
  */
 final class VoterPlanner {
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long CHANGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final AdmittedMembers admitted;
   private final long goneNanos;
   private final LongSupplier nanoTime;
   private final SortedMap<NodeId, Long> usableSince = new TreeMap<>();
   private final SortedMap<NodeId, Long> goneSince = new ConcurrentSkipListMap<>();
-  private volatile @Nullable NodeId asked;
+  private volatile @Nullable NodeId invited;
   private long changedAtNanos;
-  private long askedAtNanos;
+  private long invitedAtNanos;
 
   /** A change of the voter set. */
   sealed interface Step {
-    /** Ask that node to vote too. */
+    /** Invite the node to become a voter. */
     record Invite(NodeId node) implements Step {}
 
-    /** Take that node's vote away. */
+    /** Remove the node from the voters. */
     record Remove(NodeId node) implements Step {}
   }
 
   /**
-   * A planner that has seen no node yet.
+   * Creates a planner.
    *
-   * @param goneNanos how long a voter must have been gone until another gets its vote
+   * @param goneNanos how long a voter must be unreachable before it is replaced
    */
   VoterPlanner(AdmittedMembers admitted, long goneNanos, LongSupplier nanoTime) {
     this.admitted = admitted;
     this.goneNanos = goneNanos;
     this.nanoTime = nanoTime;
-    this.changedAtNanos = nanoTime.getAsLong() - PATIENCE_NANOS;
+    this.changedAtNanos = nanoTime.getAsLong() - CHANGE_INTERVAL_NANOS;
   }
 
   /** Notes which nodes are usable now, and which vote. */
@@ -73,7 +73,9 @@ final class VoterPlanner {
     these.forEach(id -> since.putIfAbsent(id, now));
   }
 
-  /** Whether this node has itself seen that one gone for long, or an operator revoked it. */
+  /**
+   * Returns whether a voter was revoked, or has been unreachable from here long enough to replace.
+   */
   boolean isGone(NodeId id) {
     if (!admitted.isNode(id)) {
       return true;
@@ -82,20 +84,20 @@ final class VoterPlanner {
     return since != null && nanoTime.getAsLong() - since >= goneNanos;
   }
 
-  /** Whether that node may take a vote beside this one: it was asked, or has one. */
+  /** Returns whether an admitted node was invited or is already a voter. */
   boolean mayJoin(NodeId node, Collection<NodeId> voters) {
-    return admitted.isNode(node) && (Objects.equals(asked, node) || voters.contains(node));
+    return admitted.isNode(node) && (Objects.equals(invited, node) || voters.contains(node));
   }
 
   /**
-   * The next change, if one is due.
+   * Returns the next change, if one is due.
    *
-   * @param wanted how many are to vote in the end: 1, 3 or 5
+   * @param wanted the desired number of voters: 1, 3 or 5
    */
   Optional<Step> nextStep(Collection<NodeId> voters, int wanted) {
     long now = nanoTime.getAsLong();
-    // An even number is no better than one less, and worse while it lasts: it does not wait.
-    if (voters.size() % 2 != 0 && now - changedAtNanos < PATIENCE_NANOS) {
+    // An even voter count adds risk and no fault tolerance, so it is left without delay.
+    if (voters.size() % 2 != 0 && now - changedAtNanos < CHANGE_INTERVAL_NANOS) {
       return Optional.empty();
     }
     List<Candidate> nodes = new ArrayList<>();
@@ -106,11 +108,11 @@ final class VoterPlanner {
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.removeIf(this::isGone);
     Optional<NodeId> next = VoterChoice.next(staying, nodes, wanted, STABLE_NANOS);
-    boolean askedLately =
+    boolean invitedRecently =
         next.isPresent()
-            && Objects.equals(asked, next.get())
-            && now - askedAtNanos < PATIENCE_NANOS;
-    if (next.isEmpty() || askedLately) {
+            && Objects.equals(invited, next.get())
+            && now - invitedAtNanos < CHANGE_INTERVAL_NANOS;
+    if (next.isEmpty() || invitedRecently) {
       return Optional.empty();
     }
     changedAtNanos = now;
@@ -119,8 +121,8 @@ final class VoterPlanner {
     if (!leaving.isEmpty()) {
       return Optional.of(new Step.Remove(leaving.first()));
     }
-    asked = next.get();
-    askedAtNanos = now;
+    invited = next.get();
+    invitedAtNanos = now;
     return Optional.of(new Step.Invite(next.get()));
   }
 }

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The upkeep of the voters by the one that leads: tells new members of the epoch, and gives or
- * takes the votes that {@link VoterPlanner} names. One thread; nothing blocks.
+ * Runs on the leader: announces the epoch to new members, and adds or removes voters as {@link
+ * VoterPlanner} decides. Not thread-safe. Does not block.
  */
 final class VoterReconciler {
   private static final Logger log = LoggerFactory.getLogger(VoterReconciler.class);
@@ -27,10 +27,10 @@ final class VoterReconciler {
     this.ports = ports;
   }
 
-  /** Does what is due, while {@code leading} leads. */
+  /** Executes the next due step. Call only on the leader. */
   void tick(
       Set<NodeId> usable, PolicyStatus status, PolicySnapshot policy, VotingPolicyStore leading) {
-    exchange.tell(usable, ports.epochs().current().isPresent());
+    exchange.announceEpoch(usable, ports.epochs().current().isPresent());
     planner
         .nextStep(status.voters(), DesiredVoterCount.of(policy))
         .ifPresent(
@@ -58,7 +58,7 @@ final class VoterReconciler {
             .whenComplete(
                 (removed, failure) -> {
                   if (failure != null) {
-                    log.warn("it keeps its vote for now: {}", failure.getMessage());
+                    log.warn("cannot remove voter {} yet: {}", name(gone), failure.getMessage());
                   }
                 });
   }

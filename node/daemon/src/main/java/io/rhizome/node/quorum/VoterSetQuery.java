@@ -12,23 +12,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A question to one voter: which nodes vote.
+ * Asks one voter for the current voter set.
  *
- * @param done completes with the answer, or when there will be none
- * @param onAnswer given the answer
+ * @param done completes when the query ends, with or without an answer
+ * @param onAnswer receives the answer
  */
 record VoterSetQuery(CompletableFuture<Void> done, Consumer<Voting> onAnswer)
     implements PolicySource.Listener {
-  private static final long PATIENCE_SECONDS = 5;
+  private static final long TIMEOUT_SECONDS = 5;
 
   /** Asks each of these nodes once; does not wait for their answers. */
   static void ask(PolicySource source, Collection<NodeId> nodes, Consumer<Voting> onAnswer) {
     for (NodeId node : nodes) {
       CompletableFuture<Void> done = new CompletableFuture<>();
-      Runnable giveUp = source.follow(node, Long.MAX_VALUE, new VoterSetQuery(done, onAnswer));
+      Runnable cancel = source.follow(node, Long.MAX_VALUE, new VoterSetQuery(done, onAnswer));
       var unused =
-          done.completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS)
-              .whenComplete((any, failure) -> giveUp.run());
+          done.completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .whenComplete((any, failure) -> cancel.run());
     }
   }
 

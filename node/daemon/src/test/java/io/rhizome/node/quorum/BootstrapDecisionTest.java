@@ -64,7 +64,7 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void whereOthersKnowVotersTheyAreFollowed() {
+  void followsTheVotersThatPeersReport() {
     List<PeerPolicy> answers =
         List.of(knows(0, 1), knows(9, 2, 3, 4), knows(9, 2, 3, 4), knows(9, 5));
     assertThat(FRESH.decide(LATER, 4, answers)).isEqualTo(new Verdict.Follow(nodes(2, 3, 4)));
@@ -78,14 +78,14 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void whereOnlyCopiesAreLeftAnOperatorIsToldToRecoverFromOne() {
+  void advisesRecoveryIfOnlyCopiesAreLeft() {
     assertThat(why(FRESH.decide(LATER, 2, List.of(knows(9, 1), knows(8, 1)))))
         .contains("copies up to version 9")
         .contains("rhizome policy recover --from");
   }
 
   @Test
-  void whereNothingIsLeftAnOperatorIsToldHowToBeginAgain() {
+  void advisesAnEmptyPolicyIfNothingIsLeft() {
     assertThat(why(WIPED.decide(LATER, 0, List.of())))
         .contains("rhizome policy recover --from")
         .contains("rhizome policy restore FILE");

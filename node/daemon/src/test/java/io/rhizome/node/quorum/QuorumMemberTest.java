@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with a vote hears, while it starts, that another node has begun an epoch. */
+/** A starting voter learns that another node has declared an epoch. */
 @Timeout(60)
 class QuorumMemberTest {
   private static final NodeId SELF = node(1);
@@ -45,7 +45,7 @@ class QuorumMemberTest {
   @TempDir private Path directory;
   private VoterDirectory voter;
 
-  /** It had founded policy when it stopped. */
+  /** Bootstraps policy and stops the node. */
   @BeforeEach
   void hasAVote() throws Exception {
     voter = VoterDirectory.in(directory.resolve("policy"));

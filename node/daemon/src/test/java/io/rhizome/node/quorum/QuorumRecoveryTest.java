@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of three voters has lost the two others, and an operator orders it to go on alone. */
+/** Recovery from the last survivor of three voters. */
 class QuorumRecoveryTest {
   private static final Duration SOON = Duration.ofSeconds(5);
   private static final Duration LONG = Duration.ofMinutes(5);
@@ -88,7 +88,7 @@ class QuorumRecoveryTest {
         (killed, step) -> {
           assertThat(killed.time.isKilled()).isTrue();
           VirtualMember next = restart();
-          if (next.epochs.current().isEmpty()) { // It was not declared yet.
+          if (next.epochs.current().isEmpty()) { // The epoch was not declared yet.
             assertThat(next.member.store().status().voters()).contains(SELF);
             assertThat(next.member.store().snapshot().version()).isEqualTo(7);
             assertThat(next.member.votesIn()).isEmpty();
@@ -101,7 +101,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void aFailureInTheMidstOfItIsToldAndTheOrderMayBeRepeated() throws IOException {
+  void aFailedStepIsReportedAndTheOrderCanBeRetried() throws IOException {
     atEachStep(
         VirtualScheduler::rejectAfter,
         (run, step) -> {
@@ -153,7 +153,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void whereTheDiskRefusesTheOrderFailsAndCanBeRepeated() throws IOException {
+  void theOrderCanBeRetriedAfterADiskFailure() throws IOException {
     Path inTheWay = directory.resolve("policy/recovering-1");
     Files.createDirectories(inTheWay.resolve("full"));
     VirtualMember run = restart();
@@ -173,7 +173,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void whereTheKeptImageIsDamagedItIsSetAsideAndTheOrderCanBeRepeated() throws IOException {
+  void aDamagedImageIsSetAsideAndTheOrderCanBeRetried() throws IOException {
     VirtualMember killed = restart();
     killed.time.killAfter(2); // The order is declared, and nothing else is done.
     var unused = order(killed, ORDER);
@@ -204,7 +204,7 @@ class QuorumRecoveryTest {
     VirtualMember first = restart();
     var unused = order(first, ORDER);
     first.time.pass(SOON);
-    FileTrees.delete(raft); // Its vote went to others meanwhile.
+    FileTrees.delete(raft); // The voter was replaced meanwhile.
     VirtualMember killed = restart();
     killed.opened.forEach(voter -> voter.ageNanos = SOON.toNanos());
     killed.time.killAfter(1);

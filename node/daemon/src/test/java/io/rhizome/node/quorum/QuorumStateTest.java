@@ -155,7 +155,7 @@ class QuorumStateTest {
     assertThat(state.onFailure(now)).isEqualTo(QuorumState.MIN_RETRY_NANOS);
   }
 
-  /** Whatever comes in whatever order, at most one action that works on disk is under way. */
+  /** At most one disk action is in progress, for any order of events. */
   @Test
   void onlyTheEndOfABusyStatesActionLeavesIt() {
     for (int seed = 0; seed < 2_000; seed++) {

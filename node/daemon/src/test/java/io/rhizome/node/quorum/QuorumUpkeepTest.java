@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** A node keeps its own vote and, while it leads, the others', whatever fails now and then. */
+/** Voter maintenance continues despite intermittent failures. */
 class QuorumUpkeepTest {
   private static final Duration SOON = Duration.ofSeconds(10);
 
@@ -70,7 +70,7 @@ class QuorumUpkeepTest {
   }
 
   @Test
-  void whereItsVoteCannotBeOpenedThatIsSaidOnceAndTriedLessAndLessOften() throws IOException {
+  void aFailedOpenIsLoggedOnceAndRetriedWithBackoff() throws IOException {
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     Logger log = (Logger) LoggerFactory.getLogger(QuorumDriver.class);
     lines.start();

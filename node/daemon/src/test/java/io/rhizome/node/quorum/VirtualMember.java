@@ -47,7 +47,7 @@ final class VirtualMember {
   /** The other nodes that gossip sees. */
   final List<NodeId> seen = new ArrayList<>();
 
-  /** The answers of other nodes to the question which nodes vote. */
+  /** The voter sets that other nodes report. */
   final SortedMap<NodeId, Voting> votings = new TreeMap<>();
 
   boolean openingFails;
@@ -103,7 +103,7 @@ final class VirtualMember {
     return voter;
   }
 
-  /** Ports of a node that sees nobody. */
+  /** Returns the ports of an isolated node. */
   static QuorumPorts ports(Epochs epochs, QuorumPorts.VoterOpening voters) {
     return ports(
         new Others(new TreeMap<>()),
@@ -191,7 +191,7 @@ final class VirtualMember {
     }
   }
 
-  /** Nodes that say at most which nodes vote. */
+  /** Peers that report only their voter sets. */
   private record Others(SortedMap<NodeId, Voting> votings) implements PolicySource {
     @Override
     public Runnable follow(NodeId voter, long after, Listener listener) {

@@ -48,7 +48,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
     void step() {
       if (periodNanos == 0) {
         run();
-      } else if (runAndReset()) { // Like the JDK's: an exception ends it.
+      } else if (runAndReset()) { // As in the JDK, an exception cancels a periodic task.
         dueNanos = nowNanos + periodNanos;
         tasks.add(this);
       }
@@ -88,12 +88,12 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
     };
   }
 
-  /** After so many more pieces of blocking work the process is killed. */
+  /** Kills the process after the given number of blocking tasks. */
   void killAfter(int pieces) {
     blockingLeft = pieces;
   }
 
-  /** After so many more pieces of blocking work one is rejected. */
+  /** Rejects one blocking task after the given number. */
   void rejectAfter(int pieces) {
     blockingLeft = pieces;
     rejects = true;
@@ -103,7 +103,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
     return killed;
   }
 
-  /** Lets that time pass; nothing runs in a process that was killed. */
+  /** Advances time. A killed process runs nothing. */
   void pass(Duration time) {
     long end = nowNanos + time.toNanos();
     while (!killed && !tasks.isEmpty() && tasks.element().dueNanos <= end) {

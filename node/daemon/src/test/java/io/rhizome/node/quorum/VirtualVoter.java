@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A voter whose log is one file with an image. It leads where it is alone. */
+/** A voter whose log is one image file. It leads if it is the only voter. */
 final class VirtualVoter implements VotingPolicyStore {
   final CompletableFuture<Void> ready = new CompletableFuture<>();
   final String epoch;

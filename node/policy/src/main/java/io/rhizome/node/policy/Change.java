@@ -4,17 +4,16 @@ package io.rhizome.node.policy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One resource put or deleted, if it is still at the version that its author saw. Immutable.
+ * A compare-and-set put or delete of one resource. Immutable.
  *
- * @param key which
- * @param body its new content, JSON text; null deletes it
- * @param expected the resource's version that this replaces, {@link #ABSENT} or {@link #ANY}
+ * @param body the new content as JSON; null to delete
+ * @param expected the resource's expected version, {@link #ABSENT} or {@link #ANY}
  */
 public record Change(ResourceKey key, @Nullable String body, long expected) {
   /** The resource must not exist yet. */
   public static final long ABSENT = 0;
 
-  /** Whatever is there is replaced. */
+  /** Matches any version. */
   public static final long ANY = -1;
 
   public Change {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
-/** What a {@link PolicyMachine} answers to a proposal. */
+/** The decision of a {@link PolicyMachine} on a proposal. */
 public sealed interface Decision {
-  /** Write this: {@link PolicyMachine#replay} makes it so. */
+  /** The proposal is accepted. Apply the record with {@link PolicyMachine#replay}. */
   record Commit(PolicyRecord record) implements Decision {}
 
-  /** It was committed before, as that version. */
+  /** The proposal was already committed as this version. */
   record Repeated(long version) implements Decision {}
 
-  /** Nothing is to be written. */
+  /** The proposal is rejected. */
   record Refused(PolicyException.Code code, String message) implements Decision {}
 }

@@ -5,10 +5,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Monotonic time that goes on while the machine sleeps, in nanoseconds. {@link System#nanoTime}
- * stands still then on Linux; the wall clock, compared with it at each reading, shows for how long.
- * A wall clock that is set forward looks the same: what is timed by this seems older than it is,
- * never younger. Any thread.
+ * A monotonic nanosecond clock that includes system sleep. On Linux {@link System#nanoTime} stops
+ * during sleep, so each reading compares it with the wall clock. Setting the wall clock forward
+ * looks like sleep: ages may be overestimated, but never underestimated. Thread-safe.
  */
 public final class ElapsedTime implements LongSupplier {
   private static final long LEAP_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -20,7 +19,7 @@ public final class ElapsedTime implements LongSupplier {
   private long lastMillis;
   private long sleptNanos;
 
-  /** Time by this machine's clocks. */
+  /** Uses the system clocks. */
   public ElapsedTime() {
     this(System::nanoTime, System::currentTimeMillis);
   }

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest {@link EpochStatement} that this node knows, on disk before anybody is told. Every
- * node learns it from whichever it talks to, and then takes no policy from voters of an older one.
- * Any thread; learning a newer one blocks on disk.
+ * Holds the newest known {@link EpochStatement}, and saves it before announcing it. A node learns
+ * it from any peer and then rejects policy from voters of older epochs. Thread-safe; learning a
+ * newer epoch blocks on disk.
  */
 public final class Epochs {
   private static final Logger log = LoggerFactory.getLogger(Epochs.class);
@@ -26,20 +26,20 @@ public final class Epochs {
   private final List<Consumer<EpochStatement>> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable EpochStatement current;
 
-  /** How somebody else's epoch stands to this node's, once this node has learned of it. */
+  /** The relation of a peer's epoch to this node's, after this node has processed it. */
   public enum Standing {
-    /** It is the same; it may have been news here. */
+    /** The epochs are equal, possibly because this node just adopted the peer's. */
     SAME,
-    /** It is older: what they decide counts no more. */
+    /** The peer's epoch is older, so its decisions are void. */
     OLDER,
-    /** It would be newer, but no operator of this mesh signed it, or it cannot be kept. */
+    /** The peer's epoch is newer, but lacks a valid operator signature or cannot be saved. */
     UNPROVEN
   }
 
   /**
-   * Reads what the file has.
+   * Loads the stored epoch.
    *
-   * @param signed whether an operator of this mesh made the signature
+   * @param signed verifies that an operator of this mesh signed a statement
    */
   public Epochs(String mesh, Predicate<EpochStatement> signed, ImageFile file) throws IOException {
     this.mesh = mesh;
@@ -55,32 +55,32 @@ public final class Epochs {
     }
   }
 
-  /** The newest statement; empty in the time before the first. */
+  /** Returns the newest statement; empty before the first recovery. */
   public Optional<EpochStatement> current() {
     return Optional.ofNullable(current);
   }
 
-  /** As {@link EpochStatement#label}; empty in the time before the first. */
+  /** Returns {@link EpochStatement#label}; empty before the first recovery. */
   public String label() {
     return current().map(EpochStatement::label).orElse("");
   }
 
-  /** What others are told; no bytes in the time before the first. */
+  /** Encodes the statement for peers; empty before the first recovery. */
   public byte[] encoded() {
     return current().map(PolicyCodec::encode).orElse(new byte[0]);
   }
 
-  /** Tells that of every newer statement, on the thread that learned it. */
+  /** Adds a listener for newer statements. It runs on the thread that learned the statement. */
   public void onNewer(Consumer<EpochStatement> listener) {
     listeners.add(listener);
   }
 
-  /** Whether an operator of this mesh made that statement. */
+  /** Returns whether an operator of this mesh signed the statement. */
   public boolean proven(EpochStatement statement) {
     return statement.mesh().equals(mesh) && signed.test(statement);
   }
 
-  /** Learns what somebody else knows, as {@link #encoded} gave it there. */
+  /** Processes a peer's {@link #encoded} statement. */
   public Standing hear(byte[] encoded) {
     if (Arrays.equals(encoded, encoded())) {
       return Standing.SAME;
@@ -95,32 +95,32 @@ public final class Epochs {
     }
   }
 
-  /** Learns a statement. */
-  public Standing hear(EpochStatement heard) {
+  /** Adopts a statement if it is newer and valid. */
+  public Standing hear(EpochStatement received) {
     EpochStatement before = current;
-    if ((before == null || heard.supersedes(before)) && !proven(heard)) {
-      log.warn("no operator of this mesh signed epoch {}: it is not believed", heard.label());
+    if ((before == null || received.supersedes(before)) && !proven(received)) {
+      log.warn("no operator of this mesh signed epoch {}: ignoring it", received.label());
       return Standing.UNPROVEN;
     }
     synchronized (this) {
       EpochStatement known = current;
-      if (known != null && !heard.supersedes(known)) {
-        return known.supersedes(heard) ? Standing.OLDER : Standing.SAME;
+      if (known != null && !received.supersedes(known)) {
+        return known.supersedes(received) ? Standing.OLDER : Standing.SAME;
       }
       try {
-        file.save(PolicyCodec.encodeStored(heard));
+        file.save(PolicyCodec.encodeStored(received));
       } catch (IOException e) {
-        log.error("cannot keep policy's epoch {}: {}", heard.number(), e.getMessage());
+        log.error("cannot keep policy's epoch {}: {}", received.number(), e.getMessage());
         return Standing.UNPROVEN;
       }
-      current = heard;
+      current = received;
     }
     log.warn(
-        "policy begins epoch {}: operator {} declared its voters lost; node {} goes on alone",
-        heard.number(),
-        heard.operator().shortName(),
-        heard.node().shortName());
-    listeners.forEach(listener -> listener.accept(heard));
+        "policy begins epoch {}: operator {} declared its voters lost; node {} is the only voter",
+        received.number(),
+        received.operator().shortName(),
+        received.node().shortName());
+    listeners.forEach(listener -> listener.accept(received));
     return Standing.SAME;
   }
 }

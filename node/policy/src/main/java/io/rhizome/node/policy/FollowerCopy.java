@@ -4,7 +4,7 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.NodeId;
 import java.util.List;
 
-/** What a follower keeps on disk: whose word it takes, and what it knows. Immutable. */
+/** A follower's state on disk: the voters that it trusts, and its policy. Immutable. */
 record FollowerCopy(List<NodeId> voters, PolicyImage image) {
   static final FollowerCopy EMPTY = new FollowerCopy(List.of(), PolicyImage.EMPTY);
 

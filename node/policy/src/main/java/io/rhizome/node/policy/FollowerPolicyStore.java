@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Policy of a node without a vote: a copy, which follows one voter at a time by version, and is
- * kept on disk so that the node starts with it where no voter can be reached. Only what a voter
- * sends is taken. Drives {@link FollowerState}; that and the copy are touched on {@code thread}
- * only.
+ * The policy store of a non-voting node. Streams changes from one voter at a time, and accepts them
+ * from voters only. Saves a copy, so that the node can start while no voter is reachable. Drives
+ * {@link FollowerState}. That state and the copy are confined to {@code thread}.
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
@@ -37,18 +36,18 @@ public final class FollowerPolicyStore implements PolicyStore {
   private volatile List<NodeId> voters;
   private final LastConfirmed confirmed = new LastConfirmed();
   private boolean current;
-  private boolean currentUntilTold;
+  private boolean currentUntilNotified;
   private FollowerCopy saved;
   private boolean saveFailed;
   private long savedAtNanos;
-  private @Nullable Runnable giveUp;
+  private @Nullable Runnable cancelStream;
   private @Nullable Stream stream;
 
   /**
-   * Opens the copy and begins to follow.
+   * Loads the copy and starts following.
    *
-   * @param thread one thread, the caller's to stop after {@link #close}
-   * @param nanoTime such as {@link ElapsedTime}, or policy seems too young after a sleep
+   * @param thread a single thread, which the caller stops after {@link #close}
+   * @param nanoTime a clock that includes system sleep, such as {@link ElapsedTime}
    */
   public FollowerPolicyStore(
       PolicySource source,
@@ -72,7 +71,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.ticks = thread.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Writes the copy that a store over this file begins with. */
+  /** Writes the copy that the next store on this file loads. */
   public static void keep(ImageFile file, List<NodeId> voters, PolicyImage image)
       throws IOException {
     file.save(PolicyCodec.encode(new FollowerCopy(voters, image)));
@@ -86,12 +85,13 @@ public final class FollowerPolicyStore implements PolicyStore {
     try {
       return PolicyCodec.followerCopy(saved.get());
     } catch (IllegalArgumentException e) {
-      log.warn("the copy of policy on disk is damaged and will be got anew: {}", e.getMessage());
+      log.warn(
+          "the copy of policy on disk is damaged and will be fetched again: {}", e.getMessage());
       return FollowerCopy.EMPTY;
     }
   }
 
-  /** These have a vote, as far as the caller knows; a voter's own word replaces it. */
+  /** Sets the voters if none are known. A voter's own report replaces them. */
   public void onVoters(List<NodeId> known) {
     thread.execute(
         () -> {
@@ -101,14 +101,14 @@ public final class FollowerPolicyStore implements PolicyStore {
         });
   }
 
-  /** Only these count from now on, whatever those who did until now say. */
+  /** Replaces the voters unconditionally and ends the current stream. */
   public void onNewVoters(List<NodeId> only) {
     thread.execute(
         () -> {
           voters(only);
           Stream following = stream;
           if (following != null) {
-            following.end("its vote counts no more");
+            following.end("a newer epoch replaced the voters");
           }
         });
   }
@@ -125,9 +125,9 @@ public final class FollowerPolicyStore implements PolicyStore {
             voter -> {
               Stream next = new Stream(voter);
               stream = next;
-              giveUp = source.follow(voter, machine.version(), next);
+              cancelStream = source.follow(voter, machine.version(), next);
             });
-    if (currentUntilTold) {
+    if (currentUntilNotified) {
       confirmed.onNewest(machine.version(), nanoTime.getAsLong());
     }
     if (nanoTime.getAsLong() - savedAtNanos >= SAVE_NANOS) {
@@ -135,7 +135,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
   }
 
-  /** All of it, so not for each change. A copy that cannot be written is a copy still. */
+  /** Rewrites the whole copy, so calls are throttled. After a failure the store keeps serving. */
   private void save() {
     if (machine.version() == saved.image().snapshot().version() && voters.equals(saved.voters())) {
       return;
@@ -148,15 +148,13 @@ public final class FollowerPolicyStore implements PolicyStore {
       saveFailed = false;
     } catch (IOException e) {
       if (!saveFailed) {
-        log.error("cannot keep policy on disk, and goes on trying: {}", e.getMessage());
+        log.error("cannot save policy to disk, will retry: {}", e.getMessage());
       }
       saveFailed = true;
     }
   }
 
-  /**
-   * What one voter sends, taken on this store's thread, as long as it is the one that is followed.
-   */
+  /** Handles one voter's stream on the store's thread. Ignores events once it is replaced. */
   private final class Stream implements PolicySource.Listener {
     private final NodeId voter;
 
@@ -166,7 +164,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onVoting(PolicySource.Voting voting) {
-      take(
+      runIfCurrent(
           () -> {
             voters(voting.voters());
             confirm(voting);
@@ -178,7 +176,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onImage(PolicyImage image) {
-      take(
+      runIfCurrent(
           () -> {
             if (image.snapshot().version() > machine.version()) {
               machine.restore(image);
@@ -189,11 +187,11 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onRecord(PolicyRecord record) {
-      take(
+      runIfCurrent(
           () -> {
             long next = machine.version() + 1;
             if (record.version() != next) {
-              end("it sent version %d where %d was due".formatted(record.version(), next));
+              end("it sent version %d instead of %d".formatted(record.version(), next));
               return;
             }
             machine.replay(record);
@@ -203,15 +201,15 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     @Override
     public void onEnd(String why) {
-      take(() -> end(why));
+      runIfCurrent(() -> end(why));
     }
 
-    private void take(Runnable what) {
+    private void runIfCurrent(Runnable event) {
       thread.execute(
           () -> {
             if (stream == this) {
               following.onProgress();
-              what.run();
+              event.run();
             }
           });
     }
@@ -221,7 +219,7 @@ public final class FollowerPolicyStore implements PolicyStore {
         log.info("policy no longer follows node {}: {}", voter.shortName(), why);
       }
       current = false;
-      currentUntilTold = false;
+      currentUntilNotified = false;
       stream = null;
       stopStream();
       following.onEnd(nanoTime.getAsLong());
@@ -231,7 +229,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private void confirm(PolicySource.Voting voting) {
     current = voting.current();
     PolicySource.Newest newest = voting.newest();
-    currentUntilTold = current && newest == null;
+    currentUntilNotified = current && newest == null;
     if (newest != null) {
       confirmed.onNewest(newest.version(), nanoTime.getAsLong() - newest.ageNanos());
     }
@@ -243,9 +241,9 @@ public final class FollowerPolicyStore implements PolicyStore {
   }
 
   private void stopStream() {
-    if (giveUp != null) {
-      giveUp.run();
-      giveUp = null;
+    if (cancelStream != null) {
+      cancelStream.run();
+      cancelStream = null;
     }
   }
 

@@ -30,24 +30,24 @@ final class FollowerState {
   private long dueNanos;
   private long waitNanos = MIN_WAIT_NANOS;
 
-  /** Begins at once, with any voter. */
+  /** Starts without delay at a random voter. */
   FollowerState(RandomGenerator random, long nowNanos) {
     this.random = random;
     this.dueNanos = nowNanos;
     this.turn = random.nextInt(Integer.MAX_VALUE);
   }
 
-  /** These may be followed. */
+  /** Sets the voters that may be followed. */
   void onVoters(List<NodeId> known) {
     voters = List.copyOf(known);
   }
 
-  /** The voter that was followed sent something. */
+  /** Resets the backoff after a message from the voter. */
   void onProgress() {
     waitNanos = MIN_WAIT_NANOS;
   }
 
-  /** The voter that was followed sends no more. */
+  /** Schedules the next voter after a stream ended. */
   void onEnd(long nowNanos) {
     following = false;
     turn = (turn + 1) & Integer.MAX_VALUE;
@@ -55,7 +55,7 @@ final class FollowerState {
     waitNanos = Math.min(2 * waitNanos, MAX_WAIT_NANOS);
   }
 
-  /** Whom to follow from now on, if that is to change. */
+  /** Returns the voter to connect to, if a connection is due. */
   Optional<NodeId> onTick(long nowNanos) {
     if (following || voters.isEmpty() || nowNanos - dueNanos < 0) {
       return Optional.empty();

@@ -4,11 +4,11 @@ package io.rhizome.node.policy;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Where a follower keeps what it knows, for its next start. Blocks on disk. */
+/** A file that keeps policy state across restarts. Blocks on disk. */
 public interface ImageFile {
-  /** What was saved last; empty where nothing was, or where it cannot be read. */
+  /** Returns the last saved content, or empty if none is available. */
   Optional<byte[]> load() throws IOException;
 
-  /** Replaces it: after a power cut the old or the new one is there, whole. */
+  /** Replaces the content atomically, even across a power failure. */
   void save(byte[] encoded) throws IOException;
 }

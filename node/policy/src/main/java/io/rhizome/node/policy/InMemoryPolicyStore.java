@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 
-/** Policy of one node and one process, for tests: nothing of it survives. */
+/** A single-node policy store without persistence, for tests. */
 public final class InMemoryPolicyStore implements PolicyStore {
   private final NodeId self;
   private final ProposalGuard guard;

@@ -2,9 +2,9 @@
 package io.rhizome.node.policy;
 
 /**
- * The last moment at which this node is known to have had the newest policy. A leader or a voter
- * says which version is the newest; that confirms this node as of then, once it has that version.
- * Versions may be any numbers that only grow, such as indexes of a log. Any thread.
+ * Tracks the last time at which this node is known to have had the newest policy. A voter reports
+ * the newest version at some time; once this node has that version, it is confirmed as of that
+ * time. Versions may be any increasing numbers, such as log indexes. Thread-safe.
  */
 public final class LastConfirmed {
   private boolean ever;

@@ -17,9 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Proposals, records and images as bytes: big-endian, lengths first, one form for each value, so
- * that it can be signed. Reading is bounded by {@link PolicyLimits} and throws {@link
- * IllegalArgumentException} for anything that writing could not have made.
+ * Encodes proposals, records and images: big-endian, length-prefixed and canonical, so that the
+ * bytes can be signed. Decoding is bounded by {@link PolicyLimits} and throws {@link
+ * IllegalArgumentException} for malformed input.
  */
 public final class PolicyCodec {
   private static final String SIGNED = "rhizome-proposal-v1\0";
@@ -33,7 +33,7 @@ public final class PolicyCodec {
 
   private PolicyCodec() {}
 
-  /** A proposal as bytes; may be longer than allowed, which reading refuses. */
+  /** Encodes a proposal. Only decoding enforces the size limit. */
   public static byte[] encode(Proposal proposal) {
     return written(
         out -> {
@@ -79,7 +79,7 @@ public final class PolicyCodec {
             }));
   }
 
-  /** A record as bytes. */
+  /** Encodes a record. */
   public static byte[] encode(PolicyRecord record) {
     return written(out -> write(out, record));
   }
@@ -89,7 +89,9 @@ public final class PolicyCodec {
     return read(encoded, PolicyCodec::readRecord);
   }
 
-  /** An image as bytes, at most a little more than both of {@link PolicyLimits}' totals. */
+  /**
+   * Encodes an image. Its size is at most slightly above the two totals in {@link PolicyLimits}.
+   */
   public static byte[] encode(PolicyImage image) {
     return written(
         out -> {
@@ -162,7 +164,7 @@ public final class PolicyCodec {
         });
   }
 
-  /** An epoch statement as bytes. */
+  /** Encodes an epoch statement. */
   public static byte[] encode(EpochStatement epoch) {
     return written(
         out -> {
@@ -185,7 +187,7 @@ public final class PolicyCodec {
                 Bytes.of(bytes(in, PolicyLimits.MAX_PROOF_BYTES))));
   }
 
-  /** An epoch statement as a file: a format, and the statement. */
+  /** Encodes an epoch statement for disk, with a leading format byte. */
   static byte[] encodeStored(EpochStatement epoch) {
     return written(
         out -> {
@@ -335,7 +337,7 @@ public final class PolicyCodec {
       }
       return value;
     } catch (IOException e) {
-      throw new IllegalArgumentException("it ends too early", e);
+      throw new IllegalArgumentException("the data ends too early", e);
     }
   }
 }

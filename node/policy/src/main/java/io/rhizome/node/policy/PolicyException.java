@@ -3,48 +3,45 @@ package io.rhizome.node.policy;
 
 import java.util.concurrent.CompletionException;
 
-/** Why a proposal was not committed, or why that is not known. */
+/** Reports that a proposal was not committed, or that its outcome is unknown. */
 public final class PolicyException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** What a stage of a {@link PolicyStore} failed with, whichever stages came after. */
+  /** Unwraps the failure of a {@link PolicyStore} stage from a {@link CompletionException}. */
   public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
   }
 
-  /** What to do about it. */
+  /** The kind of failure, which determines the remedy. */
   public enum Code {
-    /** The proposal is malformed or too large: mend it. */
+    /** The proposal is malformed or too large. */
     INVALID,
-    /** The proof does not allow it: ask somebody who may. */
+    /** The proof does not authorize the proposal. */
     DENIED,
-    /** A resource is at another version than expected: look again and decide anew. */
+    /** A resource's version differs from the expected one. Read it again before retrying. */
     CONFLICT,
     /** No majority can be reached: nothing was written; try again later. */
     NO_QUORUM,
-    /** It may or may not be committed: propose the same again, under the same id. */
+    /** The proposal may have been committed. Retry with the same id. */
     UNKNOWN,
-    /** This node's policy cannot go on, the message says why: mend its disk. */
+    /** The local store has stopped, usually because of its disk. The message gives the cause. */
     FAILED
   }
 
   private final Code code;
 
-  /** With a message for people. */
   public PolicyException(Code code, String message) {
     super(message);
     this.code = code;
   }
 
-  /** With what caused it. */
   public PolicyException(Code code, String message, Throwable cause) {
     super(message, cause);
     this.code = code;
   }
 
-  /** What to do about it. */
   public Code code() {
     return code;
   }

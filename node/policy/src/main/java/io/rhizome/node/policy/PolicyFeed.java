@@ -2,24 +2,23 @@
 package io.rhizome.node.policy;
 
 /**
- * The policy that may be shown, and its watchers. Whoever owns a {@link PolicyMachine} reports its
- * states here. Any thread; watchers run on the reporting or registering thread.
+ * Publishes the committed states of a {@link PolicyMachine} to readers and watchers. Thread-safe;
+ * watchers run on the publishing or registering thread.
  */
 public final class PolicyFeed {
   private final PolicyWatchers watchers = new PolicyWatchers(this::image);
   private volatile PolicyImage image;
 
-  /** A feed that begins there. */
   public PolicyFeed(PolicyImage image) {
     this.image = image;
   }
 
-  /** The newest state that may be shown. */
+  /** Returns the newest published state. */
   public PolicyImage image() {
     return image;
   }
 
-  /** A later state may be shown; an earlier one is ignored. */
+  /** Publishes a state if it is newer than the current one. */
   public void show(PolicyImage next) {
     synchronized (this) {
       if (next.snapshot().version() <= image.snapshot().version()) {

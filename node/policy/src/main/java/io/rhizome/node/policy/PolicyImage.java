@@ -5,20 +5,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * All that a {@link PolicyMachine} knows, to go on from elsewhere. Immutable.
+ * The complete state of a {@link PolicyMachine}, from which it can be restored. Immutable.
  *
- * @param snapshot what is in force
- * @param records the last ones, oldest first; the last one's version is the snapshot's
+ * @param snapshot the current resources
+ * @param records the recent records, oldest first; the last has the snapshot's version
  */
 public record PolicyImage(PolicySnapshot snapshot, List<PolicyRecord> records) {
-  /** The beginning. */
+  /** The state before the first write. */
   public static final PolicyImage EMPTY = new PolicyImage(PolicySnapshot.EMPTY, List.of());
 
   public PolicyImage {
     records = List.copyOf(records);
   }
 
-  /** The record that follows that version; empty where it is forgotten or yet to come. */
+  /**
+   * Returns the record after the given version, or empty if it was evicted or does not exist yet.
+   */
   public Optional<PolicyRecord> recordAfter(long version) {
     long index = records.isEmpty() ? -1 : version + 1 - records.get(0).version();
     return index < 0 || index >= records.size()

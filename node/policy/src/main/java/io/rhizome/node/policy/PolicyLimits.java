@@ -2,14 +2,14 @@
 package io.rhizome.node.policy;
 
 /**
- * What policy may grow to. All of it is in memory on every node and travels in one snapshot. These
- * limits are part of the rules by which logs on disk are read: see {@link PolicyMachine#decide}.
+ * The size limits of policy, which every node holds in memory and which is sent as one snapshot.
+ * The limits affect how stored logs are replayed: see {@link PolicyMachine#decide}.
  */
 public final class PolicyLimits {
-  /** One resource's JSON, in UTF-8. */
+  /** The limit for one resource's JSON, in UTF-8. */
   public static final int MAX_BODY_BYTES = 32 << 10;
 
-  /** One proposal, encoded; what is committed at once must fit. */
+  /** The limit for one encoded proposal, and so for one atomic commit. */
   public static final int MAX_PROPOSAL_BYTES = 48 << 10;
 
   /** Changes of one proposal. */
@@ -21,10 +21,7 @@ public final class PolicyLimits {
   /** Bodies of all resources together. */
   public static final int MAX_STATE_BYTES = 8 << 20;
 
-  /**
-   * Records that are remembered, for history, audit, watchers that were away and repeated
-   * proposals.
-   */
+  /** The number of records kept for history, audit, lagging watchers and deduplication. */
   public static final int MAX_RECORDS = 1024;
 
   /** Bodies of all remembered records together. */

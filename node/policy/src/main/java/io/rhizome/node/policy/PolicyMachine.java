@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine. {@link #decide} changes nothing and depends on nothing but its
- * arguments and what was replayed; {@link #replay} is the only thing that changes anything. So two
- * machines that replayed the same records decide alike. One thread at a time.
+ * The replicated state machine. {@link #decide} is a pure function of its arguments and the
+ * replayed records; {@link #replay} applies changes. Two machines that replayed the same records
+ * therefore make the same decisions. Not thread-safe.
  */
 public final class PolicyMachine {
   private final SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
@@ -24,12 +24,11 @@ public final class PolicyMachine {
   private long stateBytes;
   private long recordsBytes;
 
-  /** A machine that goes on from there. */
   public PolicyMachine(PolicyImage image) {
     restore(image);
   }
 
-  /** Forgets all and goes on from there. */
+  /** Replaces the whole state. */
   public void restore(PolicyImage image) {
     resources.clear();
     records.clear();
@@ -41,27 +40,27 @@ public final class PolicyMachine {
     image.records().forEach(this::remember);
   }
 
-  /** All that this machine knows. */
+  /** Returns the complete state. */
   public PolicyImage image() {
     return new PolicyImage(snapshot(), new ArrayList<>(records));
   }
 
-  /** What is in force. */
+  /** Returns the current resources. */
   public PolicySnapshot snapshot() {
     return new PolicySnapshot(version, resources);
   }
 
-  /** How many records have been replayed since the beginning. */
+  /** Returns the version of the last record. */
   public long version() {
     return version;
   }
 
   /**
-   * What to answer, and to write, at that wall clock of the leader's: rules 1.
+   * Decides a proposal under rules version 1. The timestamp is the leader's wall clock.
    *
-   * <p>A voter keeps proposals in its log and decides them again at each start, as the other voters
-   * did. So these rules, with the {@link PolicyLimits} and what is remembered, must never change.
-   * Other rules get a number of their own beside these, and each entry says which decide it.
+   * <p>A voter's log holds proposals, which it decides again at every start. These rules, including
+   * {@link PolicyLimits} and record retention, must therefore never change. New rules need a new
+   * version number; each log entry names its version.
    */
   public Decision decide(Proposal proposal, long stampMillis) {
     Long before = recent.get(proposal.id());
@@ -94,9 +93,9 @@ public final class PolicyMachine {
   }
 
   /**
-   * Makes it so.
+   * Applies a record.
    *
-   * @throws IllegalArgumentException where it is not the next version
+   * @throws IllegalArgumentException if it is not the next version
    */
   public void replay(PolicyRecord record) {
     if (record.version() != version + 1) {
@@ -117,7 +116,7 @@ public final class PolicyMachine {
     remember(record);
   }
 
-  /** Of older proposals it is no longer known whether they were committed before. */
+  /** Proposals with an older basis can no longer be deduplicated. */
   private long oldestBasis() {
     PolicyRecord oldest = records.peekFirst();
     return oldest == null ? version : oldest.version() - 1;
@@ -129,9 +128,9 @@ public final class PolicyMachine {
     recordsBytes += bytes(record);
     while (records.size() > PolicyLimits.MAX_RECORDS
         || recordsBytes > PolicyLimits.MAX_RECORDS_BYTES) {
-      PolicyRecord gone = records.removeFirst();
-      recent.remove(gone.id());
-      recordsBytes -= bytes(gone);
+      PolicyRecord evicted = records.removeFirst();
+      recent.remove(evicted.id());
+      recordsBytes -= bytes(evicted);
     }
   }
 

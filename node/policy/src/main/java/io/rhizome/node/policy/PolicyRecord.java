@@ -6,12 +6,12 @@ import java.util.List;
 /**
  * A committed proposal. Immutable.
  *
- * @param version the policy version that it made; versions count records from 1
- * @param id the proposal's
- * @param author whoever vouched, see {@link Proof#author}
- * @param stampMillis the leader's wall clock, Unix milliseconds: for people, never for decisions
- * @param changes what it put and deleted, none where it begins an epoch; what each change expected
- *     is kept as it was proposed
+ * @param version the resulting policy version; versions count records from 1
+ * @param id the proposal's id
+ * @param author the signer, see {@link Proof#author}
+ * @param stampMillis the leader's wall clock in Unix milliseconds; never used to decide a proposal
+ * @param changes the changes as proposed, including expected versions; empty at the start of an
+ *     epoch
  */
 public record PolicyRecord(
     long version, ProposalId id, String author, long stampMillis, List<Change> changes) {
@@ -19,7 +19,7 @@ public record PolicyRecord(
     changes = List.copyOf(changes);
   }
 
-  /** Whether it changes nothing but says that policy was recovered, see {@link EpochStatement}. */
+  /** Returns whether this record only marks a recovery. See {@link EpochStatement}. */
   public boolean beginsEpoch() {
     return version % EpochStatement.VERSIONS == 0 && changes.isEmpty();
   }

@@ -7,10 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All of policy at one version. Immutable; any thread.
+ * All resources at one policy version. Immutable.
  *
- * @param version 0 before anything was written
- * @param resources by key
+ * @param version 0 before the first write
  */
 public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> resources) {
   /** No policy at all. */

@@ -7,25 +7,25 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reaches voters. Calls do not block; they may fail, and what a voter sends may stop coming without
- * a word. Nothing is reordered or repeated within one {@link #follow}.
+ * The port from a follower to the voters. Calls do not block. They may fail, and a stream may stall
+ * without notice. Within one {@link #follow}, nothing is reordered or duplicated.
  */
 public interface PolicySource {
   /**
-   * Who has a vote, as one voter knows it.
+   * A voter's report on the voter set.
    *
    * @param voters ordered by id
-   * @param current whether it is in touch with a majority
-   * @param leadsIn the Raft term that it leads in; 0 where it does not lead
-   * @param newest repeated every second; null from a voter that speaks only when something changes,
-   *     whose word holds until then
+   * @param current whether the sender is in contact with a majority
+   * @param leadsIn the sender's Raft term if it is the leader, otherwise 0
+   * @param newest sent every second; null if the sender reports only changes, in which case a
+   *     report is valid until the next
    */
   record Voting(List<NodeId> voters, boolean current, long leadsIn, @Nullable Newest newest) {
     public Voting {
       voters = List.copyOf(voters);
     }
 
-    /** The word of a voter that speaks only when something changes. */
+    /** Creates the report of a voter that reports only changes. */
     public Voting(List<NodeId> voters, boolean current, long leadsIn) {
       this(voters, current, leadsIn, null);
     }
@@ -38,30 +38,31 @@ public interface PolicySource {
    */
   record Newest(long version, long ageNanos) {}
 
-  /** What a voter sends. Called one at a time; must not block. */
+  /** Receives a voter's stream. Calls are serialized and must not block. */
   interface Listener {
-    /** Who has a vote; first of all, and on change. */
+    /** Receives the voter set, first and on every change. */
     void onVoting(Voting voting);
 
-    /** All that it knows, to go on from. */
+    /** Receives the voter's complete state. */
     void onImage(PolicyImage image);
 
     /** The next record. */
     void onRecord(PolicyRecord record);
 
-    /** Nothing more comes. */
+    /** Signals the end of the stream. */
     void onEnd(String why);
   }
 
   /**
-   * Asks a voter for everything after that version, now and in future.
+   * Streams all changes after the given version from a voter.
    *
-   * @return gives it up; the listener may still be told a little more
+   * @return an action that cancels the stream; a few events may still follow
    */
   Runnable follow(NodeId voter, long after, Listener listener);
 
   /**
-   * Asks a voter to write; a {@link PolicyException}, or an IOException where it cannot be reached.
+   * Sends a proposal to a voter. Fails with {@link PolicyException}, or with an IOException if the
+   * voter is unreachable.
    */
   CompletionStage<Long> propose(NodeId voter, Proposal proposal);
 }

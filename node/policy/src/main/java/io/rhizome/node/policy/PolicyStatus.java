@@ -6,14 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How this node stands with policy.
+ * A node's role and progress in policy replication.
  *
- * @param role what it does for it
- * @param voters who decides, ordered by id; empty where not known yet
- * @param leader whom the voters follow; empty where not known
- * @param term the Raft term, 0 where not known
- * @param version the policy version here
- * @param ageNanos how long ago this node last knew that it had the newest version, monotonic;
+ * @param voters ordered by id; empty if not known yet
+ * @param leader the Raft leader, if known
+ * @param term the Raft term, or 0 if unknown
+ * @param version the local policy version
+ * @param ageNanos the monotonic time since this node last knew that it had the newest version;
  *     {@link Long#MAX_VALUE} for never
  */
 public record PolicyStatus(
@@ -23,13 +22,13 @@ public record PolicyStatus(
     long term,
     long version,
     long ageNanos) {
-  /** What a node does for policy. */
+  /** A node's role in policy replication. */
   public enum Role {
-    /** It has a vote and leads. */
+    /** The Raft leader. */
     LEADER,
-    /** It has a vote. */
+    /** A voting Raft member other than the leader. */
     VOTER,
-    /** It keeps a copy. */
+    /** A node outside Raft that keeps a copy. */
     FOLLOWER
   }
 

@@ -4,15 +4,15 @@ package io.rhizome.node.policy;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The mesh's policy as one node has it. Whatever a caller is told here, a majority of the voters,
- * the leader included, has forced to disk: it will not be taken back. Any thread; nothing blocks
- * but {@link #close}.
+ * A node's view of the mesh's policy. Everything visible here was forced to disk by a majority of
+ * the voters, including the leader, and is never rolled back. Thread-safe; only {@link #close}
+ * blocks.
  */
 public interface PolicyStore extends AutoCloseable {
   /**
-   * Writes. May be repeated with the same proposal, here or at another node: it commits once.
+   * Commits a proposal. Idempotent: the same proposal may be retried on any node.
    *
-   * @return the policy version that it made; or a {@link PolicyException}
+   * @return the resulting policy version, or a {@link PolicyException}
    */
   CompletionStage<Long> propose(Proposal proposal);
 
@@ -25,14 +25,14 @@ public interface PolicyStore extends AutoCloseable {
   }
 
   /**
-   * Tells the watcher every version after {@code after}, each once and in order, beginning before
-   * this returns; a snapshot stands for versions whose records are forgotten.
+   * Delivers every version after {@code after} once and in order, starting before this method
+   * returns. A snapshot replaces versions whose records were evicted.
    *
-   * @return stops it
+   * @return an action that cancels the watch
    */
   Runnable watch(long after, PolicyWatcher watcher);
 
-  /** How this node stands. */
+  /** Returns this node's role and progress. */
   PolicyStatus status();
 
   @Override

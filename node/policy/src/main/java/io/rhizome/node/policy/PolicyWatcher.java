@@ -5,25 +5,24 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Follows policy. Called for one version after another, on one thread at a time and under no lock;
- * must not block. After its registration was stopped, a call that is under way may still end.
+ * Receives policy changes. Calls are serialized, hold no lock and must not block. A call in
+ * progress may finish after the watch was cancelled.
  *
- * <p>If a call fails, the watcher is given a snapshot to go on from. A watcher that cannot read a
- * resource, say of a later release, has to go on with the others all the same.
+ * <p>If a call throws, the watcher receives a snapshot. A watcher that cannot parse a resource, for
+ * example from a later release, must still process the others.
  */
 public interface PolicyWatcher {
   /** The next version. */
   void onRecord(PolicyRecord record);
 
-  /** Too much has happened to tell it record by record: this is how it is now. */
+  /** Receives the current state in place of records that cannot be delivered. */
   void onSnapshot(PolicySnapshot now);
 
   /**
-   * Follows all that a store says of some kinds of resources.
+   * Watches the resources of some kinds.
    *
-   * @param kinds which
-   * @param changed told policy as it is, first of all and after each change to one of them
-   * @return stops it
+   * @param changed receives the current policy, initially and after each matching change
+   * @return an action that cancels the watch
    */
   static Runnable ofKinds(
       PolicyStore store, Predicate<String> kinds, Consumer<PolicySnapshot> changed) {

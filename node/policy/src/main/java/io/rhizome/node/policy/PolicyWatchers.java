@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The watchers of one store. Each reads on from the version that it was told last: record by
- * record, or by a snapshot where the next record is forgotten.
+ * Notifies the watchers of one store. Each watcher continues from its last version, record by
+ * record, or with a snapshot if the next record was evicted.
  *
- * <p>No lock is held while a watcher runs, so a watcher may stop itself, register another one or
- * change the store. One thread at a time tells a watcher; any other thread leaves the news to that
- * one and does not wait. A watcher that throws gets a snapshot in place of the record, and then
- * goes on with the next version; the other watchers notice nothing. Any thread.
+ * <p>No lock is held during a callback, so a watcher may cancel itself, add another or change the
+ * store. One thread at a time notifies a watcher; other threads leave their changes to it and do
+ * not wait. A watcher that throws gets a snapshot in place of the record. Other watchers are not
+ * affected. Thread-safe.
  */
 final class PolicyWatchers {
   private static final Logger log = LoggerFactory.getLogger(PolicyWatchers.class);
@@ -24,7 +24,6 @@ final class PolicyWatchers {
   private final Supplier<PolicyImage> newest;
   private final List<Reader> readers = new CopyOnWriteArrayList<>();
 
-  /** Watchers of a store whose newest state that is. */
   PolicyWatchers(Supplier<PolicyImage> newest) {
     this.newest = newest;
   }
@@ -33,7 +32,7 @@ final class PolicyWatchers {
   Runnable add(long after, PolicyWatcher watcher) {
     Reader reader = new Reader(watcher, after);
     readers.add(reader);
-    reader.readOn();
+    reader.drainChanges();
     return () -> {
       reader.stopped = true;
       readers.remove(reader);
@@ -45,7 +44,7 @@ final class PolicyWatchers {
     readers.forEach(Reader::onChange);
   }
 
-  /** A registration; equal to itself only, as a watcher may register twice. */
+  /** A registration. Compared by identity, because a watcher may register twice. */
   private final class Reader {
     private final PolicyWatcher watcher;
 
@@ -53,21 +52,21 @@ final class PolicyWatchers {
     private final AtomicInteger changes = new AtomicInteger(1);
 
     private volatile boolean stopped;
-    private long told;
+    private long deliveredVersion;
 
-    Reader(PolicyWatcher watcher, long told) {
+    Reader(PolicyWatcher watcher, long deliveredVersion) {
       this.watcher = watcher;
-      this.told = told;
+      this.deliveredVersion = deliveredVersion;
     }
 
     void onChange() {
       if (changes.getAndIncrement() == 0) {
-        readOn();
+        drainChanges();
       }
     }
 
-    /** Only one thread is here at a time: the one that made {@link #changes} positive. */
-    private void readOn() {
+    /** Runs only on the thread that made {@link #changes} positive. */
+    private void drainChanges() {
       int seen;
       do {
         seen = changes.get();
@@ -75,28 +74,28 @@ final class PolicyWatchers {
       } while (!changes.compareAndSet(seen, 0));
     }
 
-    /** False where the watcher has been told everything. */
+    /** Returns false if the watcher is up to date. */
     private boolean readNext(PolicyImage image) {
-      if (image.snapshot().version() <= told) {
+      if (image.snapshot().version() <= deliveredVersion) {
         return false;
       }
-      Optional<PolicyRecord> next = image.recordAfter(told);
-      if (next.isPresent() && tell(() -> watcher.onRecord(next.get()))) {
-        told++;
+      Optional<PolicyRecord> next = image.recordAfter(deliveredVersion);
+      if (next.isPresent() && notifyWatcher(() -> watcher.onRecord(next.get()))) {
+        deliveredVersion++;
       } else {
-        told = image.snapshot().version();
-        tell(() -> watcher.onSnapshot(image.snapshot()));
+        deliveredVersion = image.snapshot().version();
+        notifyWatcher(() -> watcher.onSnapshot(image.snapshot()));
       }
       return true;
     }
 
-    /** False where the watcher failed. */
-    private boolean tell(Runnable news) {
+    /** Returns false if the watcher threw. */
+    private boolean notifyWatcher(Runnable callback) {
       try {
-        news.run();
+        callback.run();
         return true;
       } catch (Throwable e) {
-        log.error("{} failed at the change after policy version {}", watcher, told, e);
+        log.error("{} failed at the change after policy version {}", watcher, deliveredVersion, e);
         return false;
       }
     }

@@ -4,17 +4,17 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.Bytes;
 
 /**
- * Why a proposal may be believed. Checked by whoever replicates it, see {@link ProposalGuard};
- * having one of these says nothing. Immutable.
+ * The signature that authorizes a proposal. An instance is unverified until a {@link ProposalGuard}
+ * checks it. Immutable.
  *
- * @param by what kind of key vouches
- * @param subject whose: an operator's or a node's id (52 base32 characters), a token's id
- * @param statement what the key signed besides, empty where it signed {@link
- *     Proposal#signedBytes()}; at most {@link PolicyLimits#MAX_PROOF_BYTES}
+ * @param by the kind of signing key
+ * @param subject the id of the operator or node (52 base32 characters), or of the token
+ * @param statement the signed data; empty if the key signed {@link Proposal#signedBytes()}; at most
+ *     {@link PolicyLimits#MAX_PROOF_BYTES}
  * @param signature at most {@link PolicyLimits#MAX_PROOF_BYTES}
  */
 public record Proof(By by, String subject, Bytes statement, Bytes signature) {
-  /** What kind of key vouches. */
+  /** The kind of signing key. */
   public enum By {
     /** An operator's key signed the proposal. */
     OPERATOR,
@@ -28,11 +28,11 @@ public record Proof(By by, String subject, Bytes statement, Bytes signature) {
     if (subject.length() > PolicyLimits.MAX_SUBJECT_CHARS
         || statement.size() > PolicyLimits.MAX_PROOF_BYTES
         || signature.size() > PolicyLimits.MAX_PROOF_BYTES) {
-      throw new IllegalArgumentException("a proof that is too long");
+      throw new IllegalArgumentException("the proof's subject, statement or signature is too long");
     }
   }
 
-  /** How records name whoever vouched, such as {@code operator:abc...}. */
+  /** Returns the signer's name in records, such as {@code operator:abc...}. */
   public String author() {
     return switch (by) {
       case OPERATOR -> "operator:" + subject;

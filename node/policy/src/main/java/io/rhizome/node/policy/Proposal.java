@@ -5,15 +5,14 @@ import io.rhizome.gossip.Bytes;
 import java.util.List;
 
 /**
- * A write: changes that are committed all or none. It carries its own proof, so that it matters
- * neither who passes it on nor how often. Immutable.
+ * A set of changes that commits atomically. It carries its own proof, so any node may forward or
+ * repeat it. Immutable.
  *
- * @param id names it; a repetition gets the first one's answer
- * @param mesh the id of the mesh that it is for, so that it counts nowhere else
- * @param basis the policy version that its author saw; it is refused once the record after that is
- *     no longer remembered
- * @param changes 1 to {@link PolicyLimits#MAX_CHANGES}, no key twice
- * @param proof why it may be believed
+ * @param id the deduplication key; a repetition gets the original result
+ * @param mesh the mesh id, which prevents replay in another mesh
+ * @param basis the policy version that the author saw; the proposal is rejected once the following
+ *     record is evicted
+ * @param changes 1 to {@link PolicyLimits#MAX_CHANGES} changes with distinct keys
  */
 public record Proposal(ProposalId id, String mesh, long basis, List<Change> changes, Proof proof) {
   public Proposal {
@@ -28,7 +27,7 @@ public record Proposal(ProposalId id, String mesh, long basis, List<Change> chan
     }
   }
 
-  /** What an operator or a node signs: everything but the proof, in a fixed form. */
+  /** Returns the bytes to sign: the canonical encoding of everything except the proof. */
   public Bytes signedBytes() {
     return PolicyCodec.signedBytes(this);
   }

@@ -2,13 +2,13 @@
 package io.rhizome.node.policy;
 
 /**
- * Says whether a proposal may be made. Every voter asks it before it replicates a proposal that it
- * got from anywhere. Any thread; does not block.
+ * Authorizes proposals. Every voter checks a proposal before replicating it, whatever its source.
+ * Thread-safe. Does not block.
  */
 @FunctionalInterface
 public interface ProposalGuard {
   /**
-   * Passes a proposal that its proof allows in the light of that policy.
+   * Checks that the proof authorizes the proposal under the given policy.
    *
    * @throws PolicyException {@code DENIED} or {@code INVALID}
    */

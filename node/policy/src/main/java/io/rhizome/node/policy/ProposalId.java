@@ -12,7 +12,7 @@ public record ProposalId(long high, long low) implements Comparable<ProposalId> 
   private static final Comparator<ProposalId> ORDER =
       Comparator.comparingLong(ProposalId::high).thenComparingLong(ProposalId::low);
 
-  /** A new one; give it a generator that others cannot foresee. */
+  /** Creates an id. The generator must be unpredictable. */
   public static ProposalId random(RandomGenerator random) {
     return new ProposalId(random.nextLong(), random.nextLong());
   }

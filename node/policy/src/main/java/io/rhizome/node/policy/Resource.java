@@ -2,14 +2,13 @@
 package io.rhizome.node.policy;
 
 /**
- * A resource as it is now. Immutable.
+ * The current state of a resource. Immutable.
  *
- * @param key what it is called
- * @param version the policy version that last changed it, at least 1
- * @param body its content, JSON text
- * @param author who last changed it, as {@link Proof#author} names them
- * @param stampMillis the leader's wall clock then, Unix milliseconds: for people, never for
- *     decisions
+ * @param version the policy version of its last change, at least 1
+ * @param body the content as JSON
+ * @param author the {@link Proof#author} of the last change
+ * @param stampMillis the leader's wall clock at that change, in Unix milliseconds; never used to
+ *     decide a proposal
  */
 public record Resource(
     ResourceKey key, long version, String body, String author, long stampMillis) {}

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.regex.Pattern;
 
 /**
- * What a resource is called: a kind, such as {@code Model}, and a name within it. Ordered by kind,
+ * Identifies a resource by a kind, such as {@code Model}, and a name within it. Ordered by kind,
  * then name. Immutable.
  *
  * @param kind a capital letter, then up to 31 letters

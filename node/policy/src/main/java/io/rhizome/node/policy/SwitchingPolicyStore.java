@@ -6,18 +6,18 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Policy of a node that may get a vote, or lose it, while it runs: one store after another.
- * Watchers stay, and are told every version once whichever store it comes from.
+ * Delegates to a store that is replaced when the node becomes a voter or a follower. Watchers
+ * survive a switch and still receive every version once.
  */
 public final class SwitchingPolicyStore implements PolicyStore {
   private final PolicyWatchers watchers = new PolicyWatchers(this::image);
   private volatile Current current;
   private boolean closed;
 
-  /** The store that counts, and how this object stops watching it. */
+  /** The active store and the action that cancels the watch on it. */
   private record Current(PolicyStore store, Runnable stop) {}
 
-  /** Begins with that one; this object closes it. */
+  /** Takes ownership of the initial store. */
   public SwitchingPolicyStore(PolicyStore first) {
     this.current = watched(first);
   }
@@ -26,7 +26,7 @@ public final class SwitchingPolicyStore implements PolicyStore {
     return new Current(store, store.watch(store.snapshot().version(), new Relay()));
   }
 
-  /** Goes on with that one, which must know at least as much, and closes the one before. */
+  /** Switches to a store that is at least as recent, and closes the previous one. */
   public void switchTo(PolicyStore store) {
     Current next = watched(store);
     Current replaced = next;
@@ -42,11 +42,11 @@ public final class SwitchingPolicyStore implements PolicyStore {
   }
 
   /**
-   * As {@link #switchTo}, once that one knows at least as much as this shows: what was shown stays
-   * shown. Until then the one before goes on.
+   * Calls {@link #switchTo} once {@code next} has caught up, so the visible version never
+   * decreases.
    *
-   * @param thread where that is looked at, whenever the next one learns something
-   * @param wanted asked there: once it says no, this comes to nothing
+   * @param thread runs the check after each change of {@code next}
+   * @param wanted evaluated in each check; false abandons the switch
    */
   public void switchOnceCaughtUp(PolicyStore next, Executor thread, BooleanSupplier wanted) {
     new CatchUp(next, thread, wanted).begin();
@@ -70,11 +70,11 @@ public final class SwitchingPolicyStore implements PolicyStore {
       thread.execute(
           () -> {
             stop = registered;
-            look();
+            switchIfCaughtUp();
           });
     }
 
-    private void look() {
+    private void switchIfCaughtUp() {
       if (done) {
         return;
       }
@@ -91,16 +91,16 @@ public final class SwitchingPolicyStore implements PolicyStore {
 
     @Override
     public void onRecord(PolicyRecord record) {
-      thread.execute(this::look);
+      thread.execute(this::switchIfCaughtUp);
     }
 
     @Override
     public void onSnapshot(PolicySnapshot now) {
-      thread.execute(this::look);
+      thread.execute(this::switchIfCaughtUp);
     }
   }
 
-  /** Passes on that the current store has news. */
+  /** Forwards change notifications from the active store. */
   private final class Relay implements PolicyWatcher {
     @Override
     public void onRecord(PolicyRecord record) {

@@ -9,32 +9,32 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * Which node gets the next vote.
+ * Chooses the next voter.
  *
- * <p>Goals: the wanted number of voters; spread over sites; among nodes that stay. Constraints: one
- * at a time; nobody is asked while there are not enough nodes to get to an odd number, for two
- * voters are worse than one. Algorithm: of the nodes that have been usable for long enough, the
- * first by (voters at its site, longest usable, id). Example: voter a at site x; b at x and c at y,
- * both stable: c is asked, then b.
+ * <p>Goals: reach the desired number of voters, spread them over sites, and prefer stable nodes.
+ * Constraints: add one at a time, and only if an odd number can be reached, because two voters are
+ * less available than one. Algorithm: among the nodes that have been usable long enough, pick by
+ * fewest voters at the site, then longest usable, then id. Example: voter a is at site x; b at x
+ * and c at y are stable. Node c is invited first, then b.
  */
 public final class VoterChoice {
   private VoterChoice() {}
 
   /**
-   * A node that might vote.
+   * A possible voter.
    *
-   * @param site where it is, as admitted; empty for unknown
-   * @param usableNanos for how long the chooser has seen it usable
+   * @param site its admitted site; empty if unknown
+   * @param usableNanos how long the caller has seen it usable
    */
   public record Candidate(NodeId id, String site, long usableNanos) {}
 
   /**
-   * The next one to ask; empty where none is due.
+   * Returns the next node to invite, if any.
    *
-   * @param voters who vote now
-   * @param nodes every usable node, voters included
-   * @param wanted how many are to vote in the end: 1, 3 or 5
-   * @param stableNanos for how long a node must have been usable
+   * @param voters the current voters
+   * @param nodes all usable nodes, including voters
+   * @param wanted the desired number of voters: 1, 3 or 5
+   * @param stableNanos how long a node must have been usable
    */
   public static Optional<NodeId> next(
       SortedSet<NodeId> voters, Collection<Candidate> nodes, int wanted, long stableNanos) {

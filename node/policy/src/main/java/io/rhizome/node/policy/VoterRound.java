@@ -16,16 +16,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One proposal's way from a node without a vote to the voters. Any thread.
+ * Sends one proposal from a follower to the voters. Thread-safe.
  *
- * <p>Goals: one voter is asked where that is enough; where a majority is gone, the author is told
- * within {@link #VERDICT_MILLIS}; where a voter may still find a leader, it is waited for.
- * Algorithm: one voter is asked first; once it has failed, or said nothing for {@link
- * #PATIENCE_MILLIS}, all others are asked at the same time, for a proposal commits once however
- * often it is sent. Whoever commits it, or refuses it for a reason, decides. From the verdict's
- * time on one voter that sees no quorum is enough, else the last answer. Example: of voters a, b
- * and c only a is up; b is asked and is silent, so a and c are asked; a says at 2 s that two are
- * missing, and at 2.8 s so is the author.
+ * <p>Goals: normally contact only one voter, report a lost majority within {@link #VERDICT_MILLIS},
+ * and wait for a voter that may still find a leader.
+ *
+ * <p>Algorithm: ask one voter. If it fails or is silent for {@link #PATIENCE_MILLIS}, ask all
+ * others in parallel, which is safe because proposals are idempotent. A commit or a definite
+ * rejection ends the round. Otherwise it ends with the last response or, after the verdict time, as
+ * soon as one voter has reported no quorum.
+ *
+ * <p>Example: of voters a, b and c only a is up. Voter b is silent, so a and c are asked. Voter a
+ * reports no quorum at 2 s, and the round fails at 2.8 s.
  */
 final class VoterRound {
   static final long PATIENCE_MILLIS = 250;
@@ -47,7 +49,7 @@ final class VoterRound {
     this.unasked = new ArrayList<>(voters);
   }
 
-  /** The version that these voters gave it; or a {@link PolicyException}. */
+  /** Completes with the committed version, or fails with a {@link PolicyException}. */
   static CompletionStage<Long> propose(
       PolicySource source,
       Proposal proposal,
@@ -141,7 +143,7 @@ final class VoterRound {
       String why = String.join("; ", all);
       verdict =
           maybeCommitted || !silent.isEmpty()
-              ? new PolicyException(Code.UNKNOWN, "it may or may not be committed; " + why)
+              ? new PolicyException(Code.UNKNOWN, "the change may or may not be committed; " + why)
               : new PolicyException(Code.NO_QUORUM, why);
     }
     result.completeExceptionally(verdict);

@@ -5,38 +5,44 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicySource.Voting;
 import java.util.concurrent.CompletionStage;
 
-/** The policy of a node that has, or is getting, a vote. Any thread; only {@link #close} blocks. */
+/**
+ * The policy store of a node that is, or is becoming, a voter. Thread-safe; only {@link #close}
+ * blocks.
+ */
 public interface VotingPolicyStore extends PolicyStore {
   /** Completes when this node has its vote and has applied what it knows to be committed. */
   CompletionStage<Void> ready();
 
-  /** True if the directory was empty, so that a voter without a vote loses nothing with it. */
+  /**
+   * Returns whether the directory was empty at start, so that it may be deleted if the join fails.
+   */
   boolean beganAfresh();
 
   /**
-   * Takes a dead voter's vote away. Refused if the leader has not itself seen it dead.
+   * Removes a dead voter. The leader refuses unless it has seen the voter dead itself.
    *
-   * @return when the voters have agreed to it; or a failure, after which it may be tried again
+   * @return completes when the change is committed; may be retried after a failure
    */
   CompletionStage<Void> remove(NodeId dead);
 
   /**
-   * Begins policy with that image, if this node founded it alone and nothing has been written.
+   * Commits an initial image. Requires a newly bootstrapped single voter without writes.
    *
-   * @return when it is committed; or a {@link PolicyException}, after which it may be tried again
+   * @return completes on commit; may be retried after a {@link PolicyException}
    */
   CompletionStage<Void> begin(PolicyImage image);
 
   /**
-   * Whether the sender of that voter set leads, is in touch with a majority, and knows all that
-   * decides it here. Another voter may not have heard of this node's vote yet.
+   * Returns whether a report is authoritative: its sender leads, is in contact with a majority, and
+   * is at least in the term of this node's configuration. Other voters may not know of this one
+   * yet.
    */
   boolean isDecided(Voting voting);
 
   /**
-   * Takes no further part, for good; close it afterwards.
+   * Stops participating permanently. Close the store afterwards.
    *
-   * @return all that its disk has, whether or not a majority was seen to have it
+   * @return the state after applying the whole local log, including uncommitted entries
    */
   CompletionStage<PolicyImage> retire();
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The mesh's policy: what operators and the mesh itself have decided, the same on every node. Start
+ * The mesh's policy: resources that operators and nodes write, replicated to every node. Start
  * reading at {@link io.rhizome.node.policy.PolicyStore}, the port; {@link
  * io.rhizome.node.policy.PolicyMachine} is the replicated state machine behind every
  * implementation. A write is a {@link io.rhizome.node.policy.Proposal} that carries its own proof;

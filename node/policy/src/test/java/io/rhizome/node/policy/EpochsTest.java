@@ -67,7 +67,7 @@ class EpochsTest {
   }
 
   @Test
-  void whoeverKnowsLessIsOfAnOlderEpoch() throws IOException {
+  void aPeerWithAnEarlierStatementIsOlder() throws IOException {
     Epochs epochs = epochs();
     assertThat(epochs.hear(new byte[0])).isEqualTo(Standing.SAME);
     epochs.hear(signed(2, 1));
@@ -78,7 +78,7 @@ class EpochsTest {
   }
 
   @Test
-  void ofTwoWithTheSameNumberAllNodesBelieveTheSame() throws IOException {
+  void allNodesBreakAnEpochTieTheSameWay() throws IOException {
     Epochs epochs = epochs();
     epochs.hear(signed(1, 2));
 
@@ -100,7 +100,7 @@ class EpochsTest {
   }
 
   @Test
-  void doesNotActOnWhatItCannotKeep() throws IOException {
+  void ignoresAnEpochThatCannotBeSaved() throws IOException {
     saved.full = true;
     Epochs epochs = epochs();
     assertThat(epochs.hear(signed(1, 1))).isEqualTo(Standing.UNPROVEN);

@@ -41,7 +41,7 @@ class FollowerPolicyStoreTest {
     return NodeId.of(id);
   }
 
-  /** One voter within this process, and one that is never there. */
+  /** Simulates an in-process voter and an unreachable one. */
   private final class Source implements PolicySource {
     final List<Listener> listeners = new CopyOnWriteArrayList<>();
     Voting first = new Voting(List.of(VOTER), true, 1);
@@ -219,7 +219,7 @@ class FollowerPolicyStoreTest {
 
   /** The connection of a voter that lost its power looks open for a while. */
   @Test
-  void growsOldWhileItsVoterSaysNothing() throws IOException {
+  void policyAgesWhileTheVoterIsSilent() throws IOException {
     source.first = newest(0, 0);
     AtomicLong nanos = new AtomicLong();
     FollowerPolicyStore follower =

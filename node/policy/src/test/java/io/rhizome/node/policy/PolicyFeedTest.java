@@ -84,7 +84,7 @@ class PolicyFeedTest {
         .containsExactlyElementsOf(LongStream.rangeClosed(1, 3).boxed().toList());
   }
 
-  /** Fails whenever it is told anything. */
+  /** Throws on every notification. */
   private static final class Failing implements PolicyWatcher {
     @Override
     public void onRecord(PolicyRecord record) {
@@ -152,7 +152,7 @@ class PolicyFeedTest {
     assertThat(next.versions).containsExactly(2L, 3L);
   }
 
-  /** A slow watcher holds up its own news only. */
+  /** A slow watcher delays only its own notifications. */
   @Test
   void noWriterAndNoOtherWatcherWaitsForAWatcher() throws Exception {
     CountDownLatch busy = new CountDownLatch(1);

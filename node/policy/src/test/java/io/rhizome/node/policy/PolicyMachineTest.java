@@ -73,7 +73,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void aProposalOlderThanWhatIsRememberedIsRefused() {
+  void rejectsAProposalWhoseBasisWasEvicted() {
     Proposal old = proposal(Change.put(DIGITS, "{}", Change.ANY));
     commit(old);
     for (int i = 0; i < PolicyLimits.MAX_RECORDS; i++) {

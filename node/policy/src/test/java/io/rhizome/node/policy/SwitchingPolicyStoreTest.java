@@ -65,7 +65,7 @@ class SwitchingPolicyStoreTest {
   }
 
   @Test
-  void whatWasShownStaysShownWhileTheNextStoreCatchesUp() {
+  void theVersionNeverDecreasesWhileTheNextStoreCatchesUp() {
     PolicyStore first = store();
     SwitchingPolicyStore switching = new SwitchingPolicyStore(first);
     write(switching);

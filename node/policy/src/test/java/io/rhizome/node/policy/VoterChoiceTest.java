@@ -41,7 +41,7 @@ class VoterChoiceTest {
   }
 
   @Test
-  void prefersWhoHasBeenThereLongest() {
+  void prefersTheLongestUsableNode() {
     assertThat(next(voters(A), node(A, "x", 99), node(B, "y", 20), node(C, "y", 30))).contains(C);
   }
 

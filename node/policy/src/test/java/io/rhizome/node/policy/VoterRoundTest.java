@@ -42,7 +42,7 @@ class VoterRoundTest {
     return NodeId.of(id);
   }
 
-  /** Remembers who was asked; the test answers. */
+  /** Records requests, which the test completes. */
   private final class Source implements PolicySource {
     @Override
     public Runnable follow(NodeId voter, long after, Listener listener) {
@@ -117,7 +117,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void isToldWithinThreeSecondsThoughTwoVotersNeverAnswer() throws Exception {
+  void failsWithinThreeSecondsIfTwoVotersNeverAnswer() throws Exception {
     CompletableFuture<Long> result = propose();
     await().until(() -> asked.size() == 3);
     of(B).completeExceptionally(noQuorum());
@@ -136,7 +136,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void whatOneVoterMayHaveCommittedIsNotCalledLost() {
+  void aPossibleCommitIsReportedAsUnknown() {
     CompletableFuture<Long> result = propose();
     of(A).completeExceptionally(new PolicyException(Code.UNKNOWN, "no answer in time"));
     of(B).completeExceptionally(noQuorum());

@@ -10,20 +10,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How patient a voter is, by the round trips to the others. Any thread.
+ * Derives a voter's time-outs from the round-trip times to the other voters. Thread-safe.
  *
- * <p>Goals: on short links a lost leader is replaced as soon as the configuration says; on long
- * ones that lose messages a leader that lives is not. Algorithm: of each voter's last round trips
- * the median counts, so that neither the one in which a connection was made nor those in which a
- * packet was sent again do; of the voters the slowest. The election time-out is several of those,
- * at least what is configured, and changes only when it is off by a good deal. Example: 600 ms
- * round trips give an election time-out of 4.8 s, of which two losses in a row take three.
+ * <p>Goals: on fast links, replace a lost leader within the configured time; on slow, lossy links,
+ * keep a live leader. Algorithm: take the median of each voter's recent round trips, which ignores
+ * connection set-up and retransmissions, and use the slowest voter. The election time-out is a
+ * multiple of that, at least the configured value, and changes with hysteresis. Example: round
+ * trips of 600 ms give 4.8 s, of which two consecutive losses use 3 s.
  */
 final class AdaptiveTimeouts {
   private static final int ROUND_TRIPS_OF_ELECTION = 8;
   private static final int ROUND_TRIPS_OF_CALL = 4;
   private static final double ROUND_TRIPS_OF_ANSWER = 1.5;
-  private static final int REMEMBERED = 7;
+  private static final int MAX_SAMPLES = 7;
   private static final double TOO_SHORT = 1.5;
   private static final double TOO_LONG = 0.5;
   private static final Duration LONGEST = Duration.ofSeconds(30);
@@ -32,17 +31,17 @@ final class AdaptiveTimeouts {
   private final SortedMap<NodeId, Deque<Long>> lastNanos = new TreeMap<>();
   private Duration election;
 
-  /** Begins with the least election time-out. */
+  /** Starts with the minimum election time-out. */
   AdaptiveTimeouts(Duration least) {
     this.least = least;
     this.election = least;
   }
 
-  /** An answer came after that long. */
+  /** Records a round-trip sample. */
   synchronized void onRoundTrip(NodeId voter, long nanos) {
     Deque<Long> last = lastNanos.computeIfAbsent(voter, first -> new ArrayDeque<>());
     last.addLast(nanos);
-    if (last.size() > REMEMBERED) {
+    if (last.size() > MAX_SAMPLES) {
       last.removeFirst();
     }
     long wanted = ROUND_TRIPS_OF_ELECTION * slowest();
@@ -53,22 +52,24 @@ final class AdaptiveTimeouts {
     }
   }
 
-  /** Only those vote now. */
+  /** Drops the samples of former voters. */
   synchronized void onVoters(Collection<NodeId> voters) {
     lastNanos.keySet().retainAll(voters);
   }
 
-  /** How long a leader may be silent, at least. */
+  /** Returns the election time-out. */
   synchronized Duration election() {
     return election;
   }
 
-  /** How long an answer is waited for, given what is configured. */
+  /** Returns the time-out of an RPC, at least the given minimum. */
   synchronized long callNanos(long leastNanos) {
     return Math.max(leastNanos, ROUND_TRIPS_OF_CALL * slowest());
   }
 
-  /** How long an answer that needs nobody else is waited for, given what is configured. */
+  /**
+   * Returns the time-out of an RPC that the receiver answers locally, at least the given minimum.
+   */
   synchronized long answerNanos(long leastNanos) {
     return Math.max(leastNanos, Math.round(ROUND_TRIPS_OF_ANSWER * slowest()));
   }

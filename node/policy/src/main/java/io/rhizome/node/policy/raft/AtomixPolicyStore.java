@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Policy of a node that has, or is getting, a vote. Thread rule: any; nothing blocks but {@link
- * #start} and {@link #close}, on disk.
+ * The policy store of a voter, built on Atomix Raft. Thread-safe; only {@link #start} and {@link
+ * #close} block, on disk.
  */
 public final class AtomixPolicyStore implements VotingPolicyStore {
   private static final int MAX_PROPOSALS = 256;
@@ -38,7 +38,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   private final ScheduledExecutorService scheduler;
   private final LongSupplier nanoTime;
   private final PolicyFeed feed;
-  private final VoterSupervisor keeper;
+  private final VoterSupervisor supervisor;
   private final Semaphore proposals = new Semaphore(MAX_PROPOSALS);
   private volatile boolean closed;
 
@@ -47,24 +47,24 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       ScheduledExecutorService scheduler,
       LongSupplier nanoTime,
       PolicyFeed feed,
-      VoterSupervisor keeper) {
+      VoterSupervisor supervisor) {
     this.config = config;
     this.scheduler = scheduler;
     this.nanoTime = nanoTime;
     this.feed = feed;
-    this.keeper = keeper;
+    this.supervisor = supervisor;
   }
 
   /**
-   * Starts, and goes on with what the directory has; with nothing there, founds or joins as the
-   * configuration says. {@link #ready} tells when it has its vote.
+   * Starts from the directory's state. If it is empty, bootstraps or joins as configured. {@link
+   * #ready} completes once the node is a voter.
    *
-   * @param transport this store serves it
-   * @param guard asked before a proposal of any voter's is replicated
-   * @param scheduler the caller's to stop, after this store is closed
-   * @param nanoTime such as {@link io.rhizome.node.policy.ElapsedTime}, or policy seems too young
-   *     after a sleep
-   * @throws IOException where the directory cannot be used; the message says why
+   * @param transport the store registers its handler here
+   * @param guard checks every proposal before it is replicated
+   * @param scheduler the caller stops it after closing this store
+   * @param nanoTime a clock that includes system sleep, such as {@link
+   *     io.rhizome.node.policy.ElapsedTime}
+   * @throws IOException if the directory cannot be used
    */
   public static AtomixPolicyStore start(
       VoterConfig config,
@@ -74,52 +74,53 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       LongSupplier nanoTime)
       throws IOException {
     PolicyFeed feed = new PolicyFeed(PolicyImage.EMPTY);
-    VoterSupervisor keeper =
+    VoterSupervisor supervisor =
         new VoterSupervisor(
             config.directory(),
             () -> new Voter(config, transport, guard, feed, scheduler, nanoTime),
             scheduler);
-    return new AtomixPolicyStore(config, scheduler, nanoTime, feed, keeper);
+    return new AtomixPolicyStore(config, scheduler, nanoTime, feed, supervisor);
   }
 
   @Override
   public CompletionStage<Void> ready() {
-    return keeper.ready();
+    return supervisor.ready();
   }
 
   @Override
   public boolean beganAfresh() {
-    return keeper.voter().beganAfresh();
+    return supervisor.voter().beganAfresh();
   }
 
-  /** Gives up this node's vote; close it afterwards, and remove the directory. */
+  /** Leaves the voter set. Afterwards, close the store and delete its directory. */
   public CompletionStage<Void> leave() {
-    return keeper.voter().leave();
+    return supervisor.voter().leave();
   }
 
   @Override
   public CompletionStage<Void> remove(NodeId dead) {
-    return keeper.voter().remove(dead);
+    return supervisor.voter().remove(dead);
   }
 
   @Override
   public CompletionStage<Void> begin(PolicyImage image) {
-    return new ImageRestore(keeper.voter(), scheduler, image).start();
+    return new ImageRestore(supervisor.voter(), scheduler, image).start();
   }
 
   @Override
   public boolean isDecided(Voting voting) {
-    return voting.current() && voting.leadsIn() >= Math.max(1, keeper.voter().configurationTerm());
+    return voting.current()
+        && voting.leadsIn() >= Math.max(1, supervisor.voter().configurationTerm());
   }
 
-  /** How long a leader may be silent, at least, by the voters' round trips. */
+  /** Returns the current election time-out. */
   long electionMillis() {
-    return keeper.voter().electionMillis();
+    return supervisor.voter().electionMillis();
   }
 
   @Override
   public CompletionStage<PolicyImage> retire() {
-    return keeper.voter().retire();
+    return supervisor.voter().retire();
   }
 
   @Override
@@ -128,24 +129,24 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     if (!proposals.tryAcquire()) {
       return failed(Code.NO_QUORUM, MAX_PROPOSALS + " proposals wait already; try again later");
     }
-    Proposing proposing = new Proposing(encoded);
+    PendingProposal proposing = new PendingProposal(encoded);
     proposing.next();
     return proposing.result.whenComplete((version, error) -> proposals.release());
   }
 
-  /** One proposal's life: attempts until an answer or the limit. */
-  private final class Proposing {
+  /** Retries one proposal until it has a result or its deadline passes. */
+  private final class PendingProposal {
     private final byte[] encoded;
     private final long endNanos = nanoTime.getAsLong() + config.propose().toNanos();
     private final CompletableFuture<Long> result = new CompletableFuture<>();
     private volatile boolean sent;
 
-    Proposing(byte[] encoded) {
+    PendingProposal(byte[] encoded) {
       this.encoded = encoded;
     }
 
     void next() {
-      Voter voter = keeper.voter();
+      Voter voter = supervisor.voter();
       Throwable cause = voter.failure().cause();
       if (cause != null || closed) {
         fail(Code.FAILED, cause == null ? "policy is closed" : "policy: " + cause.getMessage());
@@ -175,7 +176,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     }
 
     private void retry(String why) {
-      Voter voter = keeper.voter();
+      Voter voter = supervisor.voter();
       var unused =
           voter
               .missing()
@@ -202,7 +203,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
     private void giveUp(String why) {
       if (sent) {
-        fail(Code.UNKNOWN, "it may or may not be committed; " + why);
+        fail(Code.UNKNOWN, "the change may or may not be committed; " + why);
       } else {
         fail(Code.NO_QUORUM, why);
       }
@@ -229,8 +230,8 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
   @Override
   public PolicyStatus status() {
-    Voter voter = keeper.voter();
-    long ageNanos = voter.ageNanos(); // Before the version, which may only be newer than that.
+    Voter voter = supervisor.voter();
+    long ageNanos = voter.ageNanos(); // Read before the version, which can only get newer.
     return new PolicyStatus(
         voter.isLeader() ? PolicyStatus.Role.LEADER : PolicyStatus.Role.VOTER,
         List.copyOf(voter.voters()),
@@ -243,6 +244,6 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   @Override
   public void close() {
     closed = true;
-    keeper.close();
+    supervisor.close();
   }
 }

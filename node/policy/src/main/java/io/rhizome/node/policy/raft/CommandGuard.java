@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Guard: a voter passes on, and a leader appends, only proposals that their proof allows. The
- * leader adds the number of the rules that decide them; between voters they have none.
+ * Authorizes each proposal before a voter forwards it or the leader appends it. Also adds the
+ * version of the decision rules, which appears in the log but not on the wire.
  */
 final class CommandGuard implements RaftInterceptor {
   private final ProposalGuard guard;
@@ -54,7 +54,7 @@ final class CommandGuard implements RaftInterceptor {
     return next.apply(renamed(request, PolicyReplica.PROPOSE, PolicyReplica.PROPOSE_BY_RULES_1));
   }
 
-  /** A voter that does not lead passes on what it was given. */
+  /** Removes the rules version from a proposal that is forwarded to the leader. */
   private CompletableFuture<CommandResponse> sendCommand(
       MemberId to, CommandRequest request, Next<CommandRequest, CommandResponse> next) {
     return next.apply(renamed(request, PolicyReplica.PROPOSE_BY_RULES_1, PolicyReplica.PROPOSE));
@@ -70,7 +70,7 @@ final class CommandGuard implements RaftInterceptor {
         : request;
   }
 
-  /** A session takes an entry, too. */
+  /** Checks disk space, because opening a session also writes a log entry. */
   private CompletableFuture<OpenSessionResponse> receiveOpenSession(
       OpenSessionRequest request, Next<OpenSessionRequest, OpenSessionResponse> next) {
     try {
@@ -81,7 +81,7 @@ final class CommandGuard implements RaftInterceptor {
     return next.apply(request);
   }
 
-  /** Who may begin policy anew, {@link SenderAuthorization} has checked: this node only. */
+  /** {@link SenderAuthorization} has already checked that a restore comes from this node. */
   private void check(PrimitiveOperation operation) throws PolicyException {
     if (operation.id().equals(PolicyReplica.PROPOSE)) {
       guard.check(policy.get(), PolicyCodec.proposal(operation.value()));

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The last index that this voter applied, so that it shows its policy when it starts and nobody
- * else can be reached. Never forced: after a power cut it says less, or nothing. One thread at a
- * time.
+ * Stores the last applied index, so that a restarted voter can serve its policy without reaching
+ * others. The file is never forced, so after a power failure it may be stale or empty. Not
+ * thread-safe.
  */
 final class CommittedFile implements Closeable {
   private static final int BYTES = 2 * Long.BYTES;
@@ -24,7 +24,7 @@ final class CommittedFile implements Closeable {
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
-  /** 0 where it is not known. */
+  /** Returns the index, or 0 if it is unknown. */
   long load() throws IOException {
     ByteBuffer in = ByteBuffer.allocate(BYTES);
     while (in.hasRemaining() && channel.read(in, in.position()) > 0) {}

@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers when this voter last had what a leader had, and when each voter last followed it. */
+/**
+ * Tracks when this voter was last up to date with a leader, and when each peer last acknowledged
+ * it.
+ */
 final class ContactTracker implements RaftInterceptor {
   private final LongSupplier nanoTime;
   private final Map<MemberId, Long> followedNanos = new ConcurrentHashMap<>();
@@ -29,14 +32,16 @@ final class ContactTracker implements RaftInterceptor {
     return led.ageNanos(nanoTime.getAsLong());
   }
 
-  /** Whom this follower agreed with last. */
+  /** Returns the leader of the last successful append. */
   @Nullable MemberId lastLeader() {
     return lastLeader;
   }
 
   /**
-   * How long ago a majority last followed this node as its leader, whether or not it still leads;
-   * others are the voters besides it.
+   * Returns the time since a majority last acknowledged this node as leader, even if it has stepped
+   * down.
+   *
+   * @param others the other voters
    */
   long sinceMajorityNanos(Collection<MemberId> others) {
     int needed = (others.size() + 1) / 2;
@@ -75,14 +80,14 @@ final class ContactTracker implements RaftInterceptor {
 
   private CompletableFuture<AppendResponse> receiveAppend(
       AppendRequest request, Next<AppendRequest, AppendResponse> next) {
-    long heard = nanoTime.getAsLong();
+    long receivedNanos = nanoTime.getAsLong();
     return next.apply(request)
         .whenComplete(
             (response, error) -> {
               if (error == null && response.succeeded()) {
                 lastLeader = request.leader();
                 led.onVersion(response.lastLogIndex());
-                led.onNewest(request.commitIndex(), heard);
+                led.onNewest(request.commitIndex(), receivedNanos);
               }
             });
   }

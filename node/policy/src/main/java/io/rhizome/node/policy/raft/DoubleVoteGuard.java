@@ -9,8 +9,8 @@ import io.rhizome.gossip.NodeId;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Guard: one vote in a term. Atomix forgets its vote whenever it finds or loses a leader. A
- * candidate's asking is its vote for itself.
+ * Allows one vote per term. Atomix forgets its vote whenever it finds or loses a leader. Sending a
+ * vote request counts as the candidate's vote for itself.
  */
 final class DoubleVoteGuard implements RaftInterceptor {
   private final NodeId self;
@@ -42,10 +42,10 @@ final class DoubleVoteGuard implements RaftInterceptor {
 
   private CompletableFuture<VoteResponse> receiveVote(
       VoteRequest request, Next<VoteRequest, VoteResponse> next) {
-    return next.apply(request).thenApply(response -> once(request, response));
+    return next.apply(request).thenApply(response -> rejectSecondVote(request, response));
   }
 
-  private VoteResponse once(VoteRequest request, VoteResponse response) {
+  private VoteResponse rejectSecondVote(VoteRequest request, VoteResponse response) {
     if (!response.voted() || votes.claim(request.term(), NodeId.parse(request.candidate().id()))) {
       return response;
     }

@@ -8,20 +8,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Guard: what a majority acknowledged, the leader and each follower of it have forced. Atomix
- * acknowledges what is only in the operating system's memory. A follower forces entries before it
- * acknowledges them, a leader while they are under way (Ongaro's thesis, section 10.2.1): it hears
- * of no acknowledgement before that is done. A lone voter forces when it applies, see {@link
- * PolicyReplica}.
+ * Forces entries to disk before they count as acknowledged. Atomix acknowledges entries that are
+ * only in the page cache. A follower forces before it responds. A leader forces in parallel with
+ * replication (Ongaro's thesis, section 10.2.1) and sees no response until that is done. A single
+ * voter forces when it applies; see {@link PolicyReplica}.
  */
 final class DurableAppendGuard implements RaftInterceptor {
   private final LogForce log;
   private final Executor afterSending;
 
   /**
-   * A guard that forces that log.
+   * Creates the guard.
    *
-   * @param afterSending where a leader forces: runs what it is given after what called it
+   * @param afterSending runs the leader's force after the calling task has finished
    */
   DurableAppendGuard(LogForce log, Executor afterSending) {
     this.log = log;

@@ -14,24 +14,25 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guard: a node that is getting a vote gives it before it hears that it has it. Its leader counts
- * it as soon as that is in the leader's log; if word of it is lost and that leader steps down,
- * Atomix lets the node refuse every candidate, and with two voters there would never be a leader
- * again. Raft has servers vote whatever membership they know themselves (Ongaro and Ousterhout
- * 2014, section 6); only who counts the node asks it.
+ * Lets a joining node vote before it learns of its promotion. The leader counts the node as soon as
+ * the promotion is in its own log. If that message is lost and the leader steps down, Atomix makes
+ * the node reject every candidate, and two voters never elect a leader again. In Raft, servers vote
+ * regardless of their own configuration (Ongaro and Ousterhout 2014, section 6); only candidates
+ * that count the node ask it.
  *
- * <p>Not before a leader took it in, though: a voter that lost its disk is a stranger until all
- * that it may have acknowledged is in a majority without it, and a leader takes nobody in before.
+ * <p>The node does not vote before a leader has accepted its join. A voter that lost its disk must
+ * wait until a majority without it has everything that it acknowledged, and a leader accepts no
+ * join earlier.
  */
 final class EarlyVoteGuard implements RaftInterceptor {
   private volatile @Nullable RaftContext raft;
 
-  /** Whose votes those are. */
+  /** Attaches the server, which is created after its interceptors. */
   void attach(RaftContext guarded) {
     raft = guarded;
   }
 
-  /** Whether a leader took this node in, now or in an earlier run, and may count its vote. */
+  /** Returns whether a leader accepted this node's join, in this or an earlier run. */
   boolean mayBeCounted() {
     RaftContext guarded = raft;
     Configuration known = guarded == null ? null : guarded.getCluster().getConfiguration();
@@ -69,7 +70,7 @@ final class EarlyVoteGuard implements RaftInterceptor {
             guarded.getThreadContext());
   }
 
-  /** Polls and votes as a voter does; it is never the role that Raft is in. */
+  /** Handles polls and votes like an active member. The server never enters this role. */
   private static final class Joining extends ActiveRole {
     Joining(RaftContext raft) {
       super(raft);
@@ -80,7 +81,7 @@ final class EarlyVoteGuard implements RaftInterceptor {
       return RaftServer.Role.PROMOTABLE;
     }
 
-    /** As {@link #onVote}, but it goes on joining. */
+    /** Votes like {@link #onVote}, without a role transition. */
     CompletableFuture<VoteResponse> vote(VoteRequest request) {
       boolean unused = updateTermAndLeader(request.term(), null);
       return CompletableFuture.completedFuture(handleVote(request));

@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Lets voters of one epoch speak with each other only. Each call and each answer carries the epoch
- * statement that its sender knows; whoever hears of a newer one learns it by that, and from then on
- * this transport, and so the voter over it, neither speaks nor is spoken to. Any thread.
+ * Restricts communication to voters of the same epoch. Every request and response carries the
+ * sender's epoch statement. Once this node learns of a newer epoch, the transport rejects all
+ * traffic in both directions. Thread-safe.
  *
- * <p>A call is its statement (length, then bytes) and the body; an answer is whether it was
- * answered, the statement, and the body.
+ * <p>A request is the length-prefixed statement and the body. A response is a status byte, the
+ * statement and the body.
  */
 public final class FencedTransport implements VoterTransport {
   private static final int MAX_STATEMENT_BYTES = 2_048;
@@ -27,9 +27,9 @@ public final class FencedTransport implements VoterTransport {
   private final String label;
 
   /**
-   * A transport for a voter.
+   * Wraps a voter's transport.
    *
-   * @param label of its epoch
+   * @param label the label of the voter's epoch
    */
   public FencedTransport(VoterTransport transport, Epochs epochs, String label) {
     this.transport = transport;
@@ -39,8 +39,8 @@ public final class FencedTransport implements VoterTransport {
 
   @Override
   public CompletionStage<byte[]> call(NodeId to, String subject, byte[] body, long timeoutNanos) {
-    if (over()) {
-      return CompletableFuture.failedFuture(new ConnectException("its epoch is over"));
+    if (isFenced()) {
+      return CompletableFuture.failedFuture(new ConnectException("this voter's epoch is over"));
     }
     byte[] statement = epochs.encoded();
     byte[] call =
@@ -51,37 +51,37 @@ public final class FencedTransport implements VoterTransport {
             .array();
     return transport
         .call(to, subject, call, timeoutNanos)
-        .thenCompose(answer -> opened(to, answer));
+        .thenCompose(answer -> unwrapResponse(to, answer));
   }
 
-  private CompletionStage<byte[]> opened(NodeId from, byte[] answer) {
+  private CompletionStage<byte[]> unwrapResponse(NodeId from, byte[] answer) {
     try {
       ByteBuffer in = ByteBuffer.wrap(answer);
       boolean answered = in.get() == ANSWERED;
       Epochs.Standing standing = epochs.hear(statement(in));
-      if (answered && standing == Epochs.Standing.SAME && !over()) {
+      if (answered && standing == Epochs.Standing.SAME && !isFenced()) {
         return CompletableFuture.completedFuture(rest(in));
       }
       return CompletableFuture.failedFuture(
           new ConnectException("node " + from.shortName() + " is of another epoch"));
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       return CompletableFuture.failedFuture(
-          new ConnectException("node " + from.shortName() + " answered what cannot be read"));
+          new ConnectException("node " + from.shortName() + " sent a malformed response"));
     }
   }
 
   @Override
   public void serve(Handler handler) {
-    transport.serve((from, subject, body) -> received(handler, from, subject, body));
+    transport.serve((from, subject, body) -> handleRequest(handler, from, subject, body));
   }
 
-  private CompletionStage<byte[]> received(
+  private CompletionStage<byte[]> handleRequest(
       Handler handler, NodeId from, String subject, byte[] call) {
     byte[] body;
     try {
       ByteBuffer in = ByteBuffer.wrap(call);
       Epochs.Standing standing = epochs.hear(statement(in));
-      if (standing != Epochs.Standing.SAME || over()) {
+      if (standing != Epochs.Standing.SAME || isFenced()) {
         return CompletableFuture.completedFuture(answer(FENCED, new byte[0]));
       }
       body = rest(in);
@@ -91,10 +91,11 @@ public final class FencedTransport implements VoterTransport {
     }
     return handler
         .handle(from, subject, body)
-        .thenApply(answered -> over() ? answer(FENCED, new byte[0]) : answer(ANSWERED, answered));
+        .thenApply(
+            answered -> isFenced() ? answer(FENCED, new byte[0]) : answer(ANSWERED, answered));
   }
 
-  private boolean over() {
+  private boolean isFenced() {
     return !epochs.label().equals(label);
   }
 

@@ -14,7 +14,7 @@ import java.util.Objects;
 final class ForcedFile {
   private ForcedFile() {}
 
-  /** Replaces a file: after a power cut the old or the new one is there, whole. */
+  /** Replaces a file atomically, even across a power failure. */
   static void replace(Path file, byte[] content) throws IOException {
     Path next = file.resolveSibling(file.getFileName() + ".next");
     try (FileChannel channel =
@@ -33,7 +33,7 @@ final class ForcedFile {
     forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
-  /** Forces what a directory says it holds. */
+  /** Forces a directory's entries to disk. */
   static void forceDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory)) {
       channel.force(true);

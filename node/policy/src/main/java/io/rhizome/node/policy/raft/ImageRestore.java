@@ -13,7 +13,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Commits an image as the beginning of a lone voter's policy, part after part. Any thread. */
+/** Commits a single voter's initial image, one part at a time. Thread-safe. */
 final class ImageRestore {
   private static final int MAX_FAILURES = 200;
   private static final long RETRY_MILLIS = 50;
@@ -39,7 +39,7 @@ final class ImageRestore {
 
   private void send(int part) {
     if (!voter.isLeader()) {
-      again("it does not lead yet");
+      retryFromStart("this node is not the leader yet");
       return;
     }
     MemberId self = voter.self();
@@ -52,7 +52,7 @@ final class ImageRestore {
 
   private void onOutcome(int part, Outcome outcome) {
     if (outcome instanceof Outcome.Failed failed) {
-      again(failed.why());
+      retryFromStart(failed.why());
     } else if (outcome instanceof Outcome.Refused refused) {
       result.completeExceptionally(ProposalResult.refusal(refused.why()));
     } else if (voter.replica().feed().image().snapshot().version() == version) {
@@ -72,17 +72,17 @@ final class ImageRestore {
     if (part + 1 < parts.size()) {
       send(part + 1);
     } else {
-      again("the last part did not complete it");
+      retryFromStart("the last part did not complete the image");
     }
   }
 
-  /** From the first part on: what the others became is not known. */
-  private void again(String why) {
+  /** Restarts from the first part, because the outcome of the earlier ones is unknown. */
+  private void retryFromStart(String why) {
     Throwable stopped = voter.failure().cause();
     if (stopped != null || failures.incrementAndGet() > MAX_FAILURES) {
       String reason = stopped == null ? why : String.valueOf(stopped.getMessage());
       result.completeExceptionally(
-          new PolicyException(Code.FAILED, "policy cannot begin anew: " + reason));
+          new PolicyException(Code.FAILED, "cannot restore policy: " + reason));
       return;
     }
     var unused = scheduler.schedule(() -> send(0), RETRY_MILLIS, TimeUnit.MILLISECONDS);

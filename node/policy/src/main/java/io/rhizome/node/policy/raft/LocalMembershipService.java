@@ -9,7 +9,7 @@ import io.atomix.utils.net.Address;
 import java.util.Collections;
 import java.util.Set;
 
-/** Atomix asks nothing of membership but this: who it is. */
+/** Supplies the local member, which is all that Atomix Raft needs from membership. */
 final class LocalMembershipService implements ClusterMembershipService {
   private final Member member;
 

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Forces the log to disk. Atomix writes each entry to its newest segment and forces a segment when
- * it is full, so the newest is all there is to force. Any thread; blocks on disk.
+ * it is full, so the newest is all there is to force. Thread-safe; blocks on disk.
  */
 class LogForce {
   private static final long MIN_FREE_BYTES = 16 << 20;
@@ -28,25 +28,25 @@ class LogForce {
     this.failure = failure;
   }
 
-  /** Entries after that may be replaced before they are forced again. */
+  /** Marks the entries after the index as unforced, because they may be replaced. */
   synchronized void replacingAfter(long index) {
     forcedIndex = Math.min(forcedIndex, index);
     replacements++;
   }
 
   /**
-   * What {@link #through} does, to be done later: entries that are replaced until then do not count
-   * as forced, whatever has their place.
+   * Returns a deferred {@link #through}. If entries are replaced before it runs, their replacements
+   * do not count as forced.
    */
   synchronized Runnable throughLater(long index) {
     long before = replacements;
     return () -> {
-      checkRoom(); // Without room half of what was written may be missing.
+      checkRoom(); // On a full disk the write may have been partial.
       through(index, before);
     };
   }
 
-  /** Entries up to that have been written; when this returns they are forced. */
+  /** Forces all entries up to the index, which must have been written. */
   synchronized void through(long index) {
     through(index, replacements);
   }
@@ -67,7 +67,7 @@ class LogForce {
     }
   }
 
-  /** Makes a directory that, with the one around it, is still there after a power cut. */
+  /** Creates a directory so that it and its parent survive a power failure. */
   static void createDirectories(Path directory) throws IOException {
     Files.createDirectories(directory);
     Path around = directory.toAbsolutePath().getParent();
@@ -77,10 +77,7 @@ class LogForce {
     }
   }
 
-  /**
-   * Stops the voter where there may not be room for another entry: half of one must never be
-   * written.
-   */
+  /** Stops the voter if another entry might not fit, to prevent a partial write. */
   void checkRoom() {
     failure.check();
     try {
@@ -91,19 +88,19 @@ class LogForce {
     }
   }
 
-  /** Fails where a voter's directory has no room for another entry. */
+  /** Throws if the directory has no space for another entry. */
   static void checkRoom(Path directory) throws IOException {
     long free = directory.toFile().getUsableSpace();
     if (free < MIN_FREE_BYTES) {
       throw new IOException(
-          "%d bytes are free for %s, %d are needed: make room, and policy goes on by itself"
+          "%d bytes are free for %s, %d are needed: make room, and the voter resumes automatically"
               .formatted(free, directory, MIN_FREE_BYTES));
     }
   }
 
   /**
-   * Writes the newest segment again. After a failed force the system may take for written what
-   * never reached the disk, and would not write it at the next one.
+   * Rewrites the newest segment. After a failed fsync the kernel may mark unwritten pages as clean,
+   * and a later fsync would skip them.
    */
   static void rewriteNewest(Path directory) throws IOException {
     Optional<Path> newest = newest(directory);
@@ -112,7 +109,7 @@ class LogForce {
     }
   }
 
-  /** Forces what has been written, whatever it is. */
+  /** Forces the newest segment unconditionally. */
   void force() throws IOException {
     Optional<Path> newest = newest(directory);
     if (newest.isEmpty()) {

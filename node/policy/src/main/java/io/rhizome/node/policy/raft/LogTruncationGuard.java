@@ -7,9 +7,9 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Guard: an append that was repeated, or came late, takes nothing back. Where its previous entry's
- * term is 0 Atomix empties the log before it writes; what this voter acknowledged in the same term
- * would go. Within a term a leader only ever adds, so all that was acknowledged is still its log.
+ * Keeps a duplicate or late append from truncating the log. If the previous entry's term is 0,
+ * Atomix clears the log before writing, which would drop acknowledged entries. A leader only
+ * appends within its term, so all entries acknowledged in that term are still valid.
  */
 final class LogTruncationGuard implements RaftInterceptor {
   private long term;

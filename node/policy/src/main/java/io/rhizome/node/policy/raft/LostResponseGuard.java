@@ -11,16 +11,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guard: entries of which only the answer was lost are committed. Atomix counts them when the next
- * empty append is answered, but looks for what a majority has only when entries are: the last ones
- * before a silence stay uncommitted until somebody writes, and a change of who votes, which nothing
- * may follow, for ever. So that empty append is answered as if they had not arrived: they are sent
- * once more, to no harm.
+ * Commits entries whose acknowledgement was lost. Atomix updates the match index on the next
+ * heartbeat, but advances the commit index only on responses to entries. The last entries would
+ * stay uncommitted until the next write, and a configuration change, which blocks its successors,
+ * forever. The guard turns that heartbeat's response into a rejection, so the leader harmlessly
+ * resends the entries.
  */
 final class LostResponseGuard implements RaftInterceptor {
   private final Map<MemberId, Unanswered> unanswered = new ConcurrentHashMap<>();
 
-  /** What a voter was sent in that term, after that index, and did not say that it has. */
+  /** Entries after an index that were sent in a term and not acknowledged. */
   private record Unanswered(long term, long after) {}
 
   @Override
@@ -31,11 +31,11 @@ final class LostResponseGuard implements RaftInterceptor {
   private CompletableFuture<AppendResponse> sendAppend(
       MemberId to, AppendRequest request, Next<AppendRequest, AppendResponse> next) {
     return next.apply(request)
-        .whenComplete((response, error) -> note(to, request, error))
-        .thenApply(response -> answer(to, request, response));
+        .whenComplete((response, error) -> recordFailure(to, request, error))
+        .thenApply(response -> rewriteResponse(to, request, response));
   }
 
-  private void note(MemberId to, AppendRequest request, @Nullable Throwable error) {
+  private void recordFailure(MemberId to, AppendRequest request, @Nullable Throwable error) {
     if (error != null && !request.entries().isEmpty()) {
       Unanswered sent = new Unanswered(request.term(), request.prevLogIndex());
       unanswered.merge(to, sent, LostResponseGuard::earlier);
@@ -49,18 +49,19 @@ final class LostResponseGuard implements RaftInterceptor {
     return one.after() <= other.after() ? one : other;
   }
 
-  private AppendResponse answer(MemberId to, AppendRequest request, AppendResponse response) {
+  private AppendResponse rewriteResponse(
+      MemberId to, AppendRequest request, AppendResponse response) {
     if (response.status() != RaftResponse.Status.OK || !response.succeeded()) {
-      return response; // Atomix sends again what is missing.
+      return response; // Atomix resends the missing entries.
     }
     Unanswered sent = unanswered.remove(to);
     if (sent == null || sent.term() != request.term() || !request.entries().isEmpty()) {
       return response;
     }
-    return sent.after() < response.lastLogIndex() ? withoutThose(response, sent.after()) : response;
+    return sent.after() < response.lastLogIndex() ? rejectAfter(response, sent.after()) : response;
   }
 
-  private static AppendResponse withoutThose(AppendResponse response, long after) {
+  private static AppendResponse rejectAfter(AppendResponse response, long after) {
     return AppendResponse.builder()
         .withStatus(RaftResponse.Status.OK)
         .withTerm(response.term())

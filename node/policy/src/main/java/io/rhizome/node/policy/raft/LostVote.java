@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A voter whose disk was lost must not vote, or count, as the one it was: what it acknowledged is
- * gone, and with its help a majority could be made of voters that never knew. So a node that knows
- * nothing asks the voters first; where they still count it, it gives that vote up before it joins.
+ * Removes a voter that lost its disk from the voter set before it joins again. The entries that it
+ * acknowledged are gone, so its vote could form a majority that lacks committed entries. A node
+ * with an empty log therefore asks the voters first, and leaves if they still list it.
  */
 final class LostVote {
   private static final Logger log = LoggerFactory.getLogger(LostVote.class);
@@ -48,7 +48,7 @@ final class LostVote {
     this.failure = failure;
   }
 
-  /** Completes when most of the seeds say that this node has no vote. */
+  /** Completes when a majority of the seeds confirms that this node is not a voter. */
   CompletableFuture<Void> givenUp() {
     ask();
     return free;
@@ -80,13 +80,13 @@ final class LostVote {
       return;
     }
     if (counted) {
-      log.warn("this node had a vote and has lost its disk: it gives the vote up and joins anew");
+      log.warn("this voter has lost its disk: it leaves the voter set and joins again");
       answers.keySet().forEach(this::leave);
     }
     var unused = scheduler.schedule(this::ask, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Only the leader can; the others refuse to pass it on. */
+  /** Only the leader acts on the request. Other voters refuse to forward it. */
   private void leave(NodeId voter) {
     DefaultRaftMember member =
         new DefaultRaftMember(

@@ -6,7 +6,7 @@ import io.atomix.primitive.PrimitiveTypeRegistry;
 import java.util.Collection;
 import java.util.List;
 
-/** The only state machine there is. */
+/** Registers policy as the only Atomix primitive. */
 @SuppressWarnings("rawtypes")
 record PolicyPrimitiveRegistry(PolicyReplica replica) implements PrimitiveTypeRegistry {
   @Override

@@ -28,25 +28,24 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Policy as Atomix' state machine. Atomix makes a service when the first session opens and when a
- * snapshot is installed; all of them drive the one machine, on Atomix' state thread. An entry is
- * forced before it is applied, which is what a lone voter acknowledges by. Whatever goes wrong here
- * stops the voter: Atomix would log it and apply the next entry.
+ * Adapts {@link PolicyMachine} to an Atomix service. Atomix creates a service when the first
+ * session opens and when a snapshot is installed; all of them drive the same machine on the Atomix
+ * state thread. An entry is forced before it is applied, which makes a single voter's writes
+ * durable. Any failure stops the voter, because Atomix would log it and apply the next entry.
  */
 @SuppressWarnings("rawtypes") // Atomix' builders are not used
 final class PolicyReplica implements PrimitiveType {
   static final String NAME = "policy";
 
   /**
-   * A proposal on its way to the leader; also an entry of the first release, which was decided by
-   * rules 1.
+   * A proposal sent to the leader, or a log entry of the first release. Rules version 1 applies.
    */
   static final OperationId PROPOSE = OperationId.command("propose");
 
   /**
-   * A proposal in the log, and the number of the rules that decide it: {@link
-   * PolicyMachine#decide}. The first release reads it as {@link #PROPOSE}. A leader may write a
-   * higher number only once all voters have said that they know it.
+   * A logged proposal with the version of its rules; see {@link PolicyMachine#decide}. The first
+   * release reads it as {@link #PROPOSE}. A leader may write a higher version only after all voters
+   * have reported support for it.
    */
   static final OperationId PROPOSE_BY_RULES_1 = OperationId.command("propose-1");
 
@@ -64,12 +63,12 @@ final class PolicyReplica implements PrimitiveType {
   private long knownIndex;
 
   /**
-   * A replica of nothing.
+   * Creates an empty replica.
    *
-   * @param feed told what may be shown; may show more already, which this will come to
-   * @param snapshotIndex the index of the newest snapshot, 0 for none
-   * @param appliedIndex the index of the last entry that Atomix applied, whatever its kind
-   * @param applied told the index of each proposal that is applied
+   * @param feed receives committed states; may be ahead of this replica at first
+   * @param snapshotIndex the index of the newest snapshot, or 0
+   * @param appliedIndex the index of the last entry of any kind that Atomix applied
+   * @param applied receives the index of each applied proposal
    */
   PolicyReplica(
       PolicyFeed feed,
@@ -86,7 +85,6 @@ final class PolicyReplica implements PrimitiveType {
     this.applied = applied;
   }
 
-  /** What may be shown. */
   PolicyFeed feed() {
     return feed;
   }
@@ -103,7 +101,9 @@ final class PolicyReplica implements PrimitiveType {
       }
       knownIndex = index;
       byte[] answer =
-          operation.equals(RESTORE) ? begin(value) : decide(index, operation, value, stampMillis);
+          operation.equals(RESTORE)
+              ? applyImagePart(value)
+              : decide(index, operation, value, stampMillis);
       applied.accept(index);
       return answer;
     } catch (RuntimeException e) {
@@ -131,8 +131,8 @@ final class PolicyReplica implements PrimitiveType {
     return ProposalResult.version(record.version());
   }
 
-  /** A part of the image that this policy's history begins with. */
-  private byte[] begin(byte[] part) {
+  /** Applies one part of an epoch's initial image. */
+  private byte[] applyImagePart(byte[] part) {
     if (machine.version() != 0) {
       return ProposalResult.refused(
           new Decision.Refused(
@@ -198,7 +198,7 @@ final class PolicyReplica implements PrimitiveType {
     return new Service();
   }
 
-  /** Atomix' side of it. */
+  /** Delegates Atomix's callbacks to the replica. */
   private final class Service implements PrimitiveService {
     private final Serializer serializer = Serializer.using(namespace());
 

@@ -9,9 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guard: a node that joined under one leader gets its vote from the next. It names the membership
- * that it knows by an index and a term; a new leader tells it the old one in its own term, and then
- * Atomix refuses the promotion, for ever. The index alone says which membership it is.
+ * Lets a new leader promote a node that joined under the previous one. The node identifies its
+ * configuration by index and term. A new leader resends the same configuration in its own term,
+ * after which Atomix rejects the promotion forever. The guard matches by index alone.
  */
 final class PromotionGuard implements RaftInterceptor {
   private final Supplier<@Nullable Configuration> newest;
@@ -27,10 +27,10 @@ final class PromotionGuard implements RaftInterceptor {
 
   private CompletableFuture<ReconfigureResponse> receiveReconfigure(
       ReconfigureRequest request, Next<ReconfigureRequest, ReconfigureResponse> next) {
-    return next.apply(inItsTerm(request));
+    return next.apply(withKnownTerm(request));
   }
 
-  private ReconfigureRequest inItsTerm(ReconfigureRequest request) {
+  private ReconfigureRequest withKnownTerm(ReconfigureRequest request) {
     Configuration known = newest.get();
     if (known == null || known.index() != request.index()) {
       return request;

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What the replicated state machine answers to a proposal, as bytes: a version, or a refusal as its
- * code's name, a space, and why.
+ * Encodes the state machine's result for a proposal: a version, or a rejection as {@code CODE
+ * message}.
  */
 final class ProposalResult {
   private static final byte VERSION = 1;
@@ -25,7 +25,7 @@ final class ProposalResult {
     return ByteBuffer.allocate(1 + why.length).put(REFUSED).put(why).array();
   }
 
-  /** The version, or what {@link #refused} was told. */
+  /** Returns the version, or throws the rejection. */
   static long read(byte[] answer) throws PolicyException {
     ByteBuffer in = ByteBuffer.wrap(answer);
     if (in.get() == VERSION) {
@@ -34,7 +34,7 @@ final class ProposalResult {
     throw refusal(StandardCharsets.UTF_8.decode(in).toString());
   }
 
-  /** Reads a code's name, a space, and why. */
+  /** Parses {@code CODE message}. */
   static PolicyException refusal(String why) {
     int space = why.indexOf(' ');
     return new PolicyException(

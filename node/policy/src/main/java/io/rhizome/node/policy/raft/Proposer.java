@@ -23,14 +23,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Raft client session at a time with whoever leads. Sessions are not kept alive: one that the
- * leader no longer knows, or in which anything went wrong, is left for a new one, and the same
- * proposal is sent again; its id makes that safe. Any thread.
+ * Sends proposals to the leader over one Raft client session at a time. Sessions get no
+ * keep-alives. After an expiry or any error a new session is opened and the proposal is resent,
+ * which its id makes safe. Thread-safe.
  */
 final class Proposer {
   private static final Duration SESSION = Duration.ofMinutes(10);
 
-  /** The leader remembers each answer for as long as the session lasts. */
+  /** Bounds the responses that the leader caches for a session's lifetime. */
   private static final int MAX_COMMANDS = 512;
 
   private final MemberId self;
@@ -46,24 +46,24 @@ final class Proposer {
 
   private record Session(long id, AtomicLong sequence) {}
 
-  /** What became of one attempt. */
+  /** The outcome of one attempt. */
   sealed interface Outcome {
     /** The state machine's answer. */
     record Answered(Bytes answer) implements Outcome {}
 
-    /** A voter would not have it: the code's name, a space, and why. */
+    /** A voter rejected the proposal with {@code CODE message}. */
     record Refused(String why) implements Outcome {}
 
-    /** Nothing was answered; {@code sent} where it may be committed all the same. */
+    /** No result arrived. If {@code sent} is true, the proposal may still be committed. */
     record Failed(boolean sent, String why) implements Outcome {}
   }
 
-  /** Sends it once to that leader. */
+  /** Sends a proposal once. */
   CompletableFuture<Outcome> attempt(MemberId leader, byte[] proposal) {
     return attempt(leader, PolicyReplica.PROPOSE, proposal);
   }
 
-  /** Sends that operation once to that leader. */
+  /** Sends an operation once. */
   CompletableFuture<Outcome> attempt(MemberId leader, OperationId operation, byte[] value) {
     return session(leader)
         .thenCompose(open -> command(leader, open, operation, value))
@@ -153,7 +153,7 @@ final class Proposer {
         : CompletableFuture.failedFuture(new ConnectException("no session: " + response.error()));
   }
 
-  /** Left to its time-out where this does not arrive. */
+  /** Best effort: the session expires if the request is lost. */
   private void close(MemberId leader, Session old) {
     var unused =
         protocol.closeSession(leader, CloseSessionRequest.builder().withSession(old.id).build());

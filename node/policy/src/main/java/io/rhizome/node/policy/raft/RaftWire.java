@@ -13,9 +13,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * Atomix' messages over a {@link VoterTransport}: one subject for each, a body in Atomix' own form.
- * What {@link SenderAuthorization} refuses never reaches Atomix; a stranger's bytes are not even
- * decoded. Atomix' client is not used, so nothing is published to sessions, and none is reset.
+ * Connects a {@link RaftDispatcher} to a {@link VoterTransport}, using Atomix's serialization.
+ * Requests that {@link SenderAuthorization} rejects never reach the dispatcher, and the bytes of an
+ * unauthorized sender are not decoded.
  */
 final class RaftWire {
   static final int MAX_BODY_BYTES = 1 << 20;
@@ -84,7 +84,9 @@ final class RaftWire {
     }
   }
 
-  /** A leader that steps down does not answer all that it was asked. */
+  /**
+   * Adds a time-out to a local call, because a leader that steps down leaves requests unanswered.
+   */
   private <T> CompletableFuture<T> bounded(String subject, CompletableFuture<T> answer) {
     CompletableFuture<T> bounded = answer.copy();
     if (!bounded.isDone()) {

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An image in parts that fit into log entries: each begins with its number from 0 and how many
- * there are. Part 0 begins anew; one that does not follow is ignored. Bounded. One thread at a
- * time.
+ * Splits an image into parts that fit in log entries, and reassembles it. Each part starts with its
+ * zero-based number and the part count, which is bounded. Part 0 restarts the assembly, and an
+ * out-of-order part is ignored. Not thread-safe.
  */
 final class RestoredParts {
   static final int PART_BYTES = 48 << 10;
@@ -20,7 +20,7 @@ final class RestoredParts {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private int next;
 
-  /** That image's parts, in order. */
+  /** Splits an image. */
   static List<byte[]> of(byte[] image) {
     int count = (image.length + PART_BYTES - 1) / PART_BYTES;
     if (count > MAX_PARTS) {
@@ -39,7 +39,7 @@ final class RestoredParts {
     return parts;
   }
 
-  /** Adds a part; the whole image once it was the last. */
+  /** Adds a part. Returns the image after the last one. */
   Optional<byte[]> add(byte[] part) {
     ByteBuffer in = ByteBuffer.wrap(part);
     if (in.remaining() < HEADER_BYTES || in.remaining() > HEADER_BYTES + PART_BYTES) {
@@ -65,7 +65,7 @@ final class RestoredParts {
     return Optional.of(all);
   }
 
-  /** What is here, for a snapshot. */
+  /** Encodes the partial assembly for a snapshot. */
   byte[] bytes() {
     return ByteBuffer.allocate(Integer.BYTES + bytes.size())
         .putInt(next)
@@ -73,7 +73,7 @@ final class RestoredParts {
         .array();
   }
 
-  /** Goes on from {@link #bytes}. */
+  /** Restores the output of {@link #bytes}. */
   void restore(byte[] saved) {
     next = ByteBuffer.wrap(saved).getInt();
     bytes.reset();

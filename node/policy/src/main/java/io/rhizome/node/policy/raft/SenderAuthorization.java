@@ -18,16 +18,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may send what. The sender is who the transport says it is: a message that speaks for another
- * is refused, and so is everything but a join of a node without a vote.
+ * Authorizes Raft requests by the sender that the transport authenticated. Rejects requests on
+ * behalf of another node, and everything except a join from a non-member.
  *
- * @param member nodes that have, or are getting, a vote
- * @param mayVote nodes that may get one
- * @param dead voters that this node has seen dead for long
+ * @param member tests for current and joining voters
+ * @param mayVote tests for nodes that may join
+ * @param dead tests for voters that this node has seen dead long enough to remove
  */
 record SenderAuthorization(
     NodeId self, Predicate<NodeId> member, Predicate<NodeId> mayVote, Predicate<NodeId> dead) {
-  private static final Set<String> OF_MEMBERS =
+  private static final Set<String> MEMBER_SUBJECTS =
       new TreeSet<>(
           Set.of(
               "append",
@@ -41,24 +41,24 @@ record SenderAuthorization(
               "reconfigure",
               "vote"));
 
-  /** Before anything of it is read. */
+  /** Checks a request before it is decoded. */
   void checkSubject(NodeId from, String subject) throws SenderRefusedException {
     boolean allowed =
         subject.equals("join")
             ? mayVote.test(from)
-            : OF_MEMBERS.contains(subject) && member.test(from);
+            : MEMBER_SUBJECTS.contains(subject) && member.test(from);
     if (!allowed) {
       throw new SenderRefusedException("%s may not send %s".formatted(from.shortName(), subject));
     }
   }
 
-  /** Once it is read. */
+  /** Checks a decoded request. */
   void check(NodeId from, String subject, Object request) throws SenderRefusedException {
     String claimed = claimed(request);
     if (claimed != null && !claimed.equals(from.toString())) {
-      boolean ofTheDead =
+      boolean removesDeadVoter =
           request instanceof LeaveRequest && dead.test(NodeId.parse(claimed)) && member.test(from);
-      if (!ofTheDead) {
+      if (!removesDeadVoter) {
         throw new SenderRefusedException(
             "%s may not send %s for %s".formatted(from.shortName(), subject, claimed));
       }
@@ -66,7 +66,7 @@ record SenderAuthorization(
     if (request instanceof CommandRequest command
         && command.operation().id().equals(PolicyReplica.RESTORE)
         && !from.equals(self)) {
-      throw new SenderRefusedException(from.shortName() + " may not begin policy anew");
+      throw new SenderRefusedException(from.shortName() + " may not restore policy");
     }
     if (request instanceof OpenSessionRequest open
         && !open.serviceName().equals(PolicyReplica.NAME)) {
@@ -74,7 +74,7 @@ record SenderAuthorization(
     }
   }
 
-  /** For whom it speaks; null where it does not matter. */
+  /** Returns the node on whose behalf the request acts, or null if that is irrelevant. */
   private static @Nullable String claimed(Object request) {
     if (request instanceof AppendRequest append) {
       return append.leader().id();

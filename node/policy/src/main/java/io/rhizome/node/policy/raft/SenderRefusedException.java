@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft;
 
-/** A message of somebody who may not send it. */
+/** Reports an unauthorized or malformed request. */
 final class SenderRefusedException extends Exception {
   private static final long serialVersionUID = 1;
 

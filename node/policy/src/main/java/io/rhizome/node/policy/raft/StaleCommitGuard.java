@@ -6,9 +6,9 @@ import io.atomix.protocols.raft.protocol.AppendResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Guard: an append whose previous entry nobody compared commits nothing. Atomix does not compare
- * where the previous entry's term is 0, which is so after the leader compacted its log, and then
- * takes the leader's commit index for whatever entries it has.
+ * Keeps an unchecked heartbeat from committing entries. Atomix skips the log consistency check if
+ * the previous entry's term is 0, as it is after the leader compacts its log. It would then apply
+ * the leader's commit index to stale entries.
  */
 final class StaleCommitGuard implements RaftInterceptor {
 
@@ -19,10 +19,10 @@ final class StaleCommitGuard implements RaftInterceptor {
 
   private CompletableFuture<AppendResponse> receiveAppend(
       AppendRequest request, Next<AppendRequest, AppendResponse> next) {
-    return next.apply(uncommitting(request));
+    return next.apply(withoutUncheckedCommit(request));
   }
 
-  private static AppendRequest uncommitting(AppendRequest request) {
+  private static AppendRequest withoutUncheckedCommit(AppendRequest request) {
     if (!request.entries().isEmpty() || request.prevLogTerm() != 0) {
       return request;
     }

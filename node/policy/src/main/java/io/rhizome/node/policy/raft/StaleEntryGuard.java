@@ -11,18 +11,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guard: what a new leader replaced is never applied. Atomix reads ahead, 128 KiB at a time, and
- * forgets that only where the next entry itself is replaced; of an entry after the next it goes on
- * to apply, and to compare, what is no longer in the log. So its readers read anew after an append
- * that may have replaced anything, before any entry is applied.
+ * Keeps entries that a new leader replaced from being applied. Atomix reads ahead by 128 KiB and
+ * discards that buffer only if the very next entry is replaced. Otherwise it applies and compares
+ * entries that have left the log. The guard resets the readers after any append that may have
+ * replaced entries, before any entry is applied.
  */
 final class StaleEntryGuard implements RaftInterceptor {
   private volatile @Nullable Log log;
 
   /**
-   * Whose readers those are.
+   * Attaches the server, which is created after its interceptors.
    *
-   * @throws IllegalStateException where Atomix is not the one that this guard was written for
+   * @throws IllegalStateException if the Atomix version is not supported
    */
   void attach(RaftContext raft) {
     log = new Log(raft);
@@ -41,7 +41,7 @@ final class StaleEntryGuard implements RaftInterceptor {
         : guarded.append(request, next);
   }
 
-  /** What is done on Raft's thread, in whose order entries are written and applied. */
+  /** Runs on the Raft thread, which orders the writing and applying of entries. */
   private static final class Log {
     private final RaftContext raft;
     private final RaftLogReader applied;
@@ -52,14 +52,14 @@ final class StaleEntryGuard implements RaftInterceptor {
       this.applied = applied(raft.getServiceManager());
     }
 
-    /** There is no other way to it. */
+    /** Uses reflection, because Atomix has no accessor for this reader. */
     private static RaftLogReader applied(RaftServiceManager manager) {
       try {
         Field reader = RaftServiceManager.class.getDeclaredField("reader");
         reader.setAccessible(true);
         return (RaftLogReader) reader.get(manager);
       } catch (ReflectiveOperationException | ClassCastException e) {
-        throw new IllegalStateException("another Atomix than 3.1: " + e, e);
+        throw new IllegalStateException("Atomix 3.1 is required: " + e, e);
       }
     }
 
@@ -74,7 +74,7 @@ final class StaleEntryGuard implements RaftInterceptor {
                 written = Math.max(written, request.prevLogIndex() + request.entries().size());
                 var unused = next.apply(request).whenComplete((r, e) -> pass(r, e, response));
                 if (mayReplace) {
-                  raft.getThreadContext().execute(this::readAnew);
+                  raft.getThreadContext().execute(this::resetReaders);
                 }
               });
       return response;
@@ -89,8 +89,8 @@ final class StaleEntryGuard implements RaftInterceptor {
       }
     }
 
-    /** The write is done, and what it committed is queued behind this. */
-    private void readAnew() {
+    /** Runs after the write, and before the entries that it committed are applied. */
+    private void resetReaders() {
       applied.reset(applied.getNextIndex());
       raft.getLogReader().reset();
     }

@@ -6,8 +6,8 @@ import io.atomix.protocols.raft.protocol.ConfigureRequest;
 import java.util.List;
 
 /**
- * Guard: a leader that hears of a later term in a configure request steps down. Atomix takes the
- * term and goes on leading in it. An empty append of that term, first, makes it follow.
+ * Makes a leader step down on a configure request from a later term. Atomix adopts the term and
+ * keeps leading. The guard first delivers an empty append of that term, which makes it a follower.
  */
 final class StepDownGuard implements RaftInterceptor {
   @Override

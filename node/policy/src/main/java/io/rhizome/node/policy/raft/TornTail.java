@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the entry that a power cut interrupted. Atomix goes on before it without a word. A segment
- * is a header, then entries of length, CRC-32 and bytes, then zeros.
+ * Detects a log entry torn by a power failure, which Atomix drops silently. A segment consists of a
+ * header, entries (length, CRC-32, bytes) and zeros.
  */
 final class TornTail {
   private static final int HEADER_BYTES = 64;
@@ -23,7 +23,7 @@ final class TornTail {
 
   private TornTail() {}
 
-  /** Says so in the log, if there is one in that directory. */
+  /** Logs a warning if the newest segment has a torn entry. */
   static void report(Path directory) throws IOException {
     Optional<Path> newest = LogForce.newest(directory);
     if (newest.isEmpty()) {
@@ -32,14 +32,14 @@ final class TornTail {
     OptionalInt torn = in(newest.get());
     if (torn.isPresent()) {
       log.warn(
-          "an entry of policy's log was not written whole, as a power cut leaves it ({} at byte {}):"
-              + " it is left out; if it was committed, it comes again from the other voters",
+          "dropping an incomplete policy log entry ({} at byte {}), probably from a power"
+              + " failure; if it was committed, the other voters will resend it",
           newest.get(),
           torn.getAsInt());
     }
   }
 
-  /** Where in that segment an entry begins that is not whole; empty where all are. */
+  /** Returns the offset of the segment's torn entry, if any. */
   static OptionalInt in(Path segment) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
     int at = HEADER_BYTES;

@@ -13,19 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Segments of the log of which nothing reached the disk before the power failed: Atomix makes a
- * file, fills it, and cannot start where it is empty. Nothing in it was ever acknowledged, or it
- * would have been forced.
+ * Deletes log segments of which nothing reached the disk before a power failure. Atomix cannot
+ * start with such a file. None of its entries was acknowledged, or it would have been forced.
  */
 final class UnforcedSegments {
   private static final Logger log = LoggerFactory.getLogger(UnforcedSegments.class);
 
-  /** What Atomix writes before the entries; never all zero. */
+  /** The size of a segment header, which is never all zeros. */
   private static final int HEADER_BYTES = 64;
 
   private UnforcedSegments() {}
 
-  /** Before Atomix opens the log. */
+  /** Call before Atomix opens the log. */
   static void remove(Path directory) throws IOException {
     List<Path> segments;
     try (Stream<Path> files = Files.list(directory)) {

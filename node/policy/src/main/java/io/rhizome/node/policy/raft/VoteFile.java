@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The last vote of this node, on disk: a format's name, the term and the candidate. The first
- * release wrote no name. Any thread; blocks on disk.
+ * Persists this node's last vote: format name, term and candidate. The first release wrote no
+ * format name. Blocks on disk. Thread-safe.
  */
 final class VoteFile {
   private static final String FORMAT = "vote-1 ";
@@ -36,7 +36,7 @@ final class VoteFile {
     }
   }
 
-  /** Whether this node may vote so; if it may, it is on disk when this returns. */
+  /** Returns whether this vote is allowed. If so, it is on disk on return. */
   synchronized boolean claim(long inTerm, NodeId forCandidate) {
     failure.check();
     if (inTerm <= term) {

@@ -44,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Atomix Raft server with its guards around it. Once it has failed it does nothing more and has
- * to be closed. Any thread; starting and closing block.
+ * An Atomix Raft server with its guards. After a failure it is inert and must be closed.
+ * Thread-safe; starting and closing block.
  */
 final class Voter implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Voter.class);
@@ -53,8 +53,8 @@ final class Voter implements AutoCloseable {
   private static final int ENTRY_BYTES = 64 << 10;
 
   /**
-   * The longest election time-out of a node without a vote. It elects nobody, but Atomix asks for a
-   * vote again only after two of them: after a minute, where round trips are long.
+   * The maximum election time-out while joining. Atomix retries a join only after two time-outs,
+   * which could take a minute on slow links.
    */
   private static final Duration JOINING = Duration.ofSeconds(4);
 
@@ -72,8 +72,8 @@ final class Voter implements AutoCloseable {
   private final Proposer proposer;
   private final EarlyVoteGuard early;
   private final RaftContext raft;
-  private final VoterProbes peers;
-  private final AdaptiveTimeouts pace;
+  private final VoterProbes probes;
+  private final AdaptiveTimeouts timeouts;
   private final ScheduledFuture<?> measuring;
   private final LostVote lostVote;
   private final CommittedFile committed;
@@ -102,14 +102,14 @@ final class Voter implements AutoCloseable {
             feed, force, failure, this::snapshotIndex, this::appliedIndex, this::saveCommitted);
     SenderAuthorization senders =
         new SenderAuthorization(config.self(), this::isMember, config.mayVote(), config.dead());
-    pace = new AdaptiveTimeouts(config.election());
+    timeouts = new AdaptiveTimeouts(config.election());
     RaftWire wire =
         new RaftWire(
             config.self(),
             transport,
             senders,
             executor,
-            () -> pace.callNanos(config.call().toNanos()));
+            () -> timeouts.callNanos(config.call().toNanos()));
     VoteFile votes = new VoteFile(config.directory().resolve("votes"), failure);
     early = new EarlyVoteGuard();
     StaleEntryGuard entries = new StaleEntryGuard();
@@ -117,17 +117,17 @@ final class Voter implements AutoCloseable {
     interceptors(guard, votes, entries).forEach(each -> each.install(wire.dispatcher()));
     protocol = wire.dispatcher().protocol();
     proposer = new Proposer(self, protocol, replica);
-    peers = new VoterProbes(transport, this::others, nanoTime, pace);
+    probes = new VoterProbes(transport, this::others, nanoTime, timeouts);
     UnforcedSegments.remove(config.directory());
     raft = open();
     afresh = raft.getCluster().getConfiguration() == null;
     entries.attach(raft);
     early.attach(raft);
     raft.getCluster().addListener(this::onMembers);
-    lostVote = new LostVote(config, peers, protocol, executor, failure);
+    lostVote = new LostVote(config, probes, protocol, executor, failure);
     measuring =
         executor.scheduleWithFixedDelay(
-            () -> peers.measure(this::onMeasured),
+            () -> probes.measure(this::onMeasured),
             MEASURE_MILLIS,
             MEASURE_MILLIS,
             TimeUnit.MILLISECONDS);
@@ -187,9 +187,11 @@ final class Voter implements AutoCloseable {
     }
   }
 
-  /** Atomix reads it each time it waits for a leader, and when one begins to lead. */
+  /**
+   * Updates the election time-out. Atomix reads it whenever it waits for a leader or becomes one.
+   */
   private void onMeasured() {
-    Duration election = hasVote() ? pace.election() : shorter(pace.election(), JOINING);
+    Duration election = hasVote() ? timeouts.election() : shorter(timeouts.election(), JOINING);
     if (!closed.get() && !election.equals(raft.getElectionTimeout())) {
       log.info("policy: election time-out is now {} ms", election.toMillis());
       raft.getThreadContext().execute(() -> raft.setElectionTimeout(election));
@@ -212,7 +214,7 @@ final class Voter implements AutoCloseable {
         RaftContext.State.READY,
         state -> {
           ready.complete(null);
-          raft.getThreadContext().execute(this::windUp);
+          raft.getThreadContext().execute(this::restartElectionTimer);
         });
     if ((!afresh && hadVote) || config.seeds().isEmpty()) {
       serve.run();
@@ -227,11 +229,11 @@ final class Voter implements AutoCloseable {
         free.thenCompose(
             unused -> {
               serve.run();
-              return afresh ? join.inTime(ready) : join.patiently();
+              return afresh ? join.joinWithTimeout(ready) : join.joinWithRetries();
             }));
   }
 
-  /** Entries that were committed before this start need nobody's word. */
+  /** Applies the entries that were committed before this start, without waiting for a leader. */
   private void applyKnown(long known) {
     long index = Math.min(known, raft.getLogWriter().getLastIndex());
     if (index > 0) {
@@ -263,17 +265,17 @@ final class Voter implements AutoCloseable {
   }
 
   /**
-   * Atomix lets a follower's election timer run out for good if that happens before it has applied
-   * what it knows to be committed: it would never stand for election. Any append winds the timer up
-   * again, one of no term too, which changes nothing else.
+   * Restarts the election timer. If it expires before a follower has applied its committed entries,
+   * Atomix never restarts it and the node never campaigns. An append of term 0 restarts the timer
+   * and has no other effect.
    */
-  private void windUp() {
+  private void restartElectionTimer() {
     if (raft.getRole() == RaftServer.Role.FOLLOWER && raft.getTerm() > 0) {
       var unused = raft.getRaftRole().onAppend(new AppendRequest(0, self.id(), 0, 0, List.of(), 0));
     }
   }
 
-  /** A lone voter need not wait for anybody's heartbeat. */
+  /** Starts an election at once if this node is the only voter. */
   private void leadAlone() {
     if (others().isEmpty() && raft.getRole() == RaftServer.Role.FOLLOWER) {
       force.checkRoom();
@@ -317,13 +319,12 @@ final class Voter implements AutoCloseable {
     return raft.getTerm();
   }
 
-  /** The term of the leader whose word it is who votes; 0 where none has said it yet. */
+  /** Returns the term of the current configuration, or 0 if there is none. */
   long configurationTerm() {
     Configuration known = configuration();
     return known == null ? 0 : known.term();
   }
 
-  /** Who has a vote. */
   SortedSet<NodeId> voters() {
     SortedSet<NodeId> voters = new TreeSet<>();
     for (RaftMember member : raft.getCluster().getMembers()) {
@@ -340,14 +341,14 @@ final class Voter implements AutoCloseable {
     return others;
   }
 
-  /** Whether those that are missing leave no majority. */
+  /** Returns whether the remaining voters are fewer than a majority. */
   boolean cannotDecideWithout(Collection<NodeId> missing) {
     int all = voters().size();
     return all - missing.size() < all / 2 + 1;
   }
 
   CompletableFuture<List<NodeId>> missing() {
-    return peers.missing();
+    return probes.missing();
   }
 
   /** As {@link io.rhizome.node.policy.PolicyStatus#ageNanos}. */
@@ -362,11 +363,9 @@ final class Voter implements AutoCloseable {
     return raft.getElectionTimeout().toMillis();
   }
 
-  /**
-   * Whether this voter has not been in touch with a majority for longer than round trips explain.
-   */
+  /** Returns whether the last contact with a majority is older than an RPC time-out. */
   boolean outOfTouch(long leastNanos) {
-    return ageNanos() > pace.callNanos(leastNanos);
+    return ageNanos() > timeouts.callNanos(leastNanos);
   }
 
   private boolean isMember(NodeId node) {
@@ -376,7 +375,7 @@ final class Voter implements AutoCloseable {
         || new Leaving(member, raft.getTerm()).equals(leaving);
   }
 
-  /** A leader that gives its vote up leads until that is committed. */
+  /** A leader that removes itself keeps leading until the change is committed. */
   private record Leaving(MemberId leader, long term) {}
 
   private void onMembers(RaftClusterEvent event) {
@@ -418,9 +417,8 @@ final class Voter implements AutoCloseable {
   }
 
   /**
-   * Speaks no more, and takes for committed whatever is in its log: for where nobody will say what
-   * was. An entry that a lost majority acknowledged may be here without this voter having been
-   * told.
+   * Deactivates the server and treats its whole log as committed, for recovery. The log may hold
+   * entries that the lost majority committed without this voter's knowledge.
    */
   CompletableFuture<PolicyImage> retire() {
     CompletableFuture<Void> applied = new CompletableFuture<>();

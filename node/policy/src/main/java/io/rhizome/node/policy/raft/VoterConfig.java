@@ -8,17 +8,16 @@ import java.util.SortedSet;
 import java.util.function.Predicate;
 
 /**
- * What a voter is told when it starts.
+ * The settings of a voter.
  *
  * @param directory its own directory, on a real disk
- * @param self who it is
- * @param seeds voters to join; empty to found, or where the directory knows more than that
- * @param election how long a leader may be silent, at least; longer than several round trips
- * @param heartbeat how often a leader speaks
- * @param call how long a call to another voter may take
- * @param propose how long a proposal is tried before its author is told
- * @param mayVote nodes that may be given a vote
- * @param dead voters that this node itself has seen dead for long enough to take their vote away
+ * @param seeds the voters to join; empty to bootstrap or to use the stored configuration
+ * @param election the minimum election time-out; several round trips or more
+ * @param heartbeat the leader's heartbeat interval
+ * @param call the time-out of an RPC to another voter
+ * @param propose how long a proposal is retried
+ * @param mayVote tests for nodes that may join
+ * @param dead tests for voters that this node has seen dead long enough to remove
  */
 public record VoterConfig(
     Path directory,

@@ -9,25 +9,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The reason for which a voter stopped. {@link VoterSupervisor} opens the next one. Any thread. */
+/**
+ * The reason for which a voter stopped. {@link VoterSupervisor} opens the next one. Thread-safe.
+ */
 final class VoterFailure {
   private static final Logger log = LoggerFactory.getLogger(VoterFailure.class);
 
   private final CompletableFuture<Throwable> first = new CompletableFuture<>();
 
-  /** From here on this voter acknowledges nothing. */
+  /** Records the first failure. The voter acknowledges nothing afterwards. */
   void fail(Throwable cause) {
     if (first.complete(cause)) {
       log.error("this node's policy stops: {}", cause.getMessage(), cause);
     }
   }
 
-  /** It is closed: from here on it acknowledges nothing either, but nothing is wrong. */
+  /** Stops acknowledgements without logging an error. */
   void close() {
-    first.complete(new IllegalStateException("it is closed"));
+    first.complete(new IllegalStateException("the voter is closed"));
   }
 
-  /** Runs that when it fails. */
+  /** Runs the action when the voter stops. */
   void onFailure(Runnable action) {
     var unused = first.thenRun(action);
   }
@@ -43,7 +45,7 @@ final class VoterFailure {
     return first.getNow(null);
   }
 
-  /** Throws if it failed. */
+  /** Throws if the voter has stopped. */
   void check() {
     Throwable cause = cause();
     if (cause != null) {

@@ -13,12 +13,12 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a node without a vote asks for one. Any thread; nothing blocks. */
+/** Joins a node to the voter set. Thread-safe. Does not block. */
 final class VoterJoin {
   private static final Logger log = LoggerFactory.getLogger(VoterJoin.class);
   private static final int ATTEMPTS = 30;
 
-  /** For so long a node that began with nothing asks for a vote. */
+  /** The join time-out of a node with an empty log. */
   private static final long SECONDS = 40;
 
   private final RaftContext raft;
@@ -41,37 +41,36 @@ final class VoterJoin {
   }
 
   /**
-   * Gives up after a while, where the node can be asked anew and nothing is lost with what it has.
-   * That it has its vote counts, even where the answer that says so was lost.
+   * Joins with a time-out, for a node that loses nothing by giving up. Succeeds once the node is a
+   * voter, even if the join response was lost.
    */
-  CompletableFuture<Void> inTime(CompletableFuture<Void> ready) {
+  CompletableFuture<Void> joinWithTimeout(CompletableFuture<Void> ready) {
     CompletableFuture<Void> late = new CompletableFuture<>();
-    onceLate(ready, late);
-    return CompletableFuture.anyOf(patiently(), ready, late).thenAccept(first -> {});
+    scheduleTimeout(ready, late);
+    return CompletableFuture.anyOf(joinWithRetries(), ready, late).thenAccept(first -> {});
   }
 
   /**
-   * A node that may be counted already must not forget what it acknowledged: it asks on, whoever
-   * leads by now.
+   * A node that may already count as a voter must keep its log, so it retries instead of failing.
    */
-  private void onceLate(CompletableFuture<Void> ready, CompletableFuture<Void> late) {
-    Runnable look =
+  private void scheduleTimeout(CompletableFuture<Void> ready, CompletableFuture<Void> late) {
+    Runnable onTimeout =
         () -> {
           if (!early.mayBeCounted()) {
             late.completeExceptionally(new TimeoutException("no vote within " + SECONDS + " s"));
           } else if (!closed.getAsBoolean() && !ready.isDone()) {
             log.info("no answer within {} s: the vote is asked for again", SECONDS);
             var unused = raft.getCluster().join(seeds);
-            onceLate(ready, late);
+            scheduleTimeout(ready, late);
           }
         };
-    var unused = executor.schedule(look, SECONDS, TimeUnit.SECONDS);
+    var unused = executor.schedule(onTimeout, SECONDS, TimeUnit.SECONDS);
   }
 
   /**
-   * The leader refuses a join, or the promotion that ends it, while another change is under way.
+   * Joins with retries. The leader rejects a join or promotion during another configuration change.
    */
-  CompletableFuture<Void> patiently() {
+  CompletableFuture<Void> joinWithRetries() {
     return join(ATTEMPTS);
   }
 

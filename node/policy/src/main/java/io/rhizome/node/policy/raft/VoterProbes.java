@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks other voters whether they are there, and who they think votes. Any thread. */
+/** Probes other voters for liveness, round-trip time and their voter sets. Thread-safe. */
 final class VoterProbes {
   static final String SUBJECT = "voters";
   private static final int MAX_VOTERS = 64;
@@ -28,18 +28,17 @@ final class VoterProbes {
   private final VoterTransport transport;
   private final Supplier<SortedSet<NodeId>> others;
   private final LongSupplier nanoTime;
-  private final AdaptiveTimeouts pace;
+  private final AdaptiveTimeouts timeouts;
   private @Nullable CompletableFuture<List<NodeId>> asked;
   private long askedNanos;
 
-  /** Asks those. */
   VoterProbes(
       VoterTransport transport,
       Supplier<SortedSet<NodeId>> others,
       LongSupplier nanoTime,
-      AdaptiveTimeouts pace) {
+      AdaptiveTimeouts timeouts) {
     this.transport = transport;
-    this.pace = pace;
+    this.timeouts = timeouts;
     this.others = others;
     this.nanoTime = nanoTime;
   }
@@ -50,7 +49,7 @@ final class VoterProbes {
     if (all.isEmpty()) {
       return;
     }
-    pace.onVoters(all);
+    timeouts.onVoters(all);
     for (NodeId node : all) {
       var unused = measured(node, MEASURED_NANOS).thenRun(measured);
     }
@@ -62,15 +61,12 @@ final class VoterProbes {
         .call(node, SUBJECT, new byte[0], limitNanos)
         .thenApply(
             answer -> {
-              pace.onRoundTrip(node, nanoTime.getAsLong() - sent);
+              timeouts.onRoundTrip(node, nanoTime.getAsLong() - sent);
               return answer;
             });
   }
 
-  /**
-   * The other voters that do not answer, each asked twice, ordered; asked at most some times a
-   * second.
-   */
+  /** Returns the voters that miss two probes, ordered by id. The result is cached briefly. */
   synchronized CompletableFuture<List<NodeId>> missing() {
     long now = nanoTime.getAsLong();
     if (asked == null || (asked.isDone() && now - askedNanos > FRESH_NANOS)) {
@@ -86,11 +82,11 @@ final class VoterProbes {
   }
 
   private CompletableFuture<List<NodeId>> silent(Collection<NodeId> nodes) {
-    return ask(nodes, pace.answerNanos(CALL_NANOS))
+    return ask(nodes, timeouts.answerNanos(CALL_NANOS))
         .thenApply(answers -> nodes.stream().filter(node -> !answers.containsKey(node)).toList());
   }
 
-  /** Who votes, as each of those that answer says, however long the way to them is. */
+  /** Returns the voter set of each node that responds. The time-out allows for slow links. */
   CompletableFuture<SortedMap<NodeId, SortedSet<NodeId>>> ask(Collection<NodeId> nodes) {
     return ask(nodes, MEASURED_NANOS);
   }

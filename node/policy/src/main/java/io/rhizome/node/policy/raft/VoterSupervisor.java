@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one voter running. A disk that is full or broken stops a voter, for it must not go on with
- * what may not be on disk. Once the disk works again, the voter is opened anew from its directory,
- * as after a restart. Any thread.
+ * Keeps a voter running. A full or failing disk stops the voter, because its state may not be
+ * durable. Once the disk works again, the voter is reopened from its directory, as after a restart.
+ * Thread-safe.
  */
 final class VoterSupervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(VoterSupervisor.class);
@@ -32,10 +32,10 @@ final class VoterSupervisor implements AutoCloseable {
   }
 
   /**
-   * Opens the first one.
+   * Opens the first voter.
    *
-   * @param directory the voter's
-   * @param scheduler where a voter that has stopped is closed and opened again
+   * @param directory the voter's directory
+   * @param scheduler closes and reopens a stopped voter
    */
   VoterSupervisor(Path directory, Opening opening, ScheduledExecutorService scheduler)
       throws IOException {
@@ -71,7 +71,7 @@ final class VoterSupervisor implements AutoCloseable {
                 });
   }
 
-  /** True if the directory has a vote that only the disk keeps it from using. */
+  /** Returns whether the node is an established voter that stopped because of its disk. */
   private boolean mayReopen(Voter stopped) {
     boolean hasVote =
         !stopped.beganAfresh() || (ready.isDone() && !ready.isCompletedExceptionally());

@@ -5,32 +5,29 @@ import io.rhizome.gossip.NodeId;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Calls between voters. May lose, delay, repeat and reorder them; never invents one. Any thread;
- * does not block.
+ * Carries RPCs between voters. May lose, delay, duplicate and reorder them, but never fabricates
+ * one. Thread-safe. Does not block.
  */
 public interface VoterTransport {
   /**
-   * Calls that node's {@link Handler}.
+   * Calls a node's {@link Handler}.
    *
-   * @param timeoutNanos how long an answer is of use
-   * @return its answer; or a {@link java.net.ConnectException} or {@link
-   *     java.util.concurrent.TimeoutException}, after which it may have been called all the same
+   * @return the response, or a {@link java.net.ConnectException} or {@link
+   *     java.util.concurrent.TimeoutException}, in which case the handler may still have run
    */
   CompletionStage<byte[]> call(NodeId to, String subject, byte[] body, long timeoutNanos);
 
-  /** Whom calls to this node go to from now on; replaces the one before. */
+  /** Sets the handler for inbound calls, replacing the previous one. */
   void serve(Handler handler);
 
-  /** Answers calls. Any thread; does not block. */
+  /** Answers calls. Thread-safe; does not block. */
   @FunctionalInterface
   interface Handler {
     /**
-     * One call.
+     * Handles one call.
      *
-     * @param from who the transport knows it is from (the identity of the connection, never
-     *     something in the message)
-     * @return the answer; or any failure, which the caller is told as a {@link
-     *     java.net.ConnectException}
+     * @param from the authenticated identity of the connection, never a value from the message
+     * @return the response; the caller sees any failure as a {@link java.net.ConnectException}
      */
     CompletionStage<byte[]> handle(NodeId from, String subject, byte[] body);
   }

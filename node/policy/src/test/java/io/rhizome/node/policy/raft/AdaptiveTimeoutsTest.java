@@ -63,7 +63,7 @@ class AdaptiveTimeoutsTest {
   }
 
   @Test
-  void itGoesBackOnceTheSlowVoterIsGoneOrQuick() {
+  void theTimeoutShrinksOnceTheSlowVoterIsGoneOrFast() {
     measure(1, 600, 10);
     measure(2, 2, 1);
     pace.onVoters(List.of(node(2)));
@@ -75,7 +75,7 @@ class AdaptiveTimeoutsTest {
   }
 
   @Test
-  void itIsNeverLongerThanHalfAMinute() {
+  void theTimeoutIsAtMostThirtySeconds() {
     measure(1, 60_000, 10);
     assertThat(pace.election()).isEqualTo(Duration.ofSeconds(30));
   }

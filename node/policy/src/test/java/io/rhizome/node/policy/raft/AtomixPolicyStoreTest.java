@@ -199,7 +199,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void whatItsProofDoesNotAllowIsRefused() throws Exception {
+  void rejectsAnUnauthorizedProposal() throws Exception {
     voters.grow(1);
     Proposal good = voters.put("a", "{}", Change.ANY, 0);
     Proposal bad = new Proposal(good.id(), "another", 0, good.changes(), good.proof());

@@ -37,13 +37,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is forced before what, and what stops a voter. */
+/** Checks the order of disk forces, and the failures that stop a voter. */
 class DurabilityTest {
   private static final MemberId OTHER = MemberId.from("other");
 
   private final VoterFailure failure = new VoterFailure();
   private final CountedForce force = new CountedForce(failure);
-  private final RecordedProtocol far = new RecordedProtocol();
+  private final RecordedProtocol wire = new RecordedProtocol();
 
   private static AppendRequest append(long previous, long previousTerm, int entries, long commit) {
     List<RaftLogEntry> made = new ArrayList<>();
@@ -71,14 +71,14 @@ class DurabilityTest {
   }
 
   @Test
-  void aLeaderHearsOfNoAcknowledgementBeforeItHasForced() {
+  void aLeaderSeesNoAcknowledgementBeforeItHasForced() {
     Deque<Runnable> later = new ArrayDeque<>();
-    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, later::add));
+    RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, later::add));
 
     CompletableFuture<AppendResponse> first = guard.append(OTHER, append(4, 2, 1, 4));
     CompletableFuture<AppendResponse> second =
         guard.append(MemberId.from("third"), append(4, 2, 1, 4));
-    assertThat(far.appended).as("both are under way").hasSize(2);
+    assertThat(wire.appended).as("both are under way").hasSize(2);
     assertThat(first).isNotDone();
     assertThat(second).isNotDone();
     later.forEach(Runnable::run);
@@ -92,12 +92,12 @@ class DurabilityTest {
   @Test
   void entriesThatWereReplacedBeforeTheirForceDoNotCountAsForced() {
     Deque<Runnable> later = new ArrayDeque<>();
-    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, later::add));
+    RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, later::add));
     guard.registerAppendHandler(
         request -> CompletableFuture.completedFuture(RecordedProtocol.success(request)));
 
     CompletableFuture<AppendResponse> stale = guard.append(OTHER, append(4, 2, 2, 4));
-    far.receive(append(4, 3, 1, 4)).join();
+    wire.receive(append(4, 3, 1, 4)).join();
     assertThat(force.forced).as("what a new leader put there").isEqualTo(1);
     later.remove().run();
     assertThat(stale).isCompleted();
@@ -110,8 +110,8 @@ class DurabilityTest {
   }
 
   @Test
-  void aLeaderThatCannotForceHearsOfNoAcknowledgement() {
-    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
+  void aLeaderThatCannotForceSeesNoAcknowledgement() {
+    RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     force.broken = true;
 
     assertThatThrownBy(() -> guard.append(OTHER, append(4, 2, 1, 4)).join())
@@ -122,11 +122,11 @@ class DurabilityTest {
 
   @Test
   void aFollowerForcesEntriesBeforeItAcknowledgesThem() {
-    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
+    RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     CompletableFuture<AppendResponse> written = new CompletableFuture<>();
     guard.registerAppendHandler(request -> written);
 
-    CompletableFuture<AppendResponse> acknowledged = far.receive(append(4, 2, 1, 4));
+    CompletableFuture<AppendResponse> acknowledged = wire.receive(append(4, 2, 1, 4));
     assertThat(force.forced).isZero();
     written.complete(RecordedProtocol.success(append(4, 2, 1, 4)));
 
@@ -136,12 +136,12 @@ class DurabilityTest {
 
   @Test
   void aFollowerForcesAgainWhatReplacedForcedEntries() {
-    RaftServerProtocol guard = far.with(new DurableAppendGuard(force, Runnable::run));
+    RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     guard.registerAppendHandler(
         request -> CompletableFuture.completedFuture(RecordedProtocol.success(request)));
 
-    far.receive(append(4, 2, 3, 4)).join();
-    far.receive(append(4, 2, 1, 4)).join();
+    wire.receive(append(4, 2, 3, 4)).join();
+    wire.receive(append(4, 2, 1, 4)).join();
 
     assertThat(force.forced).isEqualTo(2);
   }
@@ -171,7 +171,7 @@ class DurabilityTest {
 
   @Test
   void anUncomparedEmptyAppendCommitsNothing() {
-    RaftServerProtocol guard = far.with(new StaleCommitGuard());
+    RaftServerProtocol guard = wire.with(new StaleCommitGuard());
     List<AppendRequest> reached = new ArrayList<>();
     guard.registerAppendHandler(
         request -> {
@@ -179,8 +179,8 @@ class DurabilityTest {
           return CompletableFuture.completedFuture(RecordedProtocol.success(request));
         });
 
-    far.receive(append(40, 0, 0, 44)).join();
-    far.receive(append(40, 2, 0, 40)).join();
+    wire.receive(append(40, 0, 0, 44)).join();
+    wire.receive(append(40, 2, 0, 40)).join();
 
     assertThat(reached).extracting(AppendRequest::commitIndex).containsExactly(0L, 40L);
     assertThat(reached).extracting(AppendRequest::prevLogIndex).containsExactly(40L, 40L);
@@ -188,17 +188,17 @@ class DurabilityTest {
 
   @Test
   void anAppendThatComesAgainTakesNothingBack() {
-    RaftServerProtocol guard = far.with(new LogTruncationGuard());
+    RaftServerProtocol guard = wire.with(new LogTruncationGuard());
     List<AppendRequest> reached = new ArrayList<>();
     guard.registerAppendHandler(
         request -> {
           reached.add(request);
           return CompletableFuture.completedFuture(RecordedProtocol.success(request));
         });
-    far.receive(append(0, 0, 2, 0)).join();
-    far.receive(append(2, 3, 8, 2)).join();
+    wire.receive(append(0, 0, 2, 0)).join();
+    wire.receive(append(2, 3, 8, 2)).join();
 
-    AppendResponse again = far.receive(append(0, 0, 2, 0)).join();
+    AppendResponse again = wire.receive(append(0, 0, 2, 0)).join();
 
     assertThat(again.succeeded()).isTrue();
     assertThat(again.lastLogIndex()).isEqualTo(10);

@@ -121,7 +121,7 @@ class FaultsTest {
     }
   }
 
-  /** Compare-and-set is linearizable: each expected what the one before it made. */
+  /** Compare-and-set is linearizable: each write expected its predecessor's version. */
   private static void everyWriteReplacedTheOneBefore(List<PolicyRecord> records) {
     for (String name : List.of("m0", "m1")) {
       List<PolicyRecord> of =

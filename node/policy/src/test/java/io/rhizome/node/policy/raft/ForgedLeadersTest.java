@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One running voter, two later leaders that are made up: what Atomix would do, it does not. */
+/** Checks the guards of a running voter against two simulated later leaders. */
 @Timeout(90)
 class ForgedLeadersTest {
   private static final Serializer SERIALIZER = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
@@ -138,7 +138,7 @@ class ForgedLeadersTest {
   }
 
   @Test
-  void whatANewLeaderReplacedIsNeverApplied() throws Exception {
+  void replacedEntriesAreNeverApplied() throws Exception {
     long session = last + 1;
     List<RaftLogEntry> first =
         List.of(

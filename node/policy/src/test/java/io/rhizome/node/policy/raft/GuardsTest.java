@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What running voters do with messages that Atomix alone would obey. */
+/** Sends running voters the messages that unguarded Atomix mishandles. */
 @Timeout(90)
 class GuardsTest {
   private static final Serializer SERIALIZER = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
@@ -141,7 +141,7 @@ class GuardsTest {
     assertThat(second.voted()).isFalse();
   }
 
-  /** It may have been a voter before it lost its disk; the voter that it asks cannot know. */
+  /** The node may be a former voter that lost its disk, which the other voter cannot know. */
   @Test
   void aNodeThatNoLeaderTookInDoesNotVote() throws Exception {
     voters.stop(node(2));
@@ -178,9 +178,9 @@ class GuardsTest {
         .isFalse();
   }
 
-  /** Or a node that joined under one leader would never get its vote from the next. */
+  /** Otherwise a new leader would never promote a node that joined under the previous one. */
   @Test
-  void aMembershipThatWasToldInAnotherTermIsTheSame() throws Exception {
+  void aConfigurationIsMatchedByIndexAcrossTerms() throws Exception {
     NodeId leader = voters.leader();
     NodeId other = leader.equals(node(1)) ? node(2) : node(1);
     List<RaftResponse.Status> answers = new ArrayList<>();

@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** Every voter's transport in one process; whoever is cut off neither calls nor is called. */
+/** In-process transports for all voters. A partitioned voter can neither send nor receive. */
 final class InMemoryVoterNetwork implements AutoCloseable {
   private static final int IN_A_ROW = 2;
 
@@ -24,8 +24,8 @@ final class InMemoryVoterNetwork implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   /**
-   * From now on every message, both ways, takes that long, and of so many from one to another
-   * {@value #IN_A_ROW} in a row are lost.
+   * Delays every message, and drops {@value #IN_A_ROW} consecutive ones in every {@code of} per
+   * link.
    */
   void slow(long millis, int of) {
     oneWayMillis = millis;

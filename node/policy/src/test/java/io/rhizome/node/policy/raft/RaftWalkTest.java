@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Raft's promises over random walks. {@code -Drhizome.walk.seeds=1,2,3} walks those seeds, {@code
- * -Drhizome.walk.steps=10000} that far; a seed that breaks a promise breaks it again.
+ * Checks Raft's invariants over random walks. {@code -Drhizome.walk.seeds=1,2,3} sets the seeds and
+ * {@code -Drhizome.walk.steps=10000} the length. A seed reproduces its failure.
  */
 @Timeout(1200)
 class RaftWalkTest {

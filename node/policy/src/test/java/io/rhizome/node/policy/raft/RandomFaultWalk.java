@@ -25,10 +25,10 @@ public final class RandomFaultWalk extends WalkedMesh {
   }
 
   /**
-   * Walks, in the class loader of this class.
+   * Runs a walk in this class's loader.
    *
-   * @return what happened, in one line, which the same seed and steps give again
-   * @throws AssertionError where an invariant does not hold
+   * @return a one-line summary, identical for the same seed and steps
+   * @throws AssertionError if an invariant is violated
    */
   public static String walk(long seed, int steps, Path directory) throws InterruptedException {
     return onAtomixThread(
@@ -45,7 +45,7 @@ public final class RandomFaultWalk extends WalkedMesh {
         });
   }
 
-  /** More happens in a shorter time. */
+  /** Shorter time-outs produce more events per walk. */
   @Override
   VoterConfig config(Path directory, NodeId node, SortedSet<NodeId> seeds) {
     return new VoterConfig(

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A majority of the voters is lost for good, and one goes on in a new epoch. */
+/** A majority of the voters is permanently lost, and a survivor starts a new epoch. */
 @Timeout(120)
 class RecoveryTest {
   @TempDir private Path directory;
@@ -43,7 +43,7 @@ class RecoveryTest {
     voters.close();
   }
 
-  /** What a node does to go on alone. */
+  /** Performs the survivor's recovery steps. */
   private PolicyImage recover(NodeId survivor, long epoch) throws Exception {
     AtomixPolicyStore old = voters.store(survivor);
     EpochStatement statement = SignedEpochs.signed(epoch, survivor);
@@ -101,7 +101,7 @@ class RecoveryTest {
   }
 
   @Test
-  void whatItBeganWithSurvivesARestart() throws Exception {
+  void theRecoveredImageSurvivesARestart() throws Exception {
     voters.grow(1);
     voters.write(node(1), "before");
     recover(node(1), 1);
@@ -172,7 +172,7 @@ class RecoveryTest {
   }
 
   @Test
-  void ofTwoVotersOneIsLostAndTheOtherGoesOnAndGrowsAgain() throws Exception {
+  void theSurvivorOfTwoVotersRecoversAndAddsVoters() throws Exception {
     voters.grow(2);
     voters.write(node(1), "before");
     await().atMost(Voters.SOON).until(() -> voters.store(node(2)).snapshot().version() == 1);
@@ -235,7 +235,7 @@ class RecoveryTest {
   }
 
   @Test
-  void nobodyButTheNodeItselfBeginsItsPolicy() throws Exception {
+  void onlyTheLocalNodeMayRestorePolicy() throws Exception {
     voters.grow(1);
     SenderAuthorization senders =
         new SenderAuthorization(node(1), any -> true, any -> true, any -> false);
@@ -252,7 +252,7 @@ class RecoveryTest {
   }
 
   @Test
-  void policyThatHasBegunCannotBeginAnew() throws Exception {
+  void rejectsARestoreIntoExistingPolicy() throws Exception {
     voters.grow(1);
     voters.write(node(1), "before");
     AtomixPolicyStore store = voters.store(node(1));
@@ -265,7 +265,7 @@ class RecoveryTest {
   }
 
   @Test
-  void theSurvivorKeepsWhatItHadNotYetBeenToldIsCommitted() throws Exception {
+  void theSurvivorKeepsEntriesNotKnownToBeCommitted() throws Exception {
     voters.grow(3);
     NodeId leader = voters.leader();
     for (int i = 0; i < 10; i++) {

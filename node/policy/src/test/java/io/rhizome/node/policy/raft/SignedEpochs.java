@@ -16,7 +16,7 @@ final class SignedEpochs {
 
   private SignedEpochs() {}
 
-  /** A node that knows of none, and keeps what it learns in memory. */
+  /** Returns in-memory epochs without a statement. */
   static Epochs none() {
     try {
       return new Epochs("mesh", epoch -> epoch.signature().equals(SIGNATURE), new InMemory());

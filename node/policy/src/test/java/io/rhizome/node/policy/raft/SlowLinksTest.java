@@ -22,10 +22,7 @@ class SlowLinksTest {
   private static final int ONE_WAY_MILLIS = 300;
   private static final int LOST_OF = 40;
 
-  /**
-   * A voter that knows these links waits as long for a leader, at least; see {@link
-   * AdaptiveTimeouts}.
-   */
+  /** The minimum election time-out after {@link AdaptiveTimeouts} has measured these links. */
   private static final long SETTLED_MILLIS = 8 * 2 * ONE_WAY_MILLIS * 2 / 3;
 
   @TempDir private Path directory;

@@ -16,7 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What {@link VirtualLoader} puts in place of the JDK's methods of the same name. */
+/** The replacements that {@link VirtualLoader} uses for JDK methods of the same name. */
 public final class VirtualCalls {
   private VirtualCalls() {}
 

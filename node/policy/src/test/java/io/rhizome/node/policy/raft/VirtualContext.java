@@ -20,7 +20,7 @@ public final class VirtualContext extends AbstractThreadContext {
 
   VirtualContext() {}
 
-  /** As Atomix makes its own. */
+  /** Matches the constructor that Atomix calls. */
   public VirtualContext(ThreadFactory unused) {}
 
   @Override

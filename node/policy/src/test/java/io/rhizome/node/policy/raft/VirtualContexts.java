@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 
 /** Atomix' pool of threads, in the virtual world. */
 public final class VirtualContexts implements ThreadContextFactory {
-  /** As Atomix makes its own. */
+  /** Matches the constructor that Atomix calls. */
   public VirtualContexts(String name, int threads, Logger logger) {}
 
   @Override

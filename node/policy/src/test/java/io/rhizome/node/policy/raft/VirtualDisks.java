@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every file held when it was last forced, to go back to when the power fails. Files are not
- * really forced, which would only take time. What a directory holds is taken to be forced at once.
+ * Records each file's content at its last force, to restore it on a simulated power failure. Real
+ * forces are skipped for speed. Directory entries count as forced immediately.
  */
 final class VirtualDisks {
   private static @Nullable VirtualDisks current;
@@ -49,7 +49,7 @@ final class VirtualDisks {
     return channel;
   }
 
-  /** A file that is made anew is not the one of that name before it. */
+  /** A recreated file does not inherit the forced content of its predecessor. */
   void opening(Path file) {
     if (!Files.exists(file)) {
       forced.remove(file);
@@ -97,7 +97,7 @@ final class VirtualDisks {
     return isFull(directory) ? 0 : Long.MAX_VALUE;
   }
 
-  /** What was not forced is lost, or some of it; whoever wrote it must be dead. */
+  /** Loses some or all unforced data. The writing process must be dead. */
   void failPower(Path directory, Random random) throws IOException {
     for (Path file : files(directory)) {
       byte[] before = forced.get(file);
@@ -119,7 +119,7 @@ final class VirtualDisks {
     }
   }
 
-  /** The first of the bytes that differ arrived, the others did not. */
+  /** Keeps only a prefix of the changed bytes. */
   private static byte[] torn(byte[] before, byte[] now, Random random) {
     int first = Arrays.mismatch(before, now);
     if (first < 0 || first >= now.length) {

@@ -14,15 +14,14 @@ import net.bytebuddy.jar.asm.Opcodes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads Atomix and what is built on it anew, with virtual time, threads, chance and disks: Atomix
- * takes none of these from outside. Only calls are replaced; what the code does with their results
- * stays as it is shipped.
+ * Reloads Atomix and the policy classes with virtual time, threads, randomness and disks, none of
+ * which Atomix lets callers inject. Only call sites are rewritten; all other code runs as shipped.
  */
 final class VirtualLoader extends ClassLoader {
   private static final String HERE = VirtualLoader.class.getPackageName().replace('.', '/') + "/";
   private static final String CALLS = HERE + "VirtualCalls";
 
-  /** Who is made instead. */
+  /** Maps each instantiated class to its replacement. */
   private static final Map<String, String> TYPES =
       Map.of(
           "java/util/Random", HERE + "VirtualRandom",
@@ -31,7 +30,7 @@ final class VirtualLoader extends ClassLoader {
           "io/atomix/utils/concurrent/BlockingAwareThreadPoolContextFactory",
               HERE + "VirtualContexts");
 
-  /** What is called instead, with the object as its first argument where there is one. */
+  /** Maps each replaced method to its new descriptor. A receiver becomes the first argument. */
   private static final Map<String, String> METHODS =
       Map.ofEntries(
           Map.entry("java/util/Objects.hash([Ljava/lang/Object;)I", "([Ljava/lang/Object;)I"),

@@ -7,7 +7,7 @@ import java.util.Random;
 public final class VirtualRandom extends Random {
   private static final long serialVersionUID = 1;
 
-  /** Of the world's seed. */
+  /** Derives its seed from the world's. */
   public VirtualRandom() {
     super(VirtualWorld.current().random().nextLong());
   }

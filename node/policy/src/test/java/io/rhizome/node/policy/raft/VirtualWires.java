@@ -12,9 +12,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls between voters that are lost, repeated, late and out of order, as the walk will have it.
- */
+/** A voter network that loses, duplicates, delays and reorders calls as the walk dictates. */
 final class VirtualWires {
   private static final long QUICK_NANOS = 1_000_000;
 
@@ -29,16 +27,16 @@ final class VirtualWires {
     this.world = world;
   }
 
-  /** Who answers. */
+  /** A registered handler and its process. */
   private record Server(VirtualWorld.Incarnation process, VoterTransport.Handler handler) {}
 
   /**
-   * What happens to a message.
+   * The network's fault rates.
    *
-   * @param lost of 1000 messages
-   * @param repeated of 1000 messages
-   * @param late of 1000 messages
-   * @param lateNanos how late, at most
+   * @param lost losses per 1000 messages
+   * @param repeated duplicates per 1000 messages
+   * @param late delays per 1000 messages
+   * @param lateNanos the maximum delay
    */
   record Weather(int lost, int repeated, int late, long lateNanos) {
     static final Weather CALM = new Weather(0, 0, 0, 1);
@@ -52,7 +50,7 @@ final class VirtualWires {
     cut.add(node);
   }
 
-  /** The first answer by that node to that subject for which this holds is lost. */
+  /** Drops the first response whose sender and subject match. */
   void loseAnswer(BiPredicate<NodeId, String> first) {
     lostAnswer = first;
   }
@@ -69,7 +67,7 @@ final class VirtualWires {
     cut.clear();
   }
 
-  /** How many pieces of snapshots arrived. */
+  /** Returns the number of delivered snapshot chunks. */
   int installs() {
     return installs;
   }

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
 /**
- * Time, threads and chance of everything that {@link VirtualLoader} loaded: events in order of
- * virtual time, run one after another on the one thread that walks. The same seed gives the same
- * events in the same order. One world in a class loader.
+ * Provides time, threads and randomness to the classes of a {@link VirtualLoader}. Events run on
+ * one thread in order of virtual time, deterministically for a seed. Each class loader has one
+ * world.
  */
 final class VirtualWorld {
   /** Any instant will do; this one is in 2026. */
@@ -50,7 +50,7 @@ final class VirtualWorld {
     return world;
   }
 
-  /** One run of one voter: what belongs to it stops when it is killed and waits when it hangs. */
+  /** A voter process. Its tasks are dropped when it is killed, and delayed while it hangs. */
   static final class Incarnation {
     private final String name;
     private boolean killed;
@@ -61,7 +61,6 @@ final class VirtualWorld {
       this.name = name;
     }
 
-    /** Nothing of it ever runs again. */
     void kill() {
       killed = true;
     }
@@ -70,7 +69,7 @@ final class VirtualWorld {
       hangsUntilNanos = nanos;
     }
 
-    /** Its wall clock is wrong by that. */
+    /** Sets the error of the process's wall clock. */
     void wallOffset(long millis) {
       wallOffsetMillis = millis;
     }
@@ -81,7 +80,7 @@ final class VirtualWorld {
     }
   }
 
-  /** Something that will run. */
+  /** A scheduled task. */
   static final class Event {
     private final @Nullable Incarnation process;
     private final @Nullable ThreadContext context;
@@ -107,7 +106,7 @@ final class VirtualWorld {
     return nowNanos;
   }
 
-  /** The wall clock of whoever runs now. */
+  /** Returns the wall clock of the current process. */
   long nowMillis() {
     return START_MILLIS
         + TimeUnit.NANOSECONDS.toMillis(nowNanos)
@@ -118,12 +117,12 @@ final class VirtualWorld {
     return random;
   }
 
-  /** How long a thread takes to get to its next task. */
+  /** Returns a random scheduling delay. */
   long jitterNanos() {
     return random.nextLong(JITTER_NANOS);
   }
 
-  /** Tells two runs apart: what ran when, in whose name. */
+  /** Returns a hash of the execution history, to compare runs. */
   long trace() {
     return trace;
   }
@@ -147,12 +146,12 @@ final class VirtualWorld {
     events.remove(event);
   }
 
-  /** Runs that as that process, now. */
+  /** Runs a task immediately in the given process. */
   void as(Incarnation owner, @Nullable ThreadContext context, Runnable task) {
     run(new Event(owner, context, nowNanos, sequence++, task));
   }
 
-  /** Runs the next event, if it is due by then; else goes there. */
+  /** Runs the next event if it is due by the given time, or else advances to that time. */
   boolean step(long untilNanos) {
     while (!events.isEmpty()) {
       Event event = events.first();
@@ -206,7 +205,7 @@ final class VirtualWorld {
     }
   }
 
-  /** Whoever runs now waits: the other threads of its process go on meanwhile. */
+  /** Blocks the current virtual thread while the process's other threads run. */
   <T> T await(CompletableFuture<T> future, long timeoutNanos)
       throws InterruptedException, ExecutionException, TimeoutException {
     Incarnation waiting = process;

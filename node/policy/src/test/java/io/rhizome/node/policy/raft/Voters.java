@@ -55,7 +55,7 @@ final class Voters implements AutoCloseable {
     return NodeId.of(id);
   }
 
-  /** What that node knows of epochs; it keeps it over its restarts. */
+  /** Returns the node's epochs, which survive its restarts. */
   Epochs epochs(NodeId node) {
     return epochs.computeIfAbsent(node, id -> SignedEpochs.none());
   }

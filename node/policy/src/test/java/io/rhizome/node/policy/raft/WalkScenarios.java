@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What a random walk comes to seldom, step by step, with the same invariants. */
+/** Scripted scenarios that random walks rarely reach, checked by the same invariants. */
 public final class WalkScenarios extends WalkedMesh {
   private static final long HOUR_MILLIS = 3_600_000;
   private static final Set<String> ONE_VOTER =
@@ -23,7 +23,7 @@ public final class WalkScenarios extends WalkedMesh {
     super(7, directory);
   }
 
-  /** One scenario by its name, in the class loader of this class; the last one's word or two. */
+  /** Runs the named scenario in this class's loader, and returns a short summary. */
   public static String run(String name, Path directory) throws InterruptedException {
     return onAtomixThread(
         () -> {
@@ -65,8 +65,8 @@ public final class WalkScenarios extends WalkedMesh {
   }
 
   /**
-   * All power fails just when a write is acknowledged, and its leader's disk with it; what the
-   * leader showed, the others must have.
+   * All nodes lose power right after an acknowledgement, and the leader loses its disk. The others
+   * must have everything that the leader published.
    */
   private void blackout() throws IOException {
     for (int i = 0; i < 5; i++) {
@@ -92,7 +92,7 @@ public final class WalkScenarios extends WalkedMesh {
     }
   }
 
-  /** A node has joined and has no vote yet, when it and the leader start again. */
+  /** A joined node and the leader restart before the promotion. */
   private void promotion() throws IOException {
     NodeId joining = leader().node.equals(node(3)) ? node(2) : node(3);
     kill(voter(joining));
@@ -116,7 +116,7 @@ public final class WalkScenarios extends WalkedMesh {
     pass(60 * SECONDS, "it has its vote", this::isWhole);
   }
 
-  /** The second voter has what gives it its vote, and only its answer is lost. */
+  /** The second voter receives its promotion, but its response is lost. */
   private void thirdVoter() {
     VirtualWires.Weather far = new VirtualWires.Weather(0, 0, 1000, 600 * MILLIS);
     wires.weather(far);
@@ -140,8 +140,8 @@ public final class WalkScenarios extends WalkedMesh {
   }
 
   /**
-   * Word that it has its vote never gets to the second voter, and the first, who counts it, cannot
-   * lead without it; for longer than a node asks for a vote that it surely has not.
+   * The second voter does not learn of its promotion for longer than the join time-out. The first
+   * voter counts it and cannot lead without it.
    */
   private void secondVoter() {
     NodeId second = node(2);
@@ -178,7 +178,7 @@ public final class WalkScenarios extends WalkedMesh {
     pass(5 * SECONDS, "it knows that", () -> first.voter.ageNanos() < SECONDS);
   }
 
-  /** The leader's disk is full: another one leads, until there is room and the first takes part. */
+  /** Another voter takes over when the leader's disk fills. The first rejoins once it has space. */
   private void fullDisk() {
     WalkingVoter first = leader();
     write(first, 9);
@@ -193,7 +193,7 @@ public final class WalkScenarios extends WalkedMesh {
     write(first, 9);
   }
 
-  /** A lone voter has nobody who could lead meanwhile. */
+  /** No other voter can take over from a single one. */
   private void startOnAFullDisk() {
     NodeId alone = leader().node;
     write(leader(), 9);
@@ -268,8 +268,8 @@ public final class WalkScenarios extends WalkedMesh {
   }
 
   /**
-   * Where a majority is cut off, dead or hanging, an author is told within 3 seconds, whether the
-   * one it asks led or followed; once they are back, all follow.
+   * Without a majority, a write fails within 3 seconds on a leader and on a follower. All voters
+   * catch up once the majority returns.
    */
   private void minority() {
     for (int i = 0; i < 6; i++) {

@@ -80,7 +80,7 @@ final class WalkedLogs {
   void onStep(Collection<WalkingVoter> voters) {
     for (WalkingVoter voter : voters) {
       if (voter.failure() != null) {
-        continue; // Its log is closed.
+        continue; // The voter's log is closed.
       }
       if (voter.commits.getNextIndex() <= voter.raft.getCommitIndex()) {
         voter.commits.reset(voter.commits.getNextIndex());

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Three voters, all that is shipped of them, in a {@link VirtualWorld}, with a watcher of each run
- * and a follower of each node. Invariants are checked after every event.
+ * Runs three production voters in a {@link VirtualWorld}, with a watcher per process and a follower
+ * per node. Invariants are checked after every event.
  */
 class WalkedMesh {
   static final long MILLIS = 1_000_000;
@@ -140,7 +140,7 @@ class WalkedMesh {
     voter.watch(followers.computeIfAbsent(node, n -> sequence.new Told("follower of " + n)));
   }
 
-  /** As shipped; here any node may vote, and none is dead for long. */
+  /** Returns the production settings. Any node may join, and none counts as dead. */
   VoterConfig config(Path directory, NodeId node, SortedSet<NodeId> seeds) {
     return VoterConfig.of(directory, node, seeds, any -> true, any -> false);
   }
@@ -175,7 +175,7 @@ class WalkedMesh {
     disks.failPower(directory(node), random);
   }
 
-  /** Every voter runs, and all three count for all of them. */
+  /** Returns whether all three voters run and each has the full configuration. */
   boolean isWhole() {
     return voters.size() == VOTERS
         && voters.values().stream().allMatch(v -> v.voter.voters().size() == VOTERS);
@@ -235,7 +235,7 @@ class WalkedMesh {
     }
   }
 
-  /** Lets that time pass. */
+  /** Advances virtual time. */
   void pass(long nanos) {
     long end = world.nowNanos() + nanos;
     while (world.step(end)) {
@@ -276,7 +276,7 @@ class WalkedMesh {
     logs.logsMatch(voters.values());
   }
 
-  /** All faults stop: everybody must get everything. */
+  /** Ends all faults and checks that every node catches up. */
   void rest() {
     wires.weather(VirtualWires.Weather.CALM);
     wires.heal();
@@ -302,15 +302,15 @@ class WalkedMesh {
   }
 
   /**
-   * All run, and who leads counts for all of them. Another may learn of that only from the next
-   * leader: Atomix tells each member once, and a member that starts again forgets what it did not
-   * know to be committed. With one change at a time their majorities have a voter in common.
+   * Returns whether a leader has the full configuration. A follower may learn it only from the next
+   * leader: Atomix sends it once, and a restarted member forgets it unless it was known to be
+   * committed. Single-server changes keep the majorities overlapping.
    */
   private boolean isServed() {
     return voters.values().stream().anyMatch(v -> v.leads() && v.voter.voters().size() == VOTERS);
   }
 
-  /** What was told just before the faults stopped may still be no quorum: it is tried again. */
+  /** Retries, because a write right after the faults end may still report no quorum. */
   boolean writes(NodeId through, int bytes, long before) {
     WalkingVoter voter = voters.get(through);
     if (sequence.version() == before && voter != null && voter.waiting == 0) {

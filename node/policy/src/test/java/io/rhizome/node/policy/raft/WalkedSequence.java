@@ -15,10 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Invariant: there is one sequence of versions. Whatever a voter, a watcher or an author is told,
- * ever, is of it.
- */
+/** Invariant: voters, watchers and authors all observe the same sequence of versions. */
 final class WalkedSequence {
   private static final Logger log = LoggerFactory.getLogger(WalkedSequence.class);
 

@@ -12,7 +12,7 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
 import org.jspecify.annotations.Nullable;
 
-/** One run of one voter of a walk. */
+/** A voter process in a walk. */
 final class WalkingVoter {
   final NodeId node;
   final VirtualWorld.Incarnation process;
@@ -54,7 +54,7 @@ final class WalkingVoter {
     watch(told);
   }
 
-  /** The voter may have been opened anew since. */
+  /** Picks up a voter that the supervisor has reopened. */
   void look() {
     if (voter != keptVoter()) {
       look(keptVoter());
@@ -68,10 +68,10 @@ final class WalkingVoter {
   }
 
   private Voter keptVoter() {
-    return ((VoterSupervisor) field(store, "keeper")).voter();
+    return ((VoterSupervisor) field(store, "supervisor")).voter();
   }
 
-  /** The walk looks into what is shipped; nothing else does. */
+  /** Reads a private field of production code. Only the walk does this. */
   private static Object field(Object of, String name) {
     try {
       Field field = of.getClass().getDeclaredField(name);
@@ -82,7 +82,7 @@ final class WalkingVoter {
     }
   }
 
-  /** Tells it what it was not told yet. */
+  /** Subscribes the watcher from its last version. */
   void watch(WalkedSequence.Told watching) {
     world.as(
         process,
@@ -109,7 +109,7 @@ final class WalkingVoter {
     return store.snapshot().version();
   }
 
-  /** Of what is left of its log. */
+  /** Returns the first index that was not compacted. */
   long firstIndex() {
     return commits.getFirstIndex();
   }
