@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Collects the answer of an engine to a line of a batch. */
+/** Collects an engine's response to one line of an OpenAI batch. */
 final class BatchLineRun implements StreamReply {
   private static final int FIRST_ERROR_STATUS = 400;
 
@@ -36,7 +36,7 @@ final class BatchLineRun implements StreamReply {
     this.onError = onError;
   }
 
-  /** Asks for all of the answer. */
+  /** Requests the whole response. */
   void read(EngineCall call) {
     call.request(Integer.MAX_VALUE);
     var unused = outcome.whenComplete((done, failure) -> call.cancel());
@@ -50,7 +50,7 @@ final class BatchLineRun implements StreamReply {
   @Override
   public void onChunk(byte[] bytes) {
     if (body.size() + bytes.length > maxBytes) {
-      outcome.complete(new Failed("its answer has more than " + maxBytes + " bytes"));
+      outcome.complete(new Failed("the response has more than " + maxBytes + " bytes"));
     } else {
       body.writeBytes(bytes);
     }

@@ -27,9 +27,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Lists the sites that may run a job's items: those with nodes that hold its model, loaded or on
- * disk, that are reached, and that policy does not forbid; and whether this node may keep them. Any
- * thread; does not block.
+ * Lists the sites that may run a job's items: those with a reachable node that holds the model,
+ * loaded or on disk, and that policy allows. Also decides whether this node may store the items.
+ * Thread-safe. Does not block.
  */
 final class EligibleSites implements Function<Job, List<Offer>> {
   private static final long ITEM_BYTES = 1_000;
@@ -40,10 +40,10 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   private final String region;
 
   /**
-   * Offers as this node sees them.
+   * Creates a source of offers from this node's view.
    *
-   * @param site this node's
-   * @param region where items come from whose job does not know
+   * @param site this node's site
+   * @param region the origin of jobs that name none
    */
   EligibleSites(Supplier<ClusterView> view, ModelNames names, String site, String region) {
     this.view = view;
@@ -59,9 +59,8 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   }
 
   /**
-   * The objection of policy to a job's items passing this node, as those of any request for its
-   * model, and so being kept here; empty if it has none. Items that may pass at other hours only
-   * wait here.
+   * Returns the policy rule that forbids this node to store a job's items, if any. The rules are
+   * those for relaying a request for the model. Time windows are ignored, because items can wait.
    */
   Optional<String> objection(JobSpec spec) {
     ClusterView now = view.get();
@@ -71,8 +70,8 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   }
 
   /**
-   * The holders of a request's model that the job's objective keeps its items from: those that cost
-   * more, or weigh more, than the best that serves the newest version and may run it.
+   * Returns the holders that the job's objective excludes: those with a higher price or energy
+   * weight than the best eligible node that serves the newest version.
    */
   SortedSet<NodeId> avoided(JobSpec spec, Request request) {
     SortedSet<NodeId> avoided = new TreeSet<>();

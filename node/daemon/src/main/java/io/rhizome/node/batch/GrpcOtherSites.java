@@ -29,24 +29,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Other sites, by their nodes' label {@code site}. {@link JobExchangeService} is the other end. */
+/** The client of {@link JobExchangeService}. Finds a site's nodes by their label {@code site}. */
 public final class GrpcOtherSites implements OtherSites {
   private static final long CALL_SECONDS = 5;
 
-  /** To send what is handed over, or to read results, beside what the bytes take. */
+  /** The base deadline for sending items or reading results. Transfer time is added. */
   private static final long LONG_SECONDS = 60;
 
-  /** Of a slow link between sites. */
+  /** The assumed rate of a slow link between sites. */
   private static final long BYTES_PER_SECOND = 64 << 10;
 
-  /** Nodes of a site that are asked, one after the other. */
-  private static final int ASKED = 3;
+  /** The number of nodes of a site that are tried in turn. */
+  private static final int MAX_NODES_TRIED = 3;
 
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
   private final Function<Job, List<Offer>> offers;
 
-  /** Sites over these channels, which offer that. */
   public GrpcOtherSites(
       MeshChannels channels,
       Supplier<MembershipView> membership,
@@ -71,12 +70,12 @@ public final class GrpcOtherSites implements OtherSites {
     return member.status().usable() && site.equals(SiteMessages.site(member));
   }
 
-  /** What is asked of a node. */
+  /** An RPC to one node. */
   private interface Call<T> {
     T of(ManagedChannel node) throws IOException;
   }
 
-  /** That a site does not know a job: all of its nodes that were asked say so. */
+  /** Every node of the site that was asked reported the job as unknown. */
   private static final class UnknownJobException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -85,12 +84,12 @@ public final class GrpcOtherSites implements OtherSites {
     }
   }
 
-  /** Asks nodes of that site until one answers: one that has just joined it knows no jobs. */
-  private <T> T ask(String site, Call<T> call) throws IOException {
+  /** Tries nodes of the site until one succeeds. A node that has just joined knows no jobs yet. */
+  private <T> T callSite(String site, Call<T> call) throws IOException {
     List<Member> members =
         membership.get().members().values().stream()
             .filter(member -> isOf(member, site))
-            .limit(ASKED)
+            .limit(MAX_NODES_TRIED)
             .toList();
     List<String> reasons = new ArrayList<>();
     int unknown = 0;
@@ -108,7 +107,7 @@ public final class GrpcOtherSites implements OtherSites {
       }
     }
     if (reasons.isEmpty()) {
-      throw new IOException("no node of it is reached");
+      throw new IOException("no node of the site is reachable");
     }
     String all = String.join("; ", reasons);
     throw unknown == reasons.size() ? new UnknownJobException(all) : new IOException(all);
@@ -129,14 +128,14 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public void handOver(String site, Job job, long bytes, Items items) throws IOException {
     long seconds = seconds(bytes);
-    // Of all tries together.
+    // The deadline covers all attempts.
     Deadline deadline = Deadline.after(seconds, TimeUnit.SECONDS);
     HandOverPart first =
         HandOverPart.newBuilder()
             .setJob(UnsafeByteOperations.unsafeWrap(SiteMessages.toBytes(job)))
             .build();
     var unused =
-        ask(
+        callSite(
             site,
             node -> {
               BlockingClientStream<HandOverPart, HandOverResponse> sending =
@@ -165,7 +164,7 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public Optional<Progress> progress(String site, JobId job) throws IOException {
     try {
-      GetProgressResponse progress = ask(site, node -> stub(node).getProgress(named(job)));
+      GetProgressResponse progress = callSite(site, node -> stub(node).getProgress(named(job)));
       return Optional.of(new Progress(progress.getDone(), progress.getCancelled()));
     } catch (UnknownJobException e) {
       return Optional.empty();
@@ -178,7 +177,7 @@ public final class GrpcOtherSites implements OtherSites {
         ReadPartsRequest.newBuilder().setId(job.text()).setFirstItem(first).setItems(count).build();
     Deadline deadline =
         Deadline.after(seconds(2 * JobExchangeService.PAGE_BYTES), TimeUnit.SECONDS);
-    return ask(
+    return callSite(
         site,
         node -> {
           List<ItemResult> results = new ArrayList<>();
@@ -188,7 +187,7 @@ public final class GrpcOtherSites implements OtherSites {
                 .readParts(request)
                 .forEachRemaining(result -> results.add(result(result)));
           } catch (StatusRuntimeException e) {
-            // What came before the link broke need not come again.
+            // Keep the results that arrived before the link failed.
             if (results.isEmpty()) {
               throw e;
             }
@@ -206,9 +205,9 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public void giveUp(String site, JobId job) throws IOException {
     try {
-      var unused = ask(site, node -> stub(node).giveUp(named(job)));
+      var unused = callSite(site, node -> stub(node).giveUp(named(job)));
     } catch (UnknownJobException e) {
-      // It is gone already.
+      // The job is already gone.
     }
   }
 }

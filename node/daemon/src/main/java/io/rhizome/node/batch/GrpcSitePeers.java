@@ -49,31 +49,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other nodes of this node's site: those with the same label {@code site}, as gossip knows
- * them. A node without the label is a site of its own. {@link SiteJobService} is the other end.
+ * The client of {@link SiteJobService}. Peers are the gossip members with the same label {@code
+ * site}. A node without the label is a site of its own.
  */
 public final class GrpcSitePeers implements SitePeers {
   private static final long ASK_SECONDS = 2;
   private static final long CALL_SECONDS = 5;
 
-  /** A node that says nothing for so long is not taken by its last word. */
+  /** A peer's report is ignored after this time. */
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private static final long BYTES_PER_SECOND = 1 << 20;
   private static final long MAX_ANSWER_BYTES = 16 << 20;
 
-  /** Of how many jobs a peer is asked at a time. */
+  /** The maximum number of jobs in one request. */
   private static final int MAX_JOBS = 1_000;
 
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
   private final String site;
-  private final ConcurrentMap<NodeId, Said> said = new ConcurrentHashMap<>();
+  private final ConcurrentMap<NodeId, PeerReport> reports = new ConcurrentHashMap<>();
 
-  private record Said(SitePeer.Part part, long wallMillis, long atNanos) {}
+  private record PeerReport(SitePeer.Part part, long wallMillis, long atNanos) {}
 
   /**
-   * Peers over these channels.
+   * Creates the client.
    *
    * @param site this node's label; empty for a site of its own
    */
@@ -83,7 +83,7 @@ public final class GrpcSitePeers implements SitePeers {
     this.site = site;
   }
 
-  /** Whether that node is of this site. Any thread; does not block. */
+  /** Returns whether the node belongs to this site. Thread-safe. Does not block. */
   public boolean isOfSite(NodeId node) {
     Member member = membership.get().members().get(node);
     return !site.isEmpty() && member != null && site.equals(SiteMessages.site(member));
@@ -102,95 +102,97 @@ public final class GrpcSitePeers implements SitePeers {
     return found;
   }
 
-  /** What they said last. Any thread; does not block. */
+  /** Returns the peers with their latest reports. Thread-safe. Does not block. */
   public Collection<SitePeer> neighbours() {
     List<SitePeer> neighbours = new ArrayList<>();
     members()
         .forEach(
             (name, id) ->
-                neighbours.add(new SitePeer(name, Optional.ofNullable(fresh(id)).map(Said::part))));
+                neighbours.add(
+                    new SitePeer(name, Optional.ofNullable(fresh(id)).map(PeerReport::part))));
     return neighbours;
   }
 
-  private @Nullable Said fresh(NodeId id) {
-    Said last = said.get(id);
+  private @Nullable PeerReport fresh(NodeId id) {
+    PeerReport last = reports.get(id);
     return last != null && System.nanoTime() - last.atNanos() < STALE_NANOS ? last : null;
   }
 
-  private SortedMap<String, Said> heard() {
-    SortedMap<String, Said> heard = new TreeMap<>();
+  private SortedMap<String, PeerReport> freshReports() {
+    SortedMap<String, PeerReport> freshReports = new TreeMap<>();
     members()
         .forEach(
             (name, id) -> {
-              Said last = fresh(id);
+              PeerReport last = fresh(id);
               if (last != null) {
-                heard.put(name, last);
+                freshReports.put(name, last);
               }
             });
-    return heard;
+    return freshReports;
   }
 
   @Override
   public SortedSet<String> reached() {
-    return new TreeSet<>(heard().keySet());
+    return new TreeSet<>(freshReports().keySet());
   }
 
   @Override
   public Collection<Long> clocks() {
     long now = System.nanoTime();
-    return heard().values().stream()
-        .filter(GrpcSitePeers::saysTime)
+    return freshReports().values().stream()
+        .filter(GrpcSitePeers::reportsClock)
         .map(last -> last.wallMillis() + TimeUnit.NANOSECONDS.toMillis(now - last.atNanos()))
         .toList();
   }
 
   @Override
-  public boolean knowOwnIds() {
-    return heard().values().stream().allMatch(GrpcSitePeers::saysTime);
+  public boolean supportTenantIds() {
+    return freshReports().values().stream().allMatch(GrpcSitePeers::reportsClock);
   }
 
-  /** A node of a release before this has no clock to tell of, and knows no ids of tenants' own. */
-  private static boolean saysTime(Said last) {
+  /** The first release reports no clock, and does not support tenant-scoped job ids. */
+  private static boolean reportsClock(PeerReport last) {
     return last.wallMillis() != 0;
   }
 
-  /** Asks each for its part; does not block. To be called once a second or so. */
+  /** Polls each peer for its store's state. Call about once a second. Does not block. */
   public void ask() {
     SortedMap<String, NodeId> members = members();
-    said.keySet().retainAll(members.values());
+    reports.keySet().retainAll(members.values());
     for (NodeId id : members.values()) {
       ManagedChannel channel = channels.to(id);
       if (channel != null) {
         SiteServiceGrpc.newStub(channel)
             .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
-            .getPart(GetPartRequest.getDefaultInstance(), new Hearing(id));
+            .getPart(GetPartRequest.getDefaultInstance(), new ReportObserver(id));
       }
     }
   }
 
-  private final class Hearing implements StreamObserver<GetPartResponse> {
+  private final class ReportObserver implements StreamObserver<GetPartResponse> {
     private final NodeId id;
 
-    Hearing(NodeId id) {
+    ReportObserver(NodeId id) {
       this.id = id;
     }
 
     @Override
     public void onNext(GetPartResponse answer) {
       try {
-        said.put(
+        reports.put(
             id,
-            new Said(SiteMessages.fromMessage(answer), answer.getWallMillis(), System.nanoTime()));
+            new PeerReport(
+                SiteMessages.fromMessage(answer), answer.getWallMillis(), System.nanoTime()));
       } catch (MalformedException e) {
-        said.remove(id);
+        reports.remove(id);
       }
     }
 
     @Override
     public void onError(Throwable error) {
-      // What it said last gets old, unless it takes no part.
+      // Let the last report expire, unless the peer does not offer the service.
       if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-        said.remove(id);
+        reports.remove(id);
       }
     }
 
@@ -202,7 +204,7 @@ public final class GrpcSitePeers implements SitePeers {
     NodeId id = members().get(peer);
     ManagedChannel channel = id == null ? null : channels.to(id);
     if (channel == null) {
-      throw new IOException("node " + peer + " is not reached");
+      throw new IOException("node " + peer + " is unreachable");
     }
     return channel;
   }
@@ -248,7 +250,7 @@ public final class GrpcSitePeers implements SitePeers {
       Iterator<JobPart> parts = stub(peer, Integer.MAX_VALUE).fetchJob(request);
       JournalEntry entry = JournalEntry.decode(parts.next().getEntry().toByteArray());
       if (!entry.job().id().equals(id)) {
-        throw new IOException(peer + " sent another job than " + id);
+        throw new IOException(peer + " sent a different job instead of " + id);
       }
       try (Journal.Arrival arrival = into.receive(entry)) {
         while (parts.hasNext()) {
@@ -260,11 +262,11 @@ public final class GrpcSitePeers implements SitePeers {
     } catch (StatusRuntimeException e) {
       return notFound(peer, e);
     } catch (IllegalArgumentException e) {
-      throw new IOException(peer + " sent what is no job", e);
+      throw new IOException(peer + " sent a malformed job", e);
     }
   }
 
-  /** False where the peer just has none. */
+  /** Returns false for {@code NOT_FOUND}, and throws for any other status. */
   private static boolean notFound(String peer, StatusRuntimeException e) throws IOException {
     if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
       return false;
@@ -310,7 +312,7 @@ public final class GrpcSitePeers implements SitePeers {
       } catch (StatusRuntimeException e) {
         throw failure(peer, e);
       } catch (IllegalArgumentException e) {
-        throw new IOException(peer + " named what is no answer", e);
+        throw new IOException(peer + " listed a malformed job id or digest", e);
       }
     }
   }

@@ -33,11 +33,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Runs items as requests of class {@code batch} that enter at this node: routing, policy and
- * admission are those of any other request. What is refused, unreachable or too late waits.
+ * Runs items as requests of class {@code batch} that enter at this node. Routing, policy and
+ * admission apply as to any request. An item is retried later if it is rejected, finds no node or
+ * times out.
  */
 final class InferenceItemRunner implements ItemRunner {
-  /** Errors that another attempt would meet again. */
+  /** Errors that a retry would not fix. */
   private static final Set<ErrorCode> FINAL =
       EnumSet.of(
           ErrorCode.INVALID,
@@ -46,10 +47,10 @@ final class InferenceItemRunner implements ItemRunner {
           ErrorCode.MODEL_FAILED,
           ErrorCode.INTERNAL);
 
-  /** Each try may take four times as long as the one before. */
-  private static final int MORE_TIME = 2;
+  /** Each attempt gets four times the time-out of the previous one. */
+  private static final int TIMEOUT_SHIFT = 2;
 
-  /** Room for the frame in which an answer travels. */
+  /** Bytes reserved for the message that wraps a response. */
   private static final int FRAME_BYTES = 1_024;
 
   private final Serving serving;
@@ -57,23 +58,23 @@ final class InferenceItemRunner implements ItemRunner {
   private final Predicate<String> stored;
   private final Avoided avoided;
   private final Supplier<Timers> timers;
-  private final String here;
+  private final String defaultRegion;
   private final long timeoutNanos;
   private final int maxBytes;
 
-  /** Tells where a job's objective does not let its items run. */
+  /** Finds the nodes that a job's objective excludes. */
   interface Avoided {
-    /** The holders of the request's model that it must not go to. */
+    /** Returns the holders that the request must not be routed to. */
     SortedSet<NodeId> of(JobSpec spec, Request request);
   }
 
   /**
-   * Items run by this serving.
+   * Creates a runner.
    *
-   * @param stored tells models that nodes run themselves from those of engines
-   * @param here the region that items come from whose job does not know; may be empty
-   * @param timeoutNanos of an item's first try
-   * @param maxBytes of what nodes send each other, so of an answer
+   * @param stored true for models that nodes run themselves, false for those of engines
+   * @param defaultRegion the origin of jobs that name none; may be empty
+   * @param timeoutNanos the time-out of an item's first attempt
+   * @param maxBytes the size limit of messages between nodes, which also bounds a response
    */
   InferenceItemRunner(
       Serving serving,
@@ -81,7 +82,7 @@ final class InferenceItemRunner implements ItemRunner {
       Predicate<String> stored,
       Avoided avoided,
       Supplier<Timers> timers,
-      String here,
+      String defaultRegion,
       long timeoutNanos,
       int maxBytes) {
     this.serving = serving;
@@ -89,7 +90,7 @@ final class InferenceItemRunner implements ItemRunner {
     this.stored = stored;
     this.avoided = avoided;
     this.timers = timers;
-    this.here = here;
+    this.defaultRegion = defaultRegion;
     this.timeoutNanos = timeoutNanos;
     this.maxBytes = maxBytes;
   }
@@ -109,10 +110,11 @@ final class InferenceItemRunner implements ItemRunner {
     try {
       parsed = RawMessages.inferRequest(item);
     } catch (IOException e) {
-      return CompletableFuture.completedFuture(new Failed("it is no request: " + e.getMessage()));
+      return CompletableFuture.completedFuture(
+          new Failed("the item is not a valid inference request: " + e.getMessage()));
     }
     byte[] message = named(parsed, target.get());
-    String origin = spec.source().region().isEmpty() ? here : spec.source().region();
+    String origin = spec.source().region().isEmpty() ? defaultRegion : spec.source().region();
     Request request =
         target
             .get()
@@ -120,11 +122,11 @@ final class InferenceItemRunner implements ItemRunner {
             .withPriority(Priority.BATCH)
             .withClient(new Request.Client(spec.tenant(), origin, ""));
     request = request.withPath(request.path().withTried(avoided.of(spec, request)));
-    long timeout = timeoutNanos << (MORE_TIME * tries);
+    long timeout = timeoutNanos << (TIMEOUT_SHIFT * tries);
     if (BatchLine.is(parsed)) {
       return run(BatchLine.of(parsed), request);
     }
-    Waiting waiting = new Waiting();
+    ItemReply reply = new ItemReply();
     var unused =
         serving.serve(
             new InboundRequest(
@@ -134,11 +136,11 @@ final class InferenceItemRunner implements ItemRunner {
                 timers.get(),
                 null,
                 names.others(spec.model(), spec.version(), target.get())),
-            waiting);
-    return waiting.outcome;
+            reply);
+    return reply.outcome;
   }
 
-  /** Runs an item at an engine, which has no time limit but that of silent streams. */
+  /** Runs an item on an engine. Only the stream's idle time-out applies. */
   private CompletableFuture<Outcome> run(BatchLine line, Request request) {
     if (stored.test(request.model())) {
       String why = "model '%s' has no engine; send requests of the Open Inference Protocol";
@@ -169,7 +171,7 @@ final class InferenceItemRunner implements ItemRunner {
         .toByteArray();
   }
 
-  private final class Waiting implements Reply {
+  private final class ItemReply implements Reply {
     final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     @Override
@@ -179,11 +181,11 @@ final class InferenceItemRunner implements ItemRunner {
         outcome.complete(
             answer.length > maxBytes - FRAME_BYTES
                 ? new Failed(
-                    "its answer has %d bytes, but nodes send each other %d at most (request.maxBytes less %d)"
+                    "the response has %d bytes; the limit is %d (request.maxBytes less %d)"
                         .formatted(answer.length, maxBytes - FRAME_BYTES, FRAME_BYTES))
                 : new Answered(answer));
       } catch (IOException e) {
-        outcome.complete(new Later("its answer could not be read: " + e.getMessage()));
+        outcome.complete(new Later("the response could not be read: " + e.getMessage()));
       }
     }
 

@@ -29,27 +29,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this site does for others: takes parts of their jobs over as jobs of its own, and tells the
- * site that one came from how far it is. Blocks on the disk and the store; runs off the event
- * loops.
+ * Accepts parts of other sites' jobs as local jobs, and reports their progress and results to the
+ * origin site. Blocks on the disk and the store, so it runs off the event loops.
  */
 public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBase {
-  /** Results are sent until they have so many bytes: the caller asks on from there. */
+  /** A page of results ends at this size. The caller then requests the next page. */
   static final long PAGE_BYTES = 8 << 20;
 
-  /** How long a caller may take for one result. */
+  /** The time a caller may take to read one result. */
   private static final long RESULT_SECONDS = 300;
 
   private final Jobs jobs;
   private final Supplier<MembershipView> membership;
 
-  /** An exchange over these jobs, between the sites that members say they are of. */
   public JobExchangeService(Jobs jobs, Supplier<MembershipView> membership) {
     this.jobs = jobs;
     this.membership = membership;
   }
 
-  /** What is done for a caller. */
+  /** The body of an RPC. */
   private interface Work {
     void run() throws JobException, IOException;
   }
@@ -80,12 +78,16 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
         : Status.fromThrowable(error);
   }
 
-  /** The caller's site; {@link IllegalArgumentException} where it has none. */
+  /**
+   * Returns the caller's site.
+   *
+   * @throws IllegalArgumentException if the caller has none
+   */
   private String site() {
     Member caller = membership.get().members().get(CallingPeer.KEY.get());
     String site = caller == null ? "" : SiteMessages.site(caller);
     if (site.isEmpty()) {
-      throw new IllegalArgumentException("a node without a label 'site' hands nothing over");
+      throw new IllegalArgumentException("a node without a label 'site' cannot offload jobs");
     }
     return site;
   }
@@ -94,24 +96,25 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
   private JobStatus handed(String id) throws JobException {
     JobStatus status = jobs.status(new JobId(id));
     if (!status.job().spec().source().site().equals(site())) {
-      throw new JobException(JobException.Code.NOT_FOUND, "no job of yours is called " + id);
+      throw new JobException(
+          JobException.Code.NOT_FOUND, "the calling site has no job with id " + id);
     }
     return status;
   }
 
   @Override
   public StreamObserver<HandOverPart> handOver(StreamObserver<HandOverResponse> observer) {
-    return new Taking(observer);
+    return new HandOverObserver(observer);
   }
 
-  /** A job that comes in; one message at a time. */
-  private final class Taking implements StreamObserver<HandOverPart> {
+  /** Receives one job, one message at a time. */
+  private final class HandOverObserver implements StreamObserver<HandOverPart> {
     private final StreamObserver<HandOverResponse> observer;
     private final String from;
     private Jobs.@Nullable Upload upload;
-    private boolean over;
+    private boolean ended;
 
-    Taking(StreamObserver<HandOverResponse> observer) {
+    HandOverObserver(StreamObserver<HandOverResponse> observer) {
       this.observer = observer;
       String site = "";
       try {
@@ -124,34 +127,37 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
 
     @Override
     public void onNext(HandOverPart message) {
-      if (over) {
+      if (ended) {
         return;
       }
       try {
-        take(message);
+        handleMessage(message);
       } catch (JobException | IOException | RuntimeException e) {
         refuse(e);
       }
     }
 
-    private void take(HandOverPart message) throws JobException, IOException {
-      Jobs.Upload coming = upload;
-      if (message.hasJob() == (coming != null)) {
-        throw new IllegalArgumentException("one job first, then items");
+    private void handleMessage(HandOverPart message) throws JobException, IOException {
+      Jobs.Upload current = upload;
+      if (message.hasJob() == (current != null)) {
+        throw new IllegalArgumentException("expected one job message, followed by items");
       }
-      if (coming != null) {
-        coming.add(message.getItem().toByteArray());
+      if (current != null) {
+        current.add(message.getItem().toByteArray());
         return;
       }
       Job job = SiteMessages.job(message.getJob().toByteArray());
       if (!job.spec().source().site().equals(from)) {
         throw new IllegalArgumentException(
-            "source: it comes from site " + from + ", not " + job.spec().source().site());
+            "source: the caller belongs to site " + from + ", not " + job.spec().source().site());
       }
       upload = jobs.upload(job.spec(), 0);
     }
 
-    /** Before all is here. To be unavailable means that it may have been accepted. */
+    /**
+     * Rejects an incomplete upload. Avoids UNAVAILABLE, which means that the job may have been
+     * accepted.
+     */
     private void refuse(Exception error) {
       Status status = status(error);
       fail(
@@ -161,37 +167,37 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
     }
 
     private void fail(Status status) {
-      over = true;
+      ended = true;
       close();
       observer.onError(status.asException());
     }
 
     private void close() {
-      Jobs.Upload coming = upload;
-      if (coming != null) {
-        coming.close();
+      Jobs.Upload current = upload;
+      if (current != null) {
+        current.close();
       }
     }
 
     @Override
     public void onError(Throwable error) {
-      over = true;
+      ended = true;
       close();
     }
 
     @Override
     public void onCompleted() {
-      Jobs.Upload coming = upload;
-      if (over) {
+      Jobs.Upload current = upload;
+      if (ended) {
         return;
       }
-      if (coming == null) {
-        refuse(new IllegalArgumentException("one job first, then items"));
+      if (current == null) {
+        refuse(new IllegalArgumentException("expected one job message, followed by items"));
         return;
       }
       try {
-        var unused = coming.accept();
-        over = true;
+        var unused = current.accept();
+        ended = true;
         close();
         observer.onNext(HandOverResponse.getDefaultInstance());
         observer.onCompleted();

@@ -38,13 +38,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node's part in its site's jobs. One thread makes, starts and closes it. */
+/** Wires this node's batch job components. Create, start and close it on one thread. */
 public final class JobsModule implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JobsModule.class);
-  private static final Duration ASK = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-  /** While the site has no jobs, one in so many questions is enough. */
-  private static final int IDLE_ASKS = 4;
+  /** While the site has no jobs, peers are polled only once in this many ticks. */
+  private static final int IDLE_POLL_TICKS = 4;
 
   private static final Duration ITEM_TIMEOUT = Duration.ofSeconds(30);
   private static final long JOB_BYTES = 1L << 30;
@@ -55,25 +55,23 @@ public final class JobsModule implements AutoCloseable {
   private final IgniteSite site;
   private final SiteClock clock;
   private final JobRunner runner;
-  private final JournalReconciler upkeep;
+  private final JournalReconciler reconciler;
   private final Offloader offloader;
   private final SiteJobService service;
   private final JobExchangeService exchange;
   private final Jobs jobs;
-  private int asks;
+  private int ticks;
 
   /**
-   * What it stands on.
+   * The module's dependencies.
    *
-   * @param self this node
-   * @param host the address at which others of the site reach its store
-   * @param labels this node's: {@code site} says which, and {@code region} where items come from
-   *     whose job does not know
-   * @param membership whom the mesh reaches
+   * @param host the address at which peers reach this node's store
+   * @param labels this node's labels; {@code site} names its site, and {@code region} is the origin
+   *     of jobs that name none
    * @param serving runs items
-   * @param view the mesh as routing sees it now
-   * @param names what clients call models
-   * @param copying what waits for peers; bounded
+   * @param view the current routing view
+   * @param names resolves the model names that clients use
+   * @param copying a bounded executor for blocking calls to peers
    */
   public record Ports(
       NodeId self,
@@ -88,7 +86,7 @@ public final class JobsModule implements AutoCloseable {
       EventLoops loops,
       Executor copying) {}
 
-  /** Reads what this node keeps; nothing runs before {@link #start}. */
+  /** Loads the journal. Nothing runs before {@link #start}. */
   public JobsModule(NodeConfig config, Ports ports) throws IOException {
     NodeConfig.Jobs limits = config.jobs();
     String self = ports.self().toString();
@@ -131,21 +129,24 @@ public final class JobsModule implements AutoCloseable {
             region,
             ITEM_TIMEOUT.toNanos(),
             config.request().maxBytes());
-    JobContext parts = new JobContext(self, site, journal, peers, clock, ports.copying());
+    JobContext context = new JobContext(self, site, journal, peers, clock, ports.copying());
     this.offloader =
         new Offloader(
-            parts, name, region, new GrpcOtherSites(ports.channels(), ports.membership(), offers));
+            context,
+            name,
+            region,
+            new GrpcOtherSites(ports.channels(), ports.membership(), offers));
     PlacementConditions conditions =
         new PlacementConditions(
             ports.labels().getOrDefault("name", ports.self().shortName()),
             InstantSource.system(),
             new MainsPower(MainsPower.SUPPLIES, System::nanoTime));
-    this.runner = new JobRunner(parts, items, conditions.and(offloader));
-    this.upkeep = new JournalReconciler(parts, runner);
+    this.runner = new JobRunner(context, items, conditions.and(offloader));
+    this.reconciler = new JournalReconciler(context, runner);
     SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
     this.jobs =
         enabled
-            ? new SiteJobs(parts, most, offers::objection, this::waiting, runner::wake)
+            ? new SiteJobs(context, most, offers::objection, this::waiting, runner::wake)
             : new NoJobs();
     this.exchange = new JobExchangeService(jobs, ports.membership());
   }
@@ -165,24 +166,22 @@ public final class JobsModule implements AutoCloseable {
     }
   }
 
-  /** What other nodes of the site ask of this one. */
+  /** Returns the service for other nodes of this site. */
   public SiteJobService service() {
     return service;
   }
 
-  /** What other sites ask of this one. */
+  /** Returns the service for other sites. */
   public JobExchangeService exchange() {
     return exchange;
   }
 
-  /** What clients ask. */
+  /** Returns the interface for clients. */
   public Jobs jobs() {
     return jobs;
   }
 
-  /**
-   * Faults of this node's part and their remedies, for its operator. Any thread; does not block.
-   */
+  /** Returns current faults and their remedies, for the operator. Thread-safe. Does not block. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     if (enabled) {
@@ -192,21 +191,21 @@ public final class JobsModule implements AutoCloseable {
     return warnings;
   }
 
-  /** Begins, in the background. */
+  /** Starts the background threads. */
   public void start() {
     if (!enabled) {
       return;
     }
-    loops.every(ASK, this::ask);
+    loops.every(POLL_INTERVAL, this::pollPeers);
     site.start();
     runner.start();
-    upkeep.start();
+    reconciler.start();
     offloader.start();
   }
 
-  /** On one event loop. */
-  private void ask() {
-    if (site.isUsed() || asks++ % IDLE_ASKS == 0) {
+  /** Always runs on the same event loop. */
+  private void pollPeers() {
+    if (site.isUsed() || ticks++ % IDLE_POLL_TICKS == 0) {
       peers.ask();
     }
   }
@@ -214,7 +213,7 @@ public final class JobsModule implements AutoCloseable {
   @Override
   public void close() {
     offloader.close();
-    upkeep.close();
+    reconciler.close();
     runner.close();
     site.close();
   }

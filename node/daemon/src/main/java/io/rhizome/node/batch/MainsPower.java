@@ -12,15 +12,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Whether this machine is on mains power, as Linux tells it. It is not where it has a battery and
- * nothing plugged in that feeds it; where the system does not tell, it counts as on mains. Looks at
- * most once in a few seconds. Any thread.
+ * Detects mains power through Linux sysfs. A machine is on battery if it has one and no supply is
+ * online. If the state is unknown, it counts as on mains. The result is cached for a few seconds.
+ * Thread-safe.
  */
 final class MainsPower implements BooleanSupplier {
-  /** One directory for each power supply. */
+  /** Contains one directory per power supply. */
   static final Path SUPPLIES = Path.of("/sys/class/power_supply");
 
-  /** So long it goes by what it saw last. */
+  /** The lifetime of a cached result. */
   static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Path supplies;
@@ -29,7 +29,6 @@ final class MainsPower implements BooleanSupplier {
   private long lookedNanos;
   private boolean onMains;
 
-  /** By what lies in that directory. */
   MainsPower(Path supplies, LongSupplier nanoTime) {
     this.supplies = supplies;
     this.nanoTime = nanoTime;
@@ -39,14 +38,14 @@ final class MainsPower implements BooleanSupplier {
   public synchronized boolean getAsBoolean() {
     long now = nanoTime.getAsLong();
     if (!looked || now - lookedNanos >= FRESH_NANOS) {
-      onMains = look();
+      onMains = readSupplies();
       lookedNanos = now;
       looked = true;
     }
     return onMains;
   }
 
-  private boolean look() {
+  private boolean readSupplies() {
     boolean battery = false;
     try (DirectoryStream<Path> all = Files.newDirectoryStream(supplies)) {
       for (Path supply : all) {
@@ -54,11 +53,11 @@ final class MainsPower implements BooleanSupplier {
         if (isPlug(type) && isOnline(supply)) {
           return true;
         }
-        // A mouse's or a headset's says nothing of the machine.
+        // Ignore the batteries of peripherals such as a mouse.
         battery |= type.equals("Battery") && !value(supply, "scope").equals("Device");
       }
     } catch (IOException | DirectoryIteratorException e) {
-      // Not Linux, or not for this process to read: most nodes are on mains power.
+      // The system is not Linux, or access is denied. Most nodes are on mains power.
       return true;
     }
     return !battery;
@@ -68,13 +67,15 @@ final class MainsPower implements BooleanSupplier {
     return type.equals("Mains") || type.startsWith("USB");
   }
 
-  /** 1 where it feeds the machine; of USB also 2, where the machine may choose the voltage. */
+  /**
+   * The value is 1 for an online supply, or 2 for an online USB supply with programmable voltage.
+   */
   private static boolean isOnline(Path supply) throws IOException {
     String online = value(supply, "online");
     return online.equals("1") || online.equals("2");
   }
 
-  /** Empty where the supply does not say. */
+  /** Returns an attribute of the supply, or an empty string if it is absent. */
   private static String value(Path supply, String name) throws IOException {
     try {
       return Files.readString(supply.resolve(name)).strip();

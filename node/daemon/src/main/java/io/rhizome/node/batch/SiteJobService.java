@@ -36,8 +36,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node does for the others of its site: keeps their jobs and gives them back. Blocks on
- * the disk; runs off the event loops.
+ * Stores and serves job replicas for the other nodes of the site. Blocks on disk, so it runs off
+ * the event loops.
  */
 public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Journal journal;
@@ -46,11 +46,11 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Predicate<NodeId> ofSite;
 
   /**
-   * A service over this journal.
+   * Creates the service.
    *
-   * @param part what this node says of itself
+   * @param part the state of this node's store, as reported to peers
    * @param wallMillis this node's wall clock
-   * @param ofSite who belongs to the site
+   * @param ofSite tests whether a node belongs to this site
    */
   public SiteJobService(
       Journal journal,
@@ -63,7 +63,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     this.ofSite = ofSite;
   }
 
-  /** What is done for a caller of this site. */
+  /** The body of a unary RPC. */
   private interface Work<M> {
     M run() throws IOException;
   }
@@ -84,7 +84,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private void requireOfSite() {
     if (!ofSite.test(CallingPeer.KEY.get())) {
       throw Status.PERMISSION_DENIED
-          .withDescription("jobs are kept within a site, and that node is of another")
+          .withDescription("jobs are replicated within a site, and the caller belongs to another")
           .asRuntimeException();
     }
   }
@@ -106,16 +106,16 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
 
   @Override
   public StreamObserver<JobPart> keepJob(StreamObserver<KeepJobResponse> observer) {
-    return new Keeping(observer);
+    return new KeepJobObserver(observer);
   }
 
-  /** A job that comes in; one piece at a time. */
-  private final class Keeping implements StreamObserver<JobPart> {
+  /** Receives one job, one chunk at a time. */
+  private final class KeepJobObserver implements StreamObserver<JobPart> {
     private final StreamObserver<KeepJobResponse> observer;
     private Journal.@Nullable Arrival arrival;
-    private boolean over;
+    private boolean ended;
 
-    Keeping(StreamObserver<KeepJobResponse> observer) {
+    KeepJobObserver(StreamObserver<KeepJobResponse> observer) {
       this.observer = observer;
       try {
         requireOfSite();
@@ -126,23 +126,23 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
 
     @Override
     public void onNext(JobPart message) {
-      if (over) {
+      if (ended) {
         return;
       }
       try {
-        take(message);
+        handleMessage(message);
       } catch (IOException | JobException | RuntimeException e) {
         fail(e);
       }
     }
 
-    private void take(JobPart message) throws IOException, JobException {
-      Journal.Arrival coming = arrival;
-      if (message.hasEntry() == (coming != null)) {
-        throw new IllegalArgumentException("one entry first, then items");
+    private void handleMessage(JobPart message) throws IOException, JobException {
+      Journal.Arrival current = arrival;
+      if (message.hasEntry() == (current != null)) {
+        throw new IllegalArgumentException("expected one journal entry, followed by items");
       }
-      if (coming != null) {
-        coming.add(message.getItems().asReadOnlyByteBuffer());
+      if (current != null) {
+        current.add(message.getItems().asReadOnlyByteBuffer());
         return;
       }
       JournalEntry entry = JournalEntry.decode(message.getEntry().toByteArray());
@@ -156,13 +156,13 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     }
 
     private void done() {
-      over = true;
+      ended = true;
       observer.onNext(KeepJobResponse.getDefaultInstance());
       observer.onCompleted();
     }
 
     private void fail(Exception error) {
-      over = true;
+      ended = true;
       close();
       observer.onError(
           error instanceof JobException
@@ -171,31 +171,31 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     }
 
     private void close() {
-      Journal.Arrival coming = arrival;
-      if (coming != null) {
+      Journal.Arrival current = arrival;
+      if (current != null) {
         try {
-          coming.close();
+          current.close();
         } catch (IOException e) {
-          // What is left of it goes when the journal opens next.
-          over = true;
+          // The partial file is deleted when the journal is next opened.
+          ended = true;
         }
       }
     }
 
     @Override
     public void onError(Throwable error) {
-      over = true;
+      ended = true;
       close();
     }
 
     @Override
     public void onCompleted() {
-      Journal.Arrival coming = arrival;
-      if (over || coming == null) {
+      Journal.Arrival current = arrival;
+      if (ended || current == null) {
         return;
       }
       try {
-        coming.commit();
+        current.commit();
         done();
         close();
       } catch (IOException | RuntimeException e) {
@@ -241,7 +241,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
           byte[] answer = request.getAnswer().toByteArray();
           Digest digest = Digest.of(request.getDigest().toByteArray());
           if (!Digest.sha256(ByteBuffer.wrap(answer)).equals(digest)) {
-            throw new IllegalArgumentException("digest: of other bytes");
+            throw new IllegalArgumentException("digest: does not match the response");
           }
           journal.answers().keep(new JobId(request.getJob()), digest, answer);
           return KeepAnswerResponse.getDefaultInstance();

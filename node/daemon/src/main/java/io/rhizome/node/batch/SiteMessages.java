@@ -15,7 +15,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
-/** Between messages and what nodes say of sites and jobs. */
+/** Converts jobs and peer reports to and from their messages. */
 final class SiteMessages {
   private static final int MAX_PORT = 65_535;
 
@@ -23,7 +23,7 @@ final class SiteMessages {
 
   private SiteMessages() {}
 
-  /** The site that a member says it is of; empty where it says none. */
+  /** Returns the member's label {@code site}, or an empty string. */
   static String site(Member member) {
     return member.state().labels().getOrDefault(SITE, "");
   }
@@ -34,7 +34,11 @@ final class SiteMessages {
     return bytes.toByteArray();
   }
 
-  /** Reads what {@link #toBytes} wrote; {@link IllegalArgumentException} where it is no job. */
+  /**
+   * Decodes the output of {@link #toBytes}.
+   *
+   * @throws IllegalArgumentException if the job is invalid
+   */
   static Job job(byte[] bytes) throws IOException {
     return Job.read(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
@@ -59,7 +63,8 @@ final class SiteMessages {
 
   static SitePeer.Part fromMessage(GetPartResponse message) throws MalformedException {
     if (message.getPort() < 1 || message.getPort() > MAX_PORT || message.getHost().isEmpty()) {
-      throw new MalformedException("a store at " + message.getHost() + ":" + message.getPort());
+      throw new MalformedException(
+          "invalid job store address " + message.getHost() + ":" + message.getPort());
     }
     SiteGroup group = message.getGroup();
     return new SitePeer.Part(

@@ -49,7 +49,7 @@ class BatchLineRunTest {
 
     answer(200, "123", "456");
 
-    assertThat(run.outcome).isCompletedWithValue(new Failed("its answer has more than 5 bytes"));
+    assertThat(run.outcome).isCompletedWithValue(new Failed("the response has more than 5 bytes"));
     assertThat(cancelled[0]).isEqualTo(1);
   }
 

@@ -32,7 +32,7 @@ class EligibleSitesTest {
       new JobSpec(new JobId("a"), "lab", "digits", 0, 0, Duration.ofHours(1));
   private static final RouteRules EUROPEAN = new RouteRules(List.of("eu"), List.of("core"), 0);
 
-  /** A node in that zone, and what policy says of requests for any model. */
+  /** A single node in a zone, with the same rules for every model. */
   private record Alone(String zone, RouteRules rules) implements ClusterView {
     @Override
     public NodeId self() {

@@ -61,11 +61,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Items as routing sees them. */
+/** Checks the requests that items present to routing. */
 class InferenceItemRunnerTest {
   private static final NodeId SELF = NodeId.ofPublicKey(new byte[] {0});
 
-  private final Asked routing = new Asked();
+  private final RecordingRouting routing = new RecordingRouting();
   private final List<NodeId> avoided = new ArrayList<>();
   private final InferenceItemRunner items =
       new InferenceItemRunner(
@@ -79,7 +79,7 @@ class InferenceItemRunnerTest {
           1_000_000);
 
   private static Serving serving(Routing routing) {
-    Nothing nothing = new Nothing();
+    EmptyNode nothing = new EmptyNode();
     return new Serving(
         new Serving.Parts(
             SELF,
@@ -155,8 +155,8 @@ class InferenceItemRunnerTest {
     assertThat(InferenceItemRunner.outcome(noRoom)).isEqualTo(new Later("no room"));
   }
 
-  /** Remembers for which requests it was asked. */
-  private static final class Asked implements Routing {
+  /** Records the routed requests. */
+  private static final class RecordingRouting implements Routing {
     final List<Request> asked = new ArrayList<>();
     private final PlainRouting plain = new PlainRouting();
 
@@ -197,8 +197,8 @@ class InferenceItemRunnerTest {
     }
   }
 
-  /** No models, and nobody else. */
-  private static final class Nothing implements ReadyModels, Executor, Forwarder {
+  /** A node without models or peers. */
+  private static final class EmptyNode implements ReadyModels, Executor, Forwarder {
     @Override
     public Optional<ReadyModel> ready(String name, long version) {
       return Optional.empty();

@@ -61,7 +61,7 @@ class JobExchangeTest {
   private final EventLoops loops = new EventLoops(1);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
 
-  /** What the node of south knows that is asked first, and the other. */
+  /** The jobs of the two southern nodes, in the order in which they are asked. */
   private final FakeJobs jobs = new FakeJobs();
 
   private final FakeJobs others = new FakeJobs();
@@ -179,7 +179,7 @@ class JobExchangeTest {
     assertThat(sites.progress("south", JOB.id())).contains(new OtherSites.Progress(2, true));
   }
 
-  /** They wait for the other end to take them, which must not be on the thread that sends. */
+  /** Waiting for flow control must not block the sending thread. */
   @Test
   void moreResultsThanTheConnectionTakesAtOnceAreRead() throws Exception {
     OtherSites sites = from(northern);
@@ -194,7 +194,7 @@ class JobExchangeTest {
   }
 
   @Test
-  void whatOneSiteHandedOverIsNotAnothersToSee() throws Exception {
+  void aPartIsVisibleOnlyToItsOriginSite() throws Exception {
     handOver(from(northern), JOB);
     OtherSites west = from(western);
     assertThat(west.progress("south", JOB.id())).isEmpty();
@@ -206,7 +206,7 @@ class JobExchangeTest {
         .contains(new OtherSites.Progress(0, false));
     assertThatThrownBy(() -> handOver(west, JOB))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("it comes from site west, not north");
+        .hasMessageContaining("the caller belongs to site west, not north");
   }
 
   @Test
@@ -220,7 +220,7 @@ class JobExchangeTest {
         .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> from(northern).giveUp("east", JOB.id()))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("no node of it is reached");
+        .hasMessageContaining("no node of the site is reachable");
   }
 
   @Test
@@ -233,9 +233,9 @@ class JobExchangeTest {
         .isInstanceOf(IOException.class);
   }
 
-  /** That may be so when the answer is lost, or when too few nodes said that they have it. */
+  /** The outcome is unknown if the response is lost or too few nodes acknowledged the job. */
   @Test
-  void whatMayHaveBeenAcceptedIsNotRefused() throws Exception {
+  void anUnknownOutcomeIsNotARefusal() throws Exception {
     from(northern)
         .handOver(
             "south",

@@ -70,7 +70,7 @@ class MainsPowerTest {
   }
 
   @Test
-  void whatCannotBeReadCountsAsMains() throws Exception {
+  void anUnreadableStateCountsAsMains() throws Exception {
     assertThat(new MainsPower(supplies.resolve("none"), () -> nanos).getAsBoolean()).isTrue();
     supply("BAT0", "Battery");
     assertThat(onMains()).isFalse();

@@ -21,32 +21,32 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Answers too large for the site's store, as this node keeps them: {@code ID/SHA}, each forced to
- * disk. One is kept whether or not its job's items are here, as they may still be on their way.
+ * Stores responses that are too large for the site's store, as {@code ID/SHA}, each forced to disk.
+ * A response is accepted even if its job's items have not arrived yet.
  *
- * <p>Does IO and blocks. Any thread.
+ * <p>Blocks on disk. Thread-safe.
  */
 public final class AnswerFiles {
   private static final int LOCKS = 16;
 
-  /** Answers that are being written have a dot before their name. */
+  /** Matches complete files. The name of a file being written starts with a dot. */
   private static final String VISIBLE = "[!.]*";
 
   private final Path directory;
 
-  /** One is held while an answer is written: the same bytes may answer several items at once. */
+  /** Striped write locks. Several items may produce the same response at the same time. */
   private final List<Object> writing = Stream.generate(Object::new).limit(LOCKS).toList();
 
   private final long maxBytes;
   private final DiskReserve reserve;
-  private final StaleFiles leftovers = new StaleFiles();
+  private final StaleFiles staleFiles = new StaleFiles();
   private final AtomicLong bytes = new AtomicLong();
 
   /**
-   * Those in that directory, which is made where there is none.
+   * Opens the directory, and creates it if necessary.
    *
-   * @param maxBytes of all together; more are refused
-   * @param reserve what is left of the disk to others
+   * @param maxBytes the limit for all responses together
+   * @param reserve the disk space that must stay free
    */
   AnswerFiles(Path directory, long maxBytes, DiskReserve reserve) throws IOException {
     this.directory = Files.createDirectories(directory);
@@ -57,17 +57,20 @@ public final class AnswerFiles {
     }
   }
 
-  /** Takes what answers there are. */
+  /** Receives the entries of a listing. */
   public interface Taker {
-    /** One of them. */
     void take(JobId job, Digest digest) throws IOException;
   }
 
-  /** Keeps one, forced to disk on return; {@link IOException} where there is no room for it. */
+  /**
+   * Stores a response and forces it to disk.
+   *
+   * @throws IOException if space is insufficient
+   */
   public void keep(JobId job, Digest digest, byte[] answer) throws IOException {
     synchronized (writing.get(Math.floorMod(digest.hashCode(), LOCKS))) {
       if (!has(job, digest)) {
-        take(answer.length);
+        reserveBytes(answer.length);
         boolean kept = false;
         try {
           Files.createDirectories(directory(job));
@@ -80,14 +83,14 @@ public final class AnswerFiles {
     }
   }
 
-  /** Counts an answer before it is written, as others are written meanwhile. */
-  private void take(int more) throws IOException {
+  /** Reserves space before the write, because writes run concurrently. */
+  private void reserveBytes(int more) throws IOException {
     reserve.require(more);
     long wanted = bytes.addAndGet(more);
     if (wanted > maxBytes) {
       bytes.addAndGet(-more);
       throw new IOException(
-          "large answers would take %d bytes here, and may take %d (jobs.maxBytes); have jobs expire sooner"
+          "large results would take %d bytes on this node; the limit is %d (jobs.maxBytes); have jobs expire sooner"
               .formatted(wanted, maxBytes));
     }
   }
@@ -96,7 +99,7 @@ public final class AnswerFiles {
     return Files.exists(file(job, digest));
   }
 
-  /** One, if it is here whole. */
+  /** Returns a response if it is present and matches its digest. */
   public Optional<byte[]> find(JobId job, Digest digest) throws IOException {
     try {
       byte[] answer = FilePieces.readAll(file(job, digest));
@@ -106,7 +109,7 @@ public final class AnswerFiles {
     }
   }
 
-  /** Tells which there are of these jobs, in no order. */
+  /** Lists the stored responses of the given jobs, in no particular order. */
   public void list(Collection<JobId> jobs, Taker taker) throws IOException {
     for (JobId job : jobs) {
       if (Files.exists(directory(job))) {
@@ -117,26 +120,26 @@ public final class AnswerFiles {
     }
   }
 
-  /** Deletes a job's. */
+  /** Deletes a job's responses. */
   void remove(JobId job) throws IOException {
     delete(directory(job));
   }
 
   /**
-   * Deletes those of other jobs than these to which none was added for an hour, as this node has
-   * seen: one may come after its job has expired. One thread.
+   * Deletes the responses of unknown jobs once their directory has been unchanged for an hour. A
+   * response can arrive after its job has expired. Call from one thread only.
    */
   void clear(Set<JobId> known, long nowNanos) throws IOException {
     Set<Path> unknown = new HashSet<>();
     for (Path answers : children(directory)) {
       if (!known.contains(new JobId(answers.getFileName().toString()))) {
         unknown.add(answers);
-        if (leftovers.isOld(answers, nowNanos)) {
+        if (staleFiles.isOld(answers, nowNanos)) {
           delete(answers);
         }
       }
     }
-    leftovers.retain(unknown);
+    staleFiles.retain(unknown);
   }
 
   private void delete(Path job) throws IOException {

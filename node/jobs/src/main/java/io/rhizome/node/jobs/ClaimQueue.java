@@ -14,30 +14,31 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node may claim next: of jobs that go on and whose items are here, the most urgent, then
- * the oldest. Nodes of a site start at different slices, so that they seldom want the same. Of a
- * job whose items may not begin here now nothing is claimed. Jobs whose items could not be run rest
- * for a while; those that are done are not looked at again until they are made to go on. What this
- * node claimed and does not work on, as it was killed or could not say what came of it, it claims
- * again at once. Time is passed in. Any thread.
+ * Chooses the next slice for this node to claim. Considers running jobs whose items are stored here
+ * and whose start conditions hold, by priority and then by age. Nodes start at different slices to
+ * avoid contention.
+ *
+ * <p>A job whose items could not run backs off. A finished job is skipped until it is retried. A
+ * slice that this node owns but does not run, after a crash or a failed write, is reclaimed at
+ * once. Time is passed in. Thread-safe.
  */
 final class ClaimQueue {
   private static final long IDLE_NANOS = 200_000_000L;
   private static final long BUSY_NANOS = 50_000_000L;
   private static final long STALE_NANOS = 1_000_000_000L;
-  private static final long MIN_REST_NANOS = 500_000_000L;
-  private static final long MAX_REST_NANOS = 10_000_000_000L;
-  private static final int MAX_FOUND = 256;
+  private static final long MIN_BACKOFF_NANOS = 500_000_000L;
+  private static final long MAX_BACKOFF_NANOS = 10_000_000_000L;
+  private static final int MAX_CANDIDATES = 256;
 
   private final String self;
   private final OpenJobs jobs;
   private final StartConditions conditions;
   private final Leases leases;
-  private final Deque<Candidate> found = new ArrayDeque<>();
-  private final Map<JobId, Rest> rests = new TreeMap<>();
-  private final Set<Slice> worked = new HashSet<>();
+  private final Deque<Candidate> candidates = new ArrayDeque<>();
+  private final Map<JobId, Backoff> backoffs = new TreeMap<>();
+  private final Set<Slice> running = new HashSet<>();
 
-  private long spell = -1;
+  private long generation = -1;
   private long scannedNanos;
   private boolean scanned;
   private boolean idle;
@@ -45,8 +46,8 @@ final class ClaimQueue {
   /** A slice that may be claimed. */
   private record Candidate(JournalEntry entry, Slice slice, SliceState state) {}
 
-  /** Why a job rests, and until when. */
-  private record Rest(String why, long untilNanos, long lengthNanos) {}
+  /** The reason and duration of a job's backoff. */
+  private record Backoff(String why, long untilNanos, long lengthNanos) {}
 
   /** A slice that this node has claimed. */
   record Claim(JournalEntry entry, Slice slice, SliceState state) {}
@@ -79,37 +80,37 @@ final class ClaimQueue {
     }
   }
 
-  /** This node does not work on that slice any more, whatever came of it. */
+  /** Records that this node stopped running the slice, whatever the outcome. */
   synchronized void onEnd(Slice slice) {
-    worked.remove(slice);
+    running.remove(slice);
   }
 
   private synchronized @Nullable Candidate candidate(long nowNanos, JobStore store)
       throws JobException {
-    long now = store.site().spell();
-    if (now != spell) {
-      spell = now;
-      found.clear();
+    long now = store.site().generation();
+    if (now != generation) {
+      generation = now;
+      candidates.clear();
       scanned = false;
     }
     if (scanned && nowNanos - scannedNanos >= STALE_NANOS) {
-      found.clear();
+      candidates.clear();
     }
     long pause = idle ? IDLE_NANOS : BUSY_NANOS;
-    if (found.isEmpty() && (!scanned || nowNanos - scannedNanos >= pause)) {
+    if (candidates.isEmpty() && (!scanned || nowNanos - scannedNanos >= pause)) {
       scan(nowNanos, store);
       scannedNanos = nowNanos;
       scanned = true;
-      idle = found.isEmpty();
+      idle = candidates.isEmpty();
     }
     return poll();
   }
 
-  /** The next that was found, and may still begin: from now on it is worked on. */
+  /** Returns the next candidate that may still start, and marks it as running. */
   private @Nullable Candidate poll() {
-    Candidate next = found.poll();
-    while (next != null && !(mayBegin(next.entry().job()) && worked.add(next.slice()))) {
-      next = found.poll();
+    Candidate next = candidates.poll();
+    while (next != null && !(mayBegin(next.entry().job()) && running.add(next.slice()))) {
+      next = candidates.poll();
     }
     return next;
   }
@@ -122,7 +123,9 @@ final class ClaimQueue {
     List<OpenJobs.Open> open = new ArrayList<>(jobs.list(store));
     open.removeIf(
         each ->
-            each.entry().cancelled() || rests(each.job().id(), nowNanos) || !mayBegin(each.job()));
+            each.entry().cancelled()
+                || isBackingOff(each.job().id(), nowNanos)
+                || !mayBegin(each.job()));
     open.sort(
         Comparator.comparingInt((OpenJobs.Open each) -> -each.job().spec().priority())
             .thenComparingLong(each -> each.job().submittedMillis())
@@ -132,81 +135,79 @@ final class ClaimQueue {
       if (scan(nowNanos, store, each.items(), others)) {
         jobs.onDone(each.entry());
       }
-      if (found.size() == MAX_FOUND) {
+      if (candidates.size() == MAX_CANDIDATES) {
         return;
       }
     }
-    if (found.isEmpty() && !others.isEmpty()) {
-      // Whose they are comes from the other end.
-      found.add(others.get(others.size() - 1));
+    if (candidates.isEmpty() && !others.isEmpty()) {
+      // Steal from the back, because the preferred node works from the front.
+      candidates.add(others.get(others.size() - 1));
     }
   }
 
   /**
-   * Finds what is free of a job: this node's share, and what of the others' came last.
+   * Collects a job's free slices: this node's share as candidates, and the rest in {@code others}.
    *
-   * @return whether all of it is done
+   * @return whether all slices are done
    */
   private boolean scan(long nowNanos, JobStore store, JournalEntry entry, List<Candidate> others)
       throws JobException {
     List<String> present = new ArrayList<>(store.site().present());
     int nodes = Math.max(1, present.size());
     int own = Math.max(0, present.indexOf(self));
-    present.remove(self); // It knows better than the store what it works on.
+    present.remove(self); // Own claims are judged by local state instead.
     int share = Math.floorMod(own - entry.job().id().text().hashCode(), nodes);
     boolean isDone = true;
     int number = 0;
     for (SliceState state : store.slices(entry.job())) {
       Slice slice = entry.job().slice(number++);
       isDone &= state.phase() == SliceState.Phase.DONE;
-      if (!worked.contains(slice) && leases.isFree(nowNanos, slice, state, present)) {
+      if (!running.contains(slice) && leases.isFree(nowNanos, slice, state, present)) {
         Candidate candidate = new Candidate(entry, slice, state);
         if (slice.number() % nodes != share) {
           others.add(candidate);
-        } else if (found.size() < MAX_FOUND) {
-          found.add(candidate);
+        } else if (candidates.size() < MAX_CANDIDATES) {
+          candidates.add(candidate);
         }
       }
     }
     return isDone;
   }
 
-  private boolean rests(JobId job, long nowNanos) {
-    Rest rest = rests.get(job);
-    return rest != null && nowNanos - rest.untilNanos() < 0;
+  private boolean isBackingOff(JobId job, long nowNanos) {
+    Backoff backoff = backoffs.get(job);
+    return backoff != null && nowNanos - backoff.untilNanos() < 0;
   }
 
-  /** A slice of that job is done. */
+  /** Resets the job's backoff after a finished slice. */
   synchronized void onDone(JobId job) {
-    rests.remove(job);
+    backoffs.remove(job);
   }
 
-  /** Items of that job could not be run now: it rests, longer each time. */
+  /** Backs off exponentially from a job whose items could not run. */
   synchronized void onLater(JobId job, String why, long nowNanos) {
-    Rest before = rests.get(job);
+    Backoff before = backoffs.get(job);
     long length =
-        before == null ? MIN_REST_NANOS : Math.min(MAX_REST_NANOS, 2 * before.lengthNanos());
-    rests.put(job, new Rest(why, nowNanos + length, length));
-    found.removeIf(candidate -> candidate.slice().job().equals(job));
+        before == null ? MIN_BACKOFF_NANOS : Math.min(MAX_BACKOFF_NANOS, 2 * before.lengthNanos());
+    backoffs.put(job, new Backoff(why, nowNanos + length, length));
+    candidates.removeIf(candidate -> candidate.slice().job().equals(job));
   }
 
-  /**
-   * Why a job's items wait: what is in the way now, and why the last that were tried did not run.
-   */
+  /** Returns why a job's items wait: unmet start conditions and the last temporary failure. */
   synchronized List<String> waiting(Job job) {
     List<String> reasons = new ArrayList<>();
     conditions.whyNot(job).ifPresent(reasons::add);
-    Rest rest = rests.get(job.id());
-    if (rest != null) {
-      reasons.add(rest.why());
+    Backoff backoff = backoffs.get(job.id());
+    if (backoff != null) {
+      reasons.add(backoff.why());
     }
     return reasons;
   }
 
-  /** Forgets what it knew of jobs that are no more. */
+  /** Drops the state of all other jobs. */
   synchronized void retain(Set<JobId> ids) {
     leases.retain(ids);
-    rests.keySet().retainAll(ids);
-    found.removeIf(candidate -> !ids.contains(candidate.slice().job()));
+    backoffs.keySet().retainAll(ids);
+    candidates.removeIf(candidate -> !ids.contains(candidate.slice().job()));
   }
 }

@@ -14,11 +14,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Hours of each day, such as those of the night. Immutable.
+ * A time range that repeats every day. Immutable.
  *
- * @param from when it begins
- * @param to when it ends, on the next day where that is earlier
- * @param zone whose days
+ * @param from the start
+ * @param to the end; on the next day if it is before the start
+ * @param zone the time zone of both
  */
 public record DailyWindow(LocalTime from, LocalTime to, ZoneId zone) {
   private static final Pattern TEXT =
@@ -27,20 +27,22 @@ public record DailyWindow(LocalTime from, LocalTime to, ZoneId zone) {
   public DailyWindow {
     if (from.equals(to)) {
       throw new IllegalArgumentException(
-          "window: it begins and ends at " + from + "; leave it out for all hours");
+          "window: start and end are both " + from + "; leave it out for all hours");
     }
   }
 
   /**
-   * Reads what {@link #toString} writes; without a zone it is UTC's.
+   * Parses the format of {@link #toString}. The zone defaults to UTC.
    *
-   * @throws IllegalArgumentException where it is something else
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static DailyWindow parse(String text) {
     Matcher parts = TEXT.matcher(text);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
-          "window: such as '22:00-06:00' or '22:00-06:00 Europe/Rome', not '" + text + "'");
+          "window: expected a range such as '22:00-06:00' or '22:00-06:00 Europe/Rome', not '"
+              + text
+              + "'");
     }
     String zone = parts.group(3);
     try {
@@ -49,23 +51,23 @@ public record DailyWindow(LocalTime from, LocalTime to, ZoneId zone) {
           parts.group(2).equals("24:00") ? LocalTime.MIDNIGHT : LocalTime.parse(parts.group(2)),
           zone == null ? ZoneOffset.UTC : ZoneId.of(zone));
     } catch (DateTimeParseException e) {
-      throw new IllegalArgumentException("window: '" + e.getParsedString() + "' is no time", e);
+      throw new IllegalArgumentException(
+          "window: '" + e.getParsedString() + "' is not a valid time", e);
     } catch (DateTimeException e) {
-      throw new IllegalArgumentException("window: no zone is called '" + zone + "'", e);
+      throw new IllegalArgumentException("window: unknown time zone '" + zone + "'", e);
     }
   }
 
-  /** Whether it is open then. */
+  /** Returns whether the window is open at the given instant. */
   public boolean contains(Instant when) {
     LocalTime time = when.atZone(zone).toLocalTime();
     boolean begun = !time.isBefore(from);
-    boolean over = !time.isBefore(to);
-    return (from.isBefore(to) ? begun && !over : begun || !over) || isMadeUpFor(when);
+    boolean ended = !time.isBefore(to);
+    return (from.isBefore(to) ? begun && !ended : begun || !ended) || isMadeUpFor(when);
   }
 
   /**
-   * Whether a day whose clocks skipped all of the window has it then: as long as ever, right after
-   * the hour that was skipped.
+   * If a clock change skips the whole window, it opens right after the gap for its usual length.
    */
   private boolean isMadeUpFor(Instant when) {
     ZoneOffsetTransition last = zone.getRules().previousTransition(when.plusNanos(1));

@@ -8,38 +8,39 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds what items that run at once, and their answers, take of a node's memory: large ones run
- * one after the other. How large an answer will be is known by those before. Any thread.
+ * Bounds the memory of running items and their responses, so large items run one at a time.
+ * Estimates a response's size from the job's earlier responses. Thread-safe.
  */
 final class ItemMemory {
-  /** Of all at once; one that takes more runs alone. */
-  static final int MOST_KIB = 8 * 1024;
+  /** The total budget. An item that needs more runs alone. */
+  static final int MAX_KIB = 8 * 1024;
 
-  /** What an answer is taken for as long as none of its job is known. */
-  private static final long UNKNOWN_BYTES = MOST_KIB * 1024L / 2;
+  /** The assumed response size until the job's first response arrives. */
+  private static final long UNKNOWN_BYTES = MAX_KIB * 1024L / 2;
 
-  /** Fair, lest small items keep a large one waiting for ever. */
-  private final Semaphore free = new Semaphore(MOST_KIB, true);
+  /** Fair, so that small items cannot starve a large one. */
+  private final Semaphore free = new Semaphore(MAX_KIB, true);
 
   private final Map<JobId, Long> answers = new ConcurrentHashMap<>();
 
-  /** What an item of that job takes, in KiB. */
+  /** Returns the estimated memory of an item and its response, in KiB. */
   int share(JobId job, int itemBytes) {
     long bytes = itemBytes + answers.getOrDefault(job, UNKNOWN_BYTES);
-    return (int) Math.min(MOST_KIB, 1 + bytes / 1024);
+    return (int) Math.min(MAX_KIB, 1 + bytes / 1024);
   }
 
-  /** Takes it; false where there is no room for it within that time. {@link #give} must follow. */
-  boolean take(int share, long nanos) throws InterruptedException {
+  /**
+   * Reserves memory, or returns false on time-out. Success must be followed by {@link #release}.
+   */
+  boolean acquire(int share, long nanos) throws InterruptedException {
     return free.tryAcquire(share, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Gives back what was taken. */
-  void give(int share) {
+  void release(int share) {
     free.release(share);
   }
 
-  /** An item of that job was answered with so many bytes. */
+  /** Records the size of a response. */
   void onAnswer(JobId job, int bytes) {
     answers.merge(job, (long) bytes, Math::max);
   }

@@ -5,26 +5,26 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * How one item ended.
+ * The result of one item.
  *
- * @param item its number
- * @param kind what {@code value} is
- * @param value not to be changed
+ * @param item the item's index
+ * @param kind the meaning of {@code value}
+ * @param value the payload, which must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // Bytes on their way from a socket to a cache.
+@SuppressWarnings("ArrayRecordComponent") // Avoids copying the payload.
 public record ItemResult(int item, Kind kind, byte[] value) {
-  /** Longest answer that the site's store keeps itself, in bytes. */
+  /** The largest response that is stored inline in the site's store. */
   public static final int MAX_INLINE_BYTES = 16 * 1024;
 
   private static final int MAX_ERROR_CHARACTERS = 1_000;
 
-  /** What a result is. */
+  /** The meaning of a result's value. */
   public enum Kind {
     /** An encoded {@code ModelInferResponse}. */
     ANSWER(0),
-    /** Why it failed, in UTF-8. */
+    /** An error message in UTF-8. */
     ERROR(1),
-    /** The SHA-256 of an encoded {@code ModelInferResponse} that lies in the journal. */
+    /** The SHA-256 of an encoded {@code ModelInferResponse} that is stored in the journal. */
     STORED(2);
 
     private final int code;
@@ -43,17 +43,17 @@ public record ItemResult(int item, Kind kind, byte[] value) {
           return kind;
         }
       }
-      throw new IllegalArgumentException("no result has the kind " + code);
+      throw new IllegalArgumentException("unknown result kind " + code);
     }
   }
 
-  /** That it failed. */
+  /** Creates a failed result. Truncates a long message. */
   public static ItemResult error(int item, String why) {
     String bounded = why.substring(0, Math.min(why.length(), MAX_ERROR_CHARACTERS));
     return new ItemResult(item, Kind.ERROR, bounded.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Why it failed; of one that did. */
+  /** Returns the message of a failed result. */
   public String error() {
     return new String(value, StandardCharsets.UTF_8);
   }
@@ -63,7 +63,6 @@ public record ItemResult(int item, Kind kind, byte[] value) {
     return value.length > MAX_INLINE_BYTES;
   }
 
-  /** Whether it failed. */
   public boolean failed() {
     return kind == Kind.ERROR;
   }

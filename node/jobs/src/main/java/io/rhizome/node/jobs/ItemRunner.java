@@ -3,26 +3,26 @@ package io.rhizome.node.jobs;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Runs one item, as any client would have it run, but after all others. Any thread. */
+/** Runs one item like a client request of the lowest priority. Thread-safe. */
 public interface ItemRunner {
-  /** How that ended. */
+  /** The outcome of one attempt. */
   sealed interface Outcome {}
 
   /** The model answered, with an encoded {@code ModelInferResponse}. */
-  @SuppressWarnings("ArrayRecordComponent") // Bytes on their way from a socket to a store.
+  @SuppressWarnings("ArrayRecordComponent") // Avoids copying the payload.
   record Answered(byte[] answer) implements Outcome {}
 
-  /** It will never work. */
+  /** A permanent failure. */
   record Failed(String why) implements Outcome {}
 
-  /** It may work later, such as where nobody can be reached who has the model, or has room. */
+  /** A temporary failure, for example because all holders are unreachable or overloaded. */
   record Later(String why) implements Outcome {}
 
   /**
-   * Runs one.
+   * Runs an item.
    *
-   * @param item an encoded {@code ModelInferRequest}, whose model is not looked at
-   * @param tries how often it was tried just before, from 0: each try may take longer
+   * @param item an encoded {@code ModelInferRequest}; its model name is ignored
+   * @param tries the number of immediately preceding attempts; each raises the time-out
    */
   CompletableFuture<Outcome> run(Job job, byte[] item, int tries);
 }

@@ -19,15 +19,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Items as they come in, one after the other, each after its length in 4 bytes, big-endian. Opened
- * again, it goes on after the last whole item. One thread; blocks on disk.
+ * An append-only file of items, each prefixed with its length (4 bytes, big-endian). A reopened
+ * file continues after the last complete item. Blocks on disk. Not thread-safe.
  */
 final class ItemsFile implements AutoCloseable {
   static final int LENGTH_BYTES = 4;
 
   private final FileChannel channel;
 
-  /** Where each item ends. */
+  /** The end offset of each item. */
   private long[] ends = new long[64];
 
   private int items;
@@ -37,7 +37,7 @@ final class ItemsFile implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Opens it, made if need be. */
+  /** Opens the file, and creates it if necessary. */
   static ItemsFile open(Path file) throws IOException {
     FileChannel channel = FileChannel.open(file, CREATE, READ, WRITE);
     ItemsFile opened = new ItemsFile(channel);
@@ -60,7 +60,7 @@ final class ItemsFile implements AutoCloseable {
         count(length);
       }
     } catch (EOFException e) {
-      // It ends here.
+      // No complete item follows.
     }
     truncate(end);
   }
@@ -70,24 +70,22 @@ final class ItemsFile implements AutoCloseable {
     channel.position(to);
   }
 
-  /** How many items it has. */
   int items() {
     return items;
   }
 
-  /** How many bytes it has. */
   long bytes() {
     return end;
   }
 
-  /** Forgets all items. */
+  /** Removes all items. */
   void clear() throws IOException {
     truncate(0);
     items = 0;
     end = 0;
   }
 
-  /** Appends an item; where that fails the file is as before. */
+  /** Appends an item. A failure leaves the file unchanged. */
   void add(byte[] item) throws IOException {
     ByteBuffer framed = ByteBuffer.allocate(LENGTH_BYTES + item.length);
     framed.putInt(item.length).put(item).flip();
@@ -108,19 +106,19 @@ final class ItemsFile implements AutoCloseable {
     ends[items++] = end;
   }
 
-  /** Where its slices lie, of so many items each. */
-  List<JournalEntry.Part> slices(int each) throws IOException {
+  /** Returns the end offset and digest of each slice of {@code sliceItems} items. */
+  List<JournalEntry.Part> slices(int sliceItems) throws IOException {
     List<JournalEntry.Part> slices = new ArrayList<>();
     long from = 0;
-    for (int first = 0; first < items; first += each) {
-      long to = ends[Math.min(items, first + each) - 1];
+    for (int first = 0; first < items; first += sliceItems) {
+      long to = ends[Math.min(items, first + sliceItems) - 1];
       slices.add(new JournalEntry.Part(to, JobFile.digest(channel, from, to)));
       from = to;
     }
     return slices;
   }
 
-  /** Writes what follows the items. */
+  /** Appends the trailer. */
   void end(ByteBuffer trailer) throws IOException {
     FilePieces.write(channel, trailer);
   }

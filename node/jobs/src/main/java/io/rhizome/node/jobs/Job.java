@@ -8,18 +8,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A job that was accepted. Immutable; its items are numbered from 0.
+ * An accepted job. Its items are numbered from 0. Immutable.
  *
- * @param spec what was asked for
- * @param items how many, 1 to {@value #MAX_ITEMS}
- * @param submittedMillis when it was accepted, since the epoch
+ * @param spec the client's specification
+ * @param items the item count, 1 to {@value #MAX_ITEMS}
+ * @param submittedMillis the time of acceptance, in Unix milliseconds
  */
 public record Job(JobSpec spec, int items, long submittedMillis) {
-  /** Most items of one job. */
   public static final int MAX_ITEMS = 1_000_000;
 
-  private static final int LEAST_SLICE = 6;
-  private static final int MOST_SLICE = 16;
+  private static final int MIN_SLICE_ITEMS = 6;
+  private static final int MAX_SLICE_ITEMS = 16;
 
   public Job {
     if (items < 1 || items > MAX_ITEMS) {
@@ -28,38 +27,37 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     }
   }
 
-  /** What names it. */
   public JobId id() {
     return spec.id();
   }
 
-  /** When it is deleted with its results, since the epoch. */
+  /** Returns when the job and its results are deleted, in Unix milliseconds. */
   public long expiresMillis() {
     return submittedMillis + spec.expires().toMillis();
   }
 
   /**
-   * How many of its items are claimed together: a thousandth, within bounds. Where all nodes of a
-   * site die at once, what they had claimed runs again, and should be less than a hundredth. Of a
-   * small job one slice is more than that, however small: it is claimed in large ones.
+   * Returns the slice size: a thousandth of the items, within bounds. If all nodes of a site crash,
+   * claimed slices run again, and they should be under 1% of the job. A small job cannot meet that
+   * goal with any slice size, so it uses the largest.
    */
   public int sliceItems() {
-    return items < 100 * LEAST_SLICE
-        ? MOST_SLICE
-        : Math.max(LEAST_SLICE, Math.min(MOST_SLICE, items / 1_000));
+    return items < 100 * MIN_SLICE_ITEMS
+        ? MAX_SLICE_ITEMS
+        : Math.max(MIN_SLICE_ITEMS, Math.min(MAX_SLICE_ITEMS, items / 1_000));
   }
 
-  /** In how many slices its items are claimed. */
+  /** Returns the number of slices. */
   public int slices() {
     return (items + sliceItems() - 1) / sliceItems();
   }
 
-  /** The slice with that item. */
+  /** Returns the slice that contains the item. */
   Slice sliceOf(int item) {
     return slice(item / sliceItems());
   }
 
-  /** One of them, counted from 0. */
+  /** Returns a slice by its zero-based number. */
   public Slice slice(int number) {
     int first = Math.multiplyExact(number, sliceItems());
     if (number < 0 || first >= items) {
@@ -68,7 +66,7 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     return new Slice(id(), number, first, Math.min(sliceItems(), items - first));
   }
 
-  /** Writes it as {@link #read} reads it. */
+  /** Serializes the job for {@link #read}. */
   public void write(DataOutput out) throws IOException {
     out.writeUTF(spec.id().text());
     out.writeUTF(spec.tenant());
@@ -85,7 +83,11 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
     out.writeLong(submittedMillis);
   }
 
-  /** Reads one; {@link IllegalArgumentException} where a value may not be. */
+  /**
+   * Deserializes a job.
+   *
+   * @throws IllegalArgumentException if a value is invalid
+   */
   public static Job read(DataInput in) throws IOException {
     JobSpec spec =
         new JobSpec(

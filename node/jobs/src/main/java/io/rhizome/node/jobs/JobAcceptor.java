@@ -17,39 +17,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Jobs as they come in. One is accepted once a majority of the site has forced it to disk; the
- * site's store hears of it right after that, from {@link JournalReconciler} if not from here. Any
- * thread.
+ * Accepts submissions. A job is accepted once a majority of the site has forced it to disk. It is
+ * added to the site's store right afterwards; if that fails, {@link JournalReconciler} adds it.
+ * Thread-safe.
  */
 final class JobAcceptor {
   private static final Logger log = LoggerFactory.getLogger(JobAcceptor.class);
   private static final long OPENING_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long PAUSE_MILLIS = 50;
 
-  private final JobContext parts;
+  private final JobContext context;
   private final Limits limits;
   private final Runnable added;
   private final JobStatusCache statuses;
-  private final MajorityReplicator copies;
-  private final SortedSet<JobId> comingIn = new TreeSet<>();
+  private final MajorityReplicator replicator;
+  private final SortedSet<JobId> uploading = new TreeSet<>();
 
   /**
-   * Submissions to these parts.
+   * Creates an acceptor.
    *
-   * @param added hears of jobs that the store has now
+   * @param added called after a job was added to the store
    */
-  JobAcceptor(JobContext parts, Limits limits, JobStatusCache statuses, Runnable added) {
-    this.parts = parts;
+  JobAcceptor(JobContext context, Limits limits, JobStatusCache statuses, Runnable added) {
+    this.context = context;
     this.limits = limits;
     this.statuses = statuses;
     this.added = added;
-    this.copies = parts.copies();
+    this.replicator = context.replicator();
   }
 
   /** See {@link Jobs#upload}. */
   Upload upload(JobSpec spec, int firstItem) throws JobException {
-    synchronized (comingIn) {
-      if (!comingIn.add(spec.id())) {
+    synchronized (uploading) {
+      if (!uploading.add(spec.id())) {
         throw new JobException(Code.CONFLICT, "id: job " + spec.id() + " is being submitted now");
       }
     }
@@ -68,22 +68,22 @@ final class JobAcceptor {
   }
 
   private Upload begin(JobSpec spec, int firstItem) throws IOException, JobException {
-    open();
-    Optional<JournalEntry> here = parts.journal().entry(spec.id());
+    awaitStore();
+    Optional<JournalEntry> here = context.journal().entry(spec.id());
     if (here.isPresent()) {
-      return again(spec, here.get().job(), firstItem);
+      return repeatedUpload(spec, here.get().job(), firstItem);
     }
-    parts.journal().room().require(0, 0);
-    FutureTask<Optional<Job>> elsewhere = ask(spec.id());
-    ItemsFile items = parts.journal().uploads().open(spec.id(), spec.tenant());
+    context.journal().room().require(0, 0);
+    FutureTask<Optional<Job>> elsewhere = lookUpJob(spec.id());
+    ItemsFile items = context.journal().uploads().open(spec.id(), spec.tenant());
     boolean fits = false;
     try {
       if (firstItem == 0) {
         items.clear();
       } else if (firstItem > items.items()) {
-        Optional<Job> known = answer(elsewhere);
+        Optional<Job> known = awaitLookup(elsewhere);
         if (known.isPresent()) {
-          return again(spec, known.get(), firstItem);
+          return repeatedUpload(spec, known.get(), firstItem);
         }
         throw new JobException(
             Code.INVALID,
@@ -91,7 +91,7 @@ final class JobAcceptor {
                 .formatted(items.items(), spec.id(), firstItem));
       }
       fits = true;
-      return new Fresh(spec, items, items.items() - firstItem, elsewhere);
+      return new NewUpload(spec, items, items.items() - firstItem, elsewhere);
     } finally {
       if (!fits) {
         items.close();
@@ -99,17 +99,17 @@ final class JobAcceptor {
     }
   }
 
-  /** Waits for the store where it is still to be opened; else there must be one now. */
-  private void open() throws JobException {
-    parts.stores().use();
-    long begun = parts.clock().nanos();
+  /** Waits for the store's first start. Fails at once if it is unavailable for another reason. */
+  private void awaitStore() throws JobException {
+    context.stores().use();
+    long begun = context.clock().nanos();
     while (true) {
-      boolean opening = parts.stores().isOpening();
+      boolean opening = context.stores().isOpening();
       try {
-        var unused = parts.stores().current();
+        var unused = context.stores().current();
         return;
       } catch (JobException e) {
-        if (!opening || parts.clock().nanos() - begun >= OPENING_NANOS) {
+        if (!opening || context.clock().nanos() - begun >= OPENING_NANOS) {
           throw e;
         }
       }
@@ -117,58 +117,59 @@ final class JobAcceptor {
         Thread.sleep(PAUSE_MILLIS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new JobException(Code.UNAVAILABLE, "this node stops", e);
+        throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
       }
     }
   }
 
   private void end(JobId id) {
-    synchronized (comingIn) {
-      comingIn.remove(id);
+    synchronized (uploading) {
+      uploading.remove(id);
     }
   }
 
-  private Again again(JobSpec spec, Job job, int items) throws JobException {
+  private RepeatedUpload repeatedUpload(JobSpec spec, Job job, int items) throws JobException {
     if (!job.spec().isSameAs(spec)) {
       throw new JobException(
           Code.CONFLICT, "id: another job is called " + spec.id() + "; choose another");
     }
-    return new Again(job, items);
+    return new RepeatedUpload(job, items);
   }
 
-  /** Asks the store, meanwhile, for a job that was accepted while this node was away. */
-  private FutureTask<Optional<Job>> ask(JobId id) throws JobException {
-    JobStore store = parts.stores().current();
+  /** Looks the id up in the background. The job may have been accepted while this node was away. */
+  private FutureTask<Optional<Job>> lookUpJob(JobId id) throws JobException {
+    JobStore store = context.stores().current();
     FutureTask<Optional<Job>> asked =
         new FutureTask<>(() -> store.job(id).map(JobStore.Entry::job));
-    parts.executor().execute(asked);
+    context.executor().execute(asked);
     return asked;
   }
 
-  private static Optional<Job> answer(FutureTask<Optional<Job>> asked) throws JobException {
+  private static Optional<Job> awaitLookup(FutureTask<Optional<Job>> asked) throws JobException {
     try {
       return asked.get();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof JobException failure) {
         throw failure;
       }
-      throw new IllegalStateException("the store broke", e.getCause());
+      throw new IllegalStateException("the job store lookup failed", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new JobException(Code.UNAVAILABLE, "this node stops", e);
+      throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
     }
   }
 
   static JobException full(IOException e) {
-    return new JobException(Code.FULL, "jobs: this node's disk took no more: " + e.getMessage(), e);
+    return new JobException(
+        Code.FULL, "jobs: cannot write to this node's disk: " + e.getMessage(), e);
   }
 
-  /** A submission that was accepted before, or sealed: what is sent again is not looked at. */
-  private final class Again implements Upload {
+  /** A repeated submission of an accepted or sealed job. Its items are counted and discarded. */
+  private final class RepeatedUpload implements Upload {
     private final Job job;
     private int items;
 
-    Again(Job job, int firstItem) {
+    RepeatedUpload(Job job, int firstItem) {
       this.job = job;
       this.items = firstItem;
     }
@@ -195,14 +196,14 @@ final class JobAcceptor {
     }
   }
 
-  private final class Fresh implements Upload {
+  private final class NewUpload implements Upload {
     private final JobSpec spec;
     private final ItemsFile items;
     private final FutureTask<Optional<Job>> elsewhere;
-    private final JournalRoom.Growth growth = parts.journal().room().new Growth();
+    private final JournalRoom.Growth growth = context.journal().room().new Growth();
     private int skip;
 
-    Fresh(JobSpec spec, ItemsFile items, int skip, FutureTask<Optional<Job>> elsewhere) {
+    NewUpload(JobSpec spec, ItemsFile items, int skip, FutureTask<Optional<Job>> elsewhere) {
       this.spec = spec;
       this.items = items;
       this.skip = skip;
@@ -218,7 +219,7 @@ final class JobAcceptor {
       if (item.length > limits.itemBytes()) {
         throw new JobException(
             Code.TOO_LARGE,
-            "item %d has %d bytes, and may have %d"
+            "item %d has %d bytes; the limit is %d"
                 .formatted(items.items(), item.length, limits.itemBytes()));
       }
       if (items.items() == Job.MAX_ITEMS || items.bytes() + item.length > limits.jobBytes()) {
@@ -240,10 +241,10 @@ final class JobAcceptor {
       if (items.items() == 0) {
         throw new JobException(Code.INVALID, "items: a job needs at least one");
       }
-      parts.journal().room().require(items.items(), 0);
-      Job job = new Job(spec, items.items(), parts.clock().millis());
+      context.journal().room().require(items.items(), 0);
+      Job job = new Job(spec, items.items(), context.clock().millis());
       try {
-        return JobAcceptor.this.accept(parts.journal().uploads().complete(job, items), elsewhere);
+        return JobAcceptor.this.accept(context.journal().uploads().complete(job, items), elsewhere);
       } catch (IOException e) {
         throw full(e);
       }
@@ -254,7 +255,7 @@ final class JobAcceptor {
       try {
         items.close();
       } catch (IOException e) {
-        // What was forced is there, and what was not is sent again.
+        // Forced data is safe, and the client resends the rest.
       } finally {
         end(spec.id());
       }
@@ -263,32 +264,32 @@ final class JobAcceptor {
 
   private JobStatus accept(JournalEntry entry, FutureTask<Optional<Job>> elsewhere)
       throws JobException, IOException {
-    JobStore store = parts.stores().current();
+    JobStore store = context.stores().current();
     Job job = entry.job();
     try {
-      copies.keep(store.site(), entry, parts.journal());
+      replicator.keep(store.site(), entry, context.journal());
     } catch (JobException e) {
-      // Others refuse it, too, if they have a job of that id.
-      if (answer(elsewhere).isEmpty()) {
+      // Peers also refuse the job if they already have one with this id.
+      if (awaitLookup(elsewhere).isEmpty()) {
         throw e;
       }
     }
-    Optional<Job> known = answer(elsewhere);
+    Optional<Job> known = awaitLookup(elsewhere);
     if (known.isPresent()) {
-      parts.journal().removeItems(job.id());
-      return again(job.spec(), known.get(), job.items()).accept();
+      context.journal().removeItems(job.id());
+      return repeatedUpload(job.spec(), known.get(), job.items()).accept();
     }
-    parts.executor().execute(() -> tell(store, job));
+    context.executor().execute(() -> addToStore(store, job));
     return new JobStatus(job, State.RUNNING, 0, 0, 0, 0, List.of());
   }
 
-  /** Accepts what was accepted or sealed before; the store knows it on return. */
+  /** Accepts a job that was accepted or sealed before. The store contains it on return. */
   JobStatus acceptAgain(Job job) throws JobException {
-    JobStore store = parts.stores().current();
+    JobStore store = context.stores().current();
     try {
-      Optional<JournalEntry> here = parts.journal().entry(job.id());
+      Optional<JournalEntry> here = context.journal().entry(job.id());
       var unused =
-          here.isPresent() ? copies.add(store, here.get(), parts.journal()) : store.add(job);
+          here.isPresent() ? replicator.add(store, here.get(), context.journal()) : store.add(job);
     } catch (IOException e) {
       throw full(e);
     }
@@ -296,12 +297,12 @@ final class JobAcceptor {
     return statuses.of(store, store.job(job.id()).orElseGet(() -> JobStore.Entry.of(job)));
   }
 
-  private void tell(JobStore store, Job job) {
+  private void addToStore(JobStore store, Job job) {
     try {
       var unused = store.add(job);
       added.run();
     } catch (JobException e) {
-      log.debug("jobs: job {} is told later: {}", job.id(), e.getMessage());
+      log.debug("jobs: job {} will be added to the store later: {}", job.id(), e.getMessage());
     }
   }
 }

@@ -4,15 +4,15 @@ package io.rhizome.node.jobs;
 import java.util.concurrent.Executor;
 
 /**
- * What a node's part in its site's jobs stands on.
+ * The dependencies that a node's job components share.
  *
- * @param self what this node claims with
- * @param stores what the site's nodes know together
- * @param journal what this node keeps
+ * @param self the name under which this node claims slices
+ * @param stores the site's shared store
+ * @param journal this node's copy of the jobs
  * @param peers the site's other nodes
  * @param clock the site's time
- * @param executor what waits for peers; bounded
- * @param open the jobs that may have something left to do
+ * @param executor a bounded executor for blocking calls to peers
+ * @param open the jobs that may have work left
  */
 public record JobContext(
     String self,
@@ -22,7 +22,7 @@ public record JobContext(
     SiteClock clock,
     Executor executor,
     OpenJobs open) {
-  /** Parts that share what is open. */
+  /** Creates a context with a new {@link OpenJobs}. */
   public JobContext(
       String self,
       JobStores stores,
@@ -33,11 +33,11 @@ public record JobContext(
     this(self, stores, journal, peers, clock, executor, new OpenJobs(journal));
   }
 
-  MajorityReplicator copies() {
+  MajorityReplicator replicator() {
     return new MajorityReplicator(self, peers, executor);
   }
 
   ResultWriter answers() {
-    return new ResultWriter(self, journal.answers(), peers, copies());
+    return new ResultWriter(self, journal.answers(), peers, replicator());
   }
 }

@@ -10,10 +10,10 @@ import java.nio.channels.FileChannel;
 import java.security.MessageDigest;
 
 /**
- * A job's file: its items (see {@link ItemsFile}); -1 where the length of another would be, in 4
- * bytes, big-endian; where its slices lie (see {@link JournalEntry}); and how many bytes that is,
- * in 4. As no item has the length -1, what a client sends cannot pass for the end of a file that
- * broke off. Whatever the size of items, little is in memory at a time.
+ * The format of a job's file: the items (see {@link ItemsFile}), the marker -1 in place of a
+ * length, the {@link JournalEntry}, and the entry's length. Integers have 4 bytes, big-endian. No
+ * item has length -1, so client data in a truncated file cannot be mistaken for the trailer. Memory
+ * use does not depend on item size.
  */
 final class JobFile {
   private static final int PIECE_BYTES = 256 * 1024;
@@ -21,7 +21,7 @@ final class JobFile {
 
   private JobFile() {}
 
-  /** What follows a job's items. */
+  /** Encodes the trailer that follows the items. */
   static ByteBuffer trailer(JournalEntry entry) {
     byte[] encoded = entry.encode();
     return ByteBuffer.allocate(2 * ItemsFile.LENGTH_BYTES + encoded.length)
@@ -31,22 +31,26 @@ final class JobFile {
         .flip();
   }
 
-  /** What the file says of itself; {@link IllegalArgumentException} where it does not end so. */
+  /**
+   * Reads the trailer.
+   *
+   * @throws IllegalArgumentException if it is missing or invalid
+   */
   static JournalEntry entry(FileChannel file) throws IOException {
     long items = items(file);
     if (items < 0) {
-      throw new IllegalArgumentException("it ends too early");
+      throw new IllegalArgumentException("the file ends too early");
     }
     long begin = items + ItemsFile.LENGTH_BYTES;
     int length = (int) (file.size() - ItemsFile.LENGTH_BYTES - begin);
     JournalEntry entry = JournalEntry.decode(read(file, begin, length).array());
     if (entry.bytes() != items) {
-      throw new IllegalArgumentException("its items have another size");
+      throw new IllegalArgumentException("the size of the items does not match the trailer");
     }
     return entry;
   }
 
-  /** Bytes of the file's items, as its end says; -1 if that is not the end of a job. */
+  /** Returns the size of the items according to the trailer, or -1 if there is no trailer. */
   private static long items(FileChannel file) throws IOException {
     long end = file.size() - ItemsFile.LENGTH_BYTES;
     int length = end < 0 ? -1 : length(file, end);
@@ -54,10 +58,7 @@ final class JobFile {
     return length < 0 || items < 0 || length(file, items) != NO_ITEM ? -1 : items;
   }
 
-  /**
-   * Whether the file is a whole job, though perhaps of a format that is not known here: its items
-   * are followed by an entry.
-   */
+  /** Returns whether a trailer follows the items. The entry's format may be unknown. */
   static boolean isEnded(FileChannel file) throws IOException {
     long items = items(file);
     return items >= 0 && items == endOfItems(file, items);
@@ -67,21 +68,21 @@ final class JobFile {
     return read(file, at, ItemsFile.LENGTH_BYTES).getInt();
   }
 
-  /** So many bytes from there; {@link IOException} where there are fewer. */
+  /** Reads exactly {@code length} bytes, or throws. */
   private static ByteBuffer read(FileChannel file, long from, int length) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     while (bytes.hasRemaining()) {
       if (file.read(bytes, from + bytes.position()) < 0) {
-        throw new EOFException("it ends after " + (from + bytes.position()) + " bytes");
+        throw new EOFException("the file ends after " + (from + bytes.position()) + " bytes");
       }
     }
     return bytes.flip();
   }
 
-  /** {@link IllegalArgumentException} where the entry lies within an item. */
+  /** Throws {@link IllegalArgumentException} if the trailer is inside an item. */
   static void requireOwnEnd(JournalEntry entry, FileChannel file) throws IOException {
     if (endOfItems(file, entry.bytes()) != entry.bytes()) {
-      throw new IllegalArgumentException("it ends within an item");
+      throw new IllegalArgumentException("the file ends within an item");
     }
   }
 
@@ -94,30 +95,30 @@ final class JobFile {
     return at;
   }
 
-  /** {@link IOException} where any of its items is not what it was. */
+  /** Verifies the digests of all slices. */
   static void requireWhole(JournalEntry entry, FileChannel file) throws IOException {
     for (int i = 0; i < entry.slices().size(); i++) {
       requireWhole(entry, i, file);
     }
   }
 
-  /** The same of a slice's items. */
+  /** Verifies the digest of one slice. */
   static void requireWhole(JournalEntry entry, int slice, FileChannel file) throws IOException {
     JournalEntry.Part part = entry.slices().get(slice);
     if (!digest(file, entry.begin(slice), part.end()).equals(part.digest())) {
       throw new IOException(
-          "slice " + slice + " of job " + entry.job().id() + " is not what it was: its disk fails");
+          "slice " + slice + " of job " + entry.job().id() + " is corrupt; check the disk");
     }
   }
 
-  /** Of the bytes from there to there. */
+  /** Returns the SHA-256 of the byte range [from, end). */
   static Digest digest(FileChannel file, long from, long end) throws IOException {
     MessageDigest digest = Digest.newSha256();
     read(file, from, end, digest::update);
     return Digest.of(digest.digest());
   }
 
-  /** Reads from there to there, in pieces of at most 256 KiB. */
+  /** Reads the byte range [from, end) in chunks of at most 256 KiB. */
   static void read(FileChannel file, long from, long end, Pieces pieces) throws IOException {
     for (long at = from; at < end; ) {
       int length = (int) Math.min(PIECE_BYTES, end - at);

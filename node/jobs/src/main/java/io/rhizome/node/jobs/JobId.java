@@ -6,21 +6,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * Identifies a job at a site. Clients choose its name, so that a submission that is sent again is
- * the same job. A mark of the client's tenant follows the name (see {@link #of}), so that tenants
- * do not take names from each other.
+ * Identifies a job within a site. The client chooses the name, which makes submission idempotent. A
+ * tenant suffix (see {@link #of}) keeps the names of different tenants apart.
  *
- * @param text 1 to {@value #MAX_CHARS} letters, digits, dots, dashes and underscores, the first a
- *     letter or digit
+ * @param text 1 to {@value #MAX_CHARS} letters, digits, dots, dashes and underscores, starting with
+ *     a letter or digit
  */
 public record JobId(String text) implements Comparable<JobId> {
-  /** Longest. */
   public static final int MAX_CHARS = 64;
 
   private static final int MARK_CHARS = 10;
   private static final Pattern MARKED = Pattern.compile(".+_\\.[0-9a-f]{8}");
 
-  /** Names that sites give to the parts that they hand to each other. */
+  /** Matches the names of parts that are offloaded between sites. */
   private static final Pattern PART = Pattern.compile("part-[0-9a-f]{40}");
 
   public JobId {
@@ -35,8 +33,8 @@ public record JobId(String text) implements Comparable<JobId> {
   }
 
   /**
-   * The job that a tenant calls so. It is just the name where the tenant is nobody, where it is
-   * that of a part, or where it leaves no room for a mark.
+   * Returns the id of a tenant's job. No suffix is added if there is no tenant, if the name belongs
+   * to an offloaded part, or if the name is too long.
    */
   public static JobId of(String tenant, JobId name) {
     boolean plain = tenant.isEmpty() && !MARKED.matcher(name.text).matches();
@@ -52,7 +50,7 @@ public record JobId(String text) implements Comparable<JobId> {
     return MARKED.matcher(text).matches() ? text.substring(0, text.length() - MARK_CHARS) : text;
   }
 
-  /** By hand: ids are made all the time, of all jobs that are listed. */
+  /** Avoids a regular expression, because every listing creates an id per job. */
   private static boolean isValid(String text) {
     if (text.isEmpty() || text.length() > MAX_CHARS || !isLetterOrDigit(text.charAt(0))) {
       return false;
@@ -75,7 +73,7 @@ public record JobId(String text) implements Comparable<JobId> {
     return text.compareTo(other.text);
   }
 
-  /** The name, for people. */
+  /** Returns the name without the tenant suffix. */
   @Override
   public String toString() {
     return name();

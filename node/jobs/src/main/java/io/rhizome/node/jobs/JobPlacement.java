@@ -5,27 +5,25 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Where and when a job's items run, as its client wants it. Immutable. What policy says of the
- * model holds besides.
+ * The client's constraints on where and when items run. Policy for the model also applies.
+ * Immutable.
  *
- * @param objective which of the sites that may run it does
- * @param window the hours of the day in which items begin to run; empty for all
- * @param mains whether items begin to run only at nodes that are on mains power
+ * @param objective selects among the eligible sites
+ * @param window the daily hours in which items may start; empty for any time
+ * @param mains whether only nodes on mains power may start items
  */
 public record JobPlacement(Objective objective, Optional<DailyWindow> window, boolean mains) {
-  /** At this site first, at any hour, on any power. */
+  /** Prefers the local site and sets no constraints. */
   public static final JobPlacement ANY =
       new JobPlacement(Objective.LATENCY, Optional.empty(), false);
 
-  /** What is to be kept low. */
+  /** The quantity to minimize. */
   public enum Objective {
-    /**
-     * The time that the job takes: the site where it was submitted, and what others can take over.
-     */
+    /** Completion time. The origin site runs the job and offloads its backlog. */
     LATENCY(0),
     /** The price of the links that items cross. */
     COST(1),
-    /** What runs weigh for their energy. */
+    /** The energy weight of the site that runs the items. */
     ENERGY(2);
 
     private final int code;
@@ -34,7 +32,7 @@ public record JobPlacement(Objective objective, Optional<DailyWindow> window, bo
       this.code = code;
     }
 
-    /** The cost of running items at a place with that price and that weight of energy. */
+    /** Returns the cost of a site under this objective. */
     public double weight(double pricePerGb, double energyWeight) {
       return switch (this) {
         case LATENCY -> 0;
@@ -43,7 +41,7 @@ public record JobPlacement(Objective objective, Optional<DailyWindow> window, bo
       };
     }
 
-    /** As it is stored. */
+    /** Returns the stored code. */
     int code() {
       return code;
     }
@@ -54,15 +52,15 @@ public record JobPlacement(Objective objective, Optional<DailyWindow> window, bo
           return objective;
         }
       }
-      throw new IllegalArgumentException("no objective of a job has the code " + code);
+      throw new IllegalArgumentException("unknown job objective code " + code);
     }
 
-    /** As clients write it. */
+    /** Returns the name that clients use. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The one that is written so; the default for nothing. */
+    /** Parses a name. An empty string gives the default. */
     public static Objective parse(String word) {
       for (Objective objective : values()) {
         if (objective.word().equals(word)) {

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs what a site's jobs have to run, at this node: a few threads that each claim a slice and run
- * it (see {@link SliceRun}). Where the store goes away they stop at once, and what they had claimed
- * is claimed by others.
+ * Runs the site's jobs on this node. Each of a few threads claims a slice and runs it (see {@link
+ * SliceRun}). If the store becomes unavailable, the threads stop working and other nodes claim
+ * their slices.
  */
 public final class JobRunner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JobRunner.class);
@@ -22,7 +22,7 @@ public final class JobRunner implements AutoCloseable {
   private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(20);
   private static final long IDLE_MILLIS = 500;
 
-  private final JobContext parts;
+  private final JobContext context;
   private final ItemRunner items;
   private final ItemMemory memory = new ItemMemory();
   private final ClaimQueue claims;
@@ -31,31 +31,30 @@ public final class JobRunner implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Runs that site's jobs; {@link #start} begins.
+   * Creates a runner, which is idle until {@link #start}.
    *
-   * @param conditions what must hold before items begin here
+   * @param conditions must hold before items start on this node
    */
-  public JobRunner(JobContext parts, ItemRunner items, StartConditions conditions) {
-    this.parts = parts;
+  public JobRunner(JobContext context, ItemRunner items, StartConditions conditions) {
+    this.context = context;
     this.items = items;
-    StartConditions room = job -> parts.journal().room().objection();
-    this.claims = new ClaimQueue(parts.self(), parts.open(), room.and(conditions), LEASE_NANOS);
+    StartConditions room = job -> context.journal().room().objection();
+    this.claims = new ClaimQueue(context.self(), context.open(), room.and(conditions), LEASE_NANOS);
     for (int i = 0; i < THREADS; i++) {
       threads.add(new JobThread(this::work, "jobs-" + i));
     }
   }
 
-  /** Begins to run. */
   public void start() {
     threads.forEach(Thread::start);
   }
 
-  /** Looks for work at once. Any thread. */
+  /** Looks for work at once. Thread-safe. */
   public void wake() {
     wake.release(THREADS);
   }
 
-  /** Why a job's items wait, as far as this node tried them or may not begin them. */
+  /** Returns why a job's items wait on this node. */
   public List<String> waiting(Job job) {
     return claims.waiting(job);
   }
@@ -64,7 +63,7 @@ public final class JobRunner implements AutoCloseable {
     while (!closed) {
       boolean found = false;
       try {
-        found = step();
+        found = runNextSlice();
       } catch (JobException e) {
         log.debug("jobs: {}", e.getMessage());
       } catch (IOException | RuntimeException e) {
@@ -76,12 +75,12 @@ public final class JobRunner implements AutoCloseable {
         return;
       }
       if (!found) {
-        rest();
+        awaitWork();
       }
     }
   }
 
-  private void rest() {
+  private void awaitWork() {
     try {
       var unused = wake.tryAcquire(IDLE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -89,21 +88,21 @@ public final class JobRunner implements AutoCloseable {
     }
   }
 
-  private boolean step() throws JobException, IOException, InterruptedException {
-    JobStore store = parts.stores().current();
+  private boolean runNextSlice() throws JobException, IOException, InterruptedException {
+    JobStore store = context.stores().current();
     Optional<ClaimQueue.Claim> claimed = claims.next(System.nanoTime(), store);
     if (claimed.isEmpty()) {
       return false;
     }
     ClaimQueue.Claim claim = claimed.get();
     JobId job = claim.slice().job();
-    SliceRun run = new SliceRun(parts, items, memory, store, claim);
+    SliceRun run = new SliceRun(context, items, memory, store, claim);
     try {
       run.run()
           .ifPresentOrElse(
               why -> claims.onLater(job, why, System.nanoTime()), () -> claims.onDone(job));
     } catch (JobException | IOException | RuntimeException e) {
-      // Another node may fare better with it.
+      // Release the slice, because another node may succeed.
       if (run.release()) {
         claims.onLater(job, String.valueOf(e.getMessage()), System.nanoTime());
       }
@@ -114,7 +113,7 @@ public final class JobRunner implements AutoCloseable {
     return true;
   }
 
-  /** Forgets what it knew of jobs that are no more. */
+  /** Drops the state of all other jobs. */
   void retain(Set<JobId> jobs) {
     claims.retain(jobs);
     memory.retain(jobs);

@@ -2,13 +2,11 @@
 package io.rhizome.node.jobs;
 
 /**
- * Where a job comes from. Immutable.
+ * The origin of a job. Immutable.
  *
- * @param region in which its client handed it in: policy may keep it there; empty where nobody
- *     knows
- * @param site which site handed it to this one; empty where a client did
+ * @param region the client's region, to which policy may restrict the job; empty if unknown
+ * @param site the site that offloaded the job; empty if a client submitted it
  */
 public record JobSource(String region, String site) {
-  /** Nobody knows. */
   public static final JobSource UNKNOWN = new JobSource("", "");
 }

@@ -4,16 +4,13 @@ package io.rhizome.node.jobs;
 import java.time.Duration;
 
 /**
- * What a client asks for: one model to run on many items. Immutable.
+ * A client's request to run one model on many items. Immutable.
  *
- * @param id what names it
- * @param tenant whose it is; empty for nobody's
+ * @param tenant the owner; empty for none
  * @param model the model's name, or a name that policy declares
- * @param version its version counter; 0 for the newest at each run
- * @param priority 0 to {@value #MAX_PRIORITY}; jobs of higher priority run first
- * @param expires how long after it was accepted it is deleted with its results
- * @param source where it comes from
- * @param placement where and when its items run
+ * @param version the model version; 0 for the newest at each run
+ * @param priority 0 to {@value #MAX_PRIORITY}; higher priorities run first
+ * @param expires the time from acceptance until the job and its results are deleted
  */
 public record JobSpec(
     JobId id,
@@ -24,10 +21,8 @@ public record JobSpec(
     Duration expires,
     JobSource source,
     JobPlacement placement) {
-  /** Highest priority. */
   public static final int MAX_PRIORITY = 9;
 
-  /** Where nothing else is said. */
   public static final Duration DEFAULT_EXPIRES = Duration.ofDays(7);
 
   private static final Duration MAX_EXPIRES = Duration.ofDays(365);
@@ -47,7 +42,7 @@ public record JobSpec(
     }
   }
 
-  /** Whether both are one job, which may be handed in from another region when it is sent again. */
+  /** Compares all fields except the region, because a client may resubmit from another one. */
   boolean isSameAs(JobSpec other) {
     JobSource from = new JobSource(source.region(), other.source.site());
     return equals(
@@ -62,22 +57,22 @@ public record JobSpec(
             other.placement));
   }
 
-  /** A job that comes from nowhere in particular and may run anywhere at any time. */
+  /** Creates a specification with an unknown source and no placement constraints. */
   public JobSpec(
       JobId id, String tenant, String model, long version, int priority, Duration expires) {
     this(id, tenant, model, version, priority, expires, JobSource.UNKNOWN, JobPlacement.ANY);
   }
 
-  /** The same job, called so. */
+  /** Returns a copy with another id. */
   public JobSpec called(JobId other) {
     return new JobSpec(other, tenant, model, version, priority, expires, source, placement);
   }
 
   /**
-   * A part of this job, as a site hands it to another.
+   * Returns the specification of a part that is offloaded to another site.
    *
-   * @param region where it comes from if this job does not know
-   * @param left how long this job is kept from now on
+   * @param region the origin, if this job names none
+   * @param left this job's remaining lifetime
    */
   JobSpec handedOver(JobId part, String from, String region, Duration left) {
     JobSource handed = new JobSource(source.region().isEmpty() ? region : source.region(), from);

@@ -4,25 +4,23 @@ package io.rhizome.node.jobs;
 import java.util.List;
 
 /**
- * How far a job is.
+ * The progress of a job.
  *
- * @param job which
- * @param state whether it goes on
- * @param done items that have a result, failed ones included
- * @param failed items whose result is an error
- * @param running items that a node works on now
- * @param reruns how often slices were claimed again, counted in items: no more than these ran twice
- * @param waiting why what waits does; empty where nothing is in the way
+ * @param done the items with a result, including failed ones
+ * @param failed the items whose result is an error
+ * @param running the items in claimed slices
+ * @param reruns the items of reclaimed slices; an upper bound on repeated runs
+ * @param waiting the reasons why items wait, if any
  */
 public record JobStatus(
     Job job, State state, int done, int failed, int running, int reruns, List<String> waiting) {
-  /** Whether a job goes on. */
+  /** The lifecycle state of a job. */
   public enum State {
-    /** It does. */
+    /** Some items have no result yet. */
     RUNNING,
     /** Every item has a result. */
     DONE,
-    /** It was given up; results so far stay. */
+    /** The job was cancelled. Existing results are kept. */
     CANCELLED
   }
 

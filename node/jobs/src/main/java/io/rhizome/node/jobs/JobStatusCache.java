@@ -11,22 +11,22 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * How far jobs are. Of a job that is done the store is asked once in a spell, until it is made to
- * go on; of others for many slices at a time. Any thread.
+ * Computes job statuses from slice states, which it reads in batches. The status of a finished job
+ * is cached until the job is retried or the store's generation changes. Thread-safe.
  */
 final class JobStatusCache {
-  /** Of how many slices the state is read at once, or of one job. */
-  private static final int AT_ONCE = 1_024;
+  /** A batch is read once it has this many slices. A job is never split across batches. */
+  private static final int BATCH_SLICES = 1_024;
 
   private final Reasons reasons;
   private final Map<JobStore.Entry, JobStatus> done = new HashMap<>();
-  private long spell = -1;
+  private long generation = -1;
 
   JobStatusCache(Reasons reasons) {
     this.reasons = reasons;
   }
 
-  /** Of all jobs, in their order. */
+  /** Returns the statuses of all jobs, in the given order. */
   List<JobStatus> of(JobStore store, List<JobStore.Entry> entries) throws JobException {
     Map<JobStore.Entry, JobStatus> found = known(store, entries);
     List<JobStore.Entry> some = new ArrayList<>();
@@ -36,7 +36,7 @@ final class JobStatusCache {
         some.add(entry);
         slices += entry.job().slices();
       }
-      if (slices >= AT_ONCE) {
+      if (slices >= BATCH_SLICES) {
         read(store, some, found);
         some.clear();
         slices = 0;
@@ -47,14 +47,14 @@ final class JobStatusCache {
     return entries.stream().map(entry -> Objects.requireNonNull(found.get(entry))).toList();
   }
 
-  /** Those of these that are done, and forgets all others. */
+  /** Returns the cached statuses of the given jobs and evicts all others. */
   private Map<JobStore.Entry, JobStatus> known(JobStore store, List<JobStore.Entry> entries) {
     synchronized (done) {
-      long now = store.site().spell();
-      if (now != spell) {
-        // What began anew may know less.
+      long now = store.site().generation();
+      if (now != generation) {
+        // A restarted store may have lost results.
         done.clear();
-        spell = now;
+        generation = now;
       }
       done.keySet().retainAll(new HashSet<>(entries));
       return new HashMap<>(done);
@@ -82,7 +82,7 @@ final class JobStatusCache {
     }
   }
 
-  /** Of one job, as it is now. */
+  /** Reads one job's status, bypassing the cache. */
   JobStatus of(JobStore store, JobStore.Entry entry) throws JobException {
     return status(entry, store.slices(entry.job()));
   }

@@ -6,30 +6,29 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the nodes of a site know together of its jobs: the port. What was written is there on as
- * many nodes as the site has, three at most, before a call returns. Calls block, for milliseconds
- * where all is well; any thread but an event loop's. Where this node's side of the site is no
- * majority, or the store is starting, all fail with {@code UNAVAILABLE}.
+ * The port to the job state that a site's nodes share. A write returns once all replicas have it,
+ * one per node and at most three. Calls block, normally for milliseconds, so they must not run on
+ * an event loop. They fail with {@code UNAVAILABLE} in a minority partition and while the store
+ * starts. Thread-safe.
  */
 public interface JobStore {
   /**
-   * A job that is known.
+   * A stored job.
    *
-   * @param cancelled whether what has not run is given up
-   * @param round counts how often it was made to go on
+   * @param round the number of times the job was retried
    */
   record Entry(Job job, boolean cancelled, int round) {
-    /** As it is added. */
+    /** Returns the entry of a new job. */
     public static Entry of(Job job) {
       return new Entry(job, false, 0);
     }
 
-    /** Whether it is a part of another site's job that is not wanted back any more. */
+    /** Returns whether this is an offloaded part that its origin site no longer needs. */
     boolean isUnwanted() {
       return cancelled && !job.spec().source().site().isEmpty();
     }
 
-    /** The same given up, or made to go on. */
+    /** Returns a cancelled copy, or a resumed copy in the next round. */
     public Entry cancelled(boolean now) {
       return new Entry(job, now, now ? round : round + 1);
     }
@@ -38,34 +37,34 @@ public interface JobStore {
   /**
    * Adds a job.
    *
-   * @return whether it is new; not where the same was added before
-   * @throws JobException {@code CONFLICT} where another job has its id
+   * @return false if the same job was added before
+   * @throws JobException {@code CONFLICT} if a different job has the id
    */
   boolean add(Job job) throws JobException;
 
-  /** One job, if it is known. */
+  /** Returns the job, if it exists. */
   Optional<Entry> job(JobId id) throws JobException;
 
   /** All jobs, ordered by id. */
   List<Entry> jobs() throws JobException;
 
   /**
-   * Jobs that were left out when all were listed last, as a newer release stored them in a form
-   * that is not known here. Nothing may be done about them. Does not block.
+   * Returns the jobs that the last listing skipped because a newer release stored them in an
+   * unknown format. Callers must leave them untouched. Does not block.
    */
   default Set<JobId> unread() {
     return Set.of();
   }
 
   /**
-   * All jobs as they were a few seconds ago at most, the same object until they were listed again:
-   * for those who look again and again, as to list ten thousand takes time at every node.
+   * Returns a listing that may be a few seconds old, and the same instance until it is refreshed.
+   * Meant for pollers, because listing ten thousand jobs loads every node.
    */
   default List<Entry> recentJobs() throws JobException {
     return jobs();
   }
 
-  /** Gives a job up, or has it go on. */
+  /** Cancels or resumes a job. */
   void cancel(Job job, boolean cancelled) throws JobException;
 
   /** The state of each of a job's slices, by number. */
@@ -73,24 +72,24 @@ public interface JobStore {
     return slices(List.of(job)).get(0);
   }
 
-  /** The same of several jobs, in their order; costs less than to ask for each. */
+  /** Returns the slice states of several jobs, in order. Cheaper than one call per job. */
   List<List<SliceState>> slices(List<Job> jobs) throws JobException;
 
-  /** Changes a slice; empty where the change came too late. */
+  /** Applies a change atomically. Returns the new state, or empty if the change is stale. */
   Optional<SliceState> change(Slice slice, SliceChange change) throws JobException;
 
-  /** Keeps results, each unless the item has one. */
+  /** Stores results. An item's existing result is never replaced. */
   void keep(Slice slice, List<ItemResult> results) throws JobException;
 
-  /** The results that there are of a slice's items, by item. */
+  /** Returns a slice's existing results, ordered by item. */
   List<ItemResult> results(Slice slice) throws JobException;
 
-  /** Drops the results of those of a slice's items that failed, so that they may run again. */
+  /** Deletes a slice's failed results, so that those items can run again. */
   void dropFailed(Slice slice) throws JobException;
 
-  /** Forgets a job with all that belongs to it. */
+  /** Deletes a job with its slices and results. */
   void remove(Job job) throws JobException;
 
-  /** This node's place among those that store the jobs. Does not block. */
+  /** Returns the current membership of the store. Does not block. */
   Site site();
 }

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
-/** The site's store as this node reaches it: another object after each time that it began anew. */
+/** Provides the site's store, which is a new instance after each restart. Thread-safe. */
 public interface JobStores {
   /**
-   * The store as it is now; does not block. Any thread.
+   * Returns the current store. Does not block.
    *
-   * @throws JobException {@code UNAVAILABLE} where there is none, with the reason
+   * @throws JobException {@code UNAVAILABLE}, with the reason, if the store is closed
    */
   JobStore current() throws JobException;
 
-  /** Whether the site has or had jobs, as far as this node knows. Any thread. */
+  /** Returns whether this node knows of any past or present job at the site. */
   boolean isUsed();
 
-  /** Whether it will open in a moment, for the first time since this node started. Any thread. */
+  /** Returns whether the store's first opening since node start is still pending. */
   boolean isOpening();
 
-  /** Opens the store, in the background, where that was not done before. Any thread. */
+  /** Opens the store in the background. Idempotent. */
   void use();
 }

@@ -2,13 +2,13 @@
 package io.rhizome.node.jobs;
 
 /**
- * A thread that works on jobs. It has the least priority, as has what it starts: where there is
- * more to do than processors can, interactive requests and submissions go first, and jobs still get
- * a share. Java heeds priorities only where it is told to, as the start script does.
+ * A thread of the lowest priority, which its child threads inherit. Under CPU contention,
+ * interactive requests and submissions run first, and jobs still get a share. The JVM honours
+ * priorities only with a flag, which the start script sets.
  */
 public final class JobThread extends Thread {
-  /** Ends with the process. */
-  @SuppressWarnings("ThreadPriorityCheck") // Nothing is wrong, only slower, without.
+  /** Creates a daemon thread. */
+  @SuppressWarnings("ThreadPriorityCheck") // Correctness does not depend on the priority.
   public JobThread(Runnable work, String name) {
     super(work, name);
     setDaemon(true);

@@ -4,76 +4,68 @@ package io.rhizome.node.jobs;
 import java.util.List;
 
 /**
- * A site's jobs, as clients see them: the same at every node of the site. Calls block; any thread
- * but an event loop's. All fail with {@code UNAVAILABLE} where this node's side of the site is no
- * majority, and with {@code NOT_FOUND} where no job has that id.
+ * The client interface to a site's jobs, identical on every node of the site. Calls block, so they
+ * must not run on an event loop. They fail with {@code UNAVAILABLE} in a minority partition, and
+ * with {@code NOT_FOUND} for an unknown id. Thread-safe.
  */
 public interface Jobs {
-  /** The job that a tenant calls so: all others take what this gives. Does not block. */
+  /** Resolves a tenant's job name to the id that the other methods expect. Does not block. */
   JobId named(String tenant, JobId name);
 
   /**
-   * Begins a submission, or goes on with one that broke off at this node. One at a time of each id.
+   * Starts a submission, or resumes one that was interrupted on this node.
    *
-   * @param firstItem what the first item that follows is counted as; at most {@link #uploaded}
-   * @throws JobException {@code CONFLICT} where another job has the id, or the same is being
-   *     submitted now; {@code FORBIDDEN} where policy does not let this node keep its items; {@code
-   *     FULL} where no room is left
+   * @param firstItem the index of the first item to be sent; at most {@link #uploaded}
+   * @throws JobException {@code CONFLICT} if another job or a running submission has the id; {@code
+   *     FORBIDDEN} if policy forbids storing the items here; {@code FULL} if no space is left
    */
   Upload upload(JobSpec spec, int firstItem) throws JobException;
 
-  /**
-   * Items of a tenant's submission that broke off at this node; those of the job where it was
-   * accepted.
-   */
+  /** Returns the item count of an interrupted submission on this node, or of the accepted job. */
   int uploaded(JobId id, String tenant) throws JobException;
 
   /** All jobs, ordered by id; one that another node has just accepted may still be missing. */
   List<JobStatus> list() throws JobException;
 
-  /** One job. */
   JobStatus status(JobId id) throws JobException;
 
   /**
-   * Results that there are now, in the order of items. They end before and after one whose answer
-   * is large, so that there is never more than one in memory.
+   * Returns existing results in item order. A large result is returned alone, to bound memory.
    *
-   * @param first the first item wanted
-   * @param limit how many items to look at, those without a result included
+   * @param first the index of the first item
+   * @param limit the number of items to scan, including those without a result
    */
   List<ItemResult> results(JobId id, int first, int limit) throws JobException;
 
   /**
-   * The first bytes of an item as it was taken in.
-   *
-   * @param most how many at most; none if this node cannot read the item now
+   * Returns up to {@code most} leading bytes of an item, or none if this node cannot read it now.
    */
   byte[] itemStart(JobId id, int item, int most);
 
-  /** Gives up what has not run; results so far stay. */
+  /** Cancels the items that have not run. Existing results are kept. */
   JobStatus cancel(JobId id) throws JobException;
 
-  /** Has items that failed, or that a cancelled job left, run again. */
+  /** Runs failed and cancelled items again. */
   JobStatus retry(JobId id) throws JobException;
 
-  /** A job that is coming in; one thread at a time. */
+  /** A submission in progress. Not thread-safe. */
   interface Upload extends AutoCloseable {
     /**
-     * Takes an item that follows.
+     * Appends an item.
      *
-     * @param item an encoded {@code ModelInferRequest}, whose model is not looked at
-     * @throws JobException {@code FULL} where no room is left; {@code TOO_LARGE} where it, or the
-     *     job with it, has more bytes or items than a job may have
+     * @param item an encoded {@code ModelInferRequest}; its model name is ignored
+     * @throws JobException {@code FULL} if no space is left; {@code TOO_LARGE} if the item or the
+     *     job exceeds a limit
      */
     void add(byte[] item) throws JobException;
 
     /**
-     * Ends the submission: the job is accepted once a majority of the site's nodes has forced it to
-     * disk. Where it fails, what arrived stays for another try.
+     * Completes the submission. The job is accepted once a majority of the site has forced it to
+     * disk. On failure, the received items are kept for a retry.
      */
     JobStatus accept() throws JobException;
 
-    /** Leaves what arrived for another time; harmless after {@link #accept}. */
+    /** Keeps the received items for resumption. Harmless after {@link #accept}. */
     @Override
     void close();
   }

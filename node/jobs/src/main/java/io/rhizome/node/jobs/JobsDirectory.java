@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * The directory of a node's jobs, with the number of the form in which its files are laid out and
- * framed: uploads, jobs, answers, and results that are carried over. Where there is no number it is
- * {@value #FORMAT}. What a release writes that a release before it cannot read gets a higher one.
+ * Checks the format version of a node's jobs directory. The version covers the layout and framing
+ * of uploads, jobs, responses and migrated results, and defaults to {@value #FORMAT}. A release
+ * must raise it if earlier releases cannot read its files.
  */
 public final class JobsDirectory {
   private static final String FORMAT = "1";
@@ -21,9 +21,9 @@ public final class JobsDirectory {
   private JobsDirectory() {}
 
   /**
-   * Opens it, made if need be. What a newer release left there is set aside.
+   * Opens or creates the directory. Moves the files of a newer format aside.
    *
-   * @param warnings told, in words for the operator, where that is
+   * @param warnings receives messages for the operator
    */
   public static void open(Path directory, Consumer<String> warnings) throws IOException {
     Files.createDirectories(directory);
@@ -45,7 +45,7 @@ public final class JobsDirectory {
     }
   }
 
-  /** Empty where there is no number. */
+  /** Returns the stored version, or an empty string. */
   private static String format(Path directory) throws IOException {
     try {
       return Files.readString(directory.resolve(FORMAT_FILE)).strip();

@@ -29,62 +29,59 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node keeps of its site's jobs: their items, and answers too large for the site's store.
- * Each node of a site keeps every job. What is visible in it is whole and forced to disk.
+ * Stores this node's copy of the site's jobs: their items, and responses too large for the site's
+ * store. Every node of a site stores every job. A visible job is complete and forced to disk.
  *
  * <pre>
  * jobs/ID          a job (see {@link JobFile})
- * answers/ID/SHA   a large answer (see {@link AnswerFiles})
- * uploads/ID@WHO   items of a submission of a tenant that is coming in, or broke off; WHO is the
- *                  beginning of the SHA-256 of the tenant's name
- * coming/          jobs coming from other nodes
- * aside/           files of jobs that could not be read; they are tried again at each start
+ * answers/ID/SHA   a large response (see {@link AnswerFiles})
+ * uploads/         unfinished submissions (see {@link JobUploads})
+ * coming/          jobs being received from peers
+ * aside/           unreadable job files, retried at each start
  * </pre>
  *
- * <p>A job is one file, forced once: each time costs a submission what the disk takes. That it
- * moves to {@code jobs/} is not forced, so after a crash it may lie where it came in; when the
- * journal opens, what is whole there moves, and what else is in {@code coming/} goes. A whole job
- * that cannot be read, as a newer release wrote it or its disk failed, is never deleted.
+ * <p>A job is one file and is forced once, because each fsync delays the submission. The move to
+ * {@code jobs/} is not forced, so a crash can undo it. Opening the journal repeats the move for
+ * complete files and deletes the rest of {@code incoming/}. A complete but unreadable job, from a
+ * newer release or a failing disk, is never deleted.
  *
- * <p>A job is kept for as long as it is to be kept while this node runs: by a wall clock that is
- * wrong it would be lost. So the time of change of its file is how long this node had run, since
- * its first start, when the job came ({@code ran} says how long it has now).
+ * <p>A job's lifetime is measured in this node's total running time, so a wrong wall clock cannot
+ * expire it. A file's modification time holds the running time at its arrival. The file {@code
+ * runningTime} holds the current value.
  *
- * <p>A driver: does IO, blocks, owns no thread. Any thread; one at a time of each upload.
+ * <p>Blocks on disk and owns no thread. Thread-safe.
  */
 public final class Journal {
 
   private final Path jobs;
   private final AnswerFiles answers;
   private final JobUploads uploads;
-  private final Path coming;
+  private final Path incoming;
   private final Path aside;
   private final JournalRoom room;
-  private final RunningTime ran;
+  private final RunningTime runningTime;
   private final Consumer<String> warnings;
 
-  /**
-   * Held while a job's file gets its name or goes: who asks what is here does not wait for that.
-   */
-  private final Object naming = new Object();
+  /** Held while a job's file is renamed or deleted. Lookups do not take this lock. */
+  private final Object renameLock = new Object();
 
-  private final SortedMap<JobId, Kept> entries = new TreeMap<>();
+  private final SortedMap<JobId, StoredJob> entries = new TreeMap<>();
 
-  /** The same by when they came. */
+  /** Job ids by arrival number. */
   private final NavigableMap<Long, JobId> arrivals = new TreeMap<>();
 
-  /** Those whose files are not what they were: they are replaced where others have them. */
+  /** Jobs with corrupt files, to be fetched again from a peer. */
   private final Set<JobId> damaged = ConcurrentHashMap.newKeySet();
 
   private long arrived;
 
   /**
-   * A job that is here.
+   * A stored job.
    *
-   * @param number its place in the order in which they came, from 1
-   * @param sinceMillis how long this node had run when it came
+   * @param number the arrival number, from 1
+   * @param sinceMillis this node's running time at arrival
    */
-  private record Kept(JournalEntry entry, long number, long sinceMillis) {}
+  private record StoredJob(JournalEntry entry, long number, long sinceMillis) {}
 
   private Journal(Path directory, long maxBytes, LongSupplier nanoTime, Consumer<String> warnings)
       throws IOException {
@@ -92,25 +89,25 @@ public final class Journal {
     this.jobs = directory.resolve("jobs");
     this.answers = new AnswerFiles(directory.resolve("answers"), maxBytes, reserve);
     this.uploads = new JobUploads(directory.resolve("uploads"));
-    this.coming = directory.resolve("coming");
+    this.incoming = directory.resolve("coming");
     this.aside = directory.resolve("aside");
-    this.ran = new RunningTime(nanoTime, directory.resolve("ran"));
-    this.room = new JournalRoom(maxBytes, reserve, List.of(uploads.directory(), coming, aside));
+    this.runningTime = new RunningTime(nanoTime, directory.resolve("ran"));
+    this.room = new JournalRoom(maxBytes, reserve, List.of(uploads.directory(), incoming, aside));
     this.warnings = warnings;
   }
 
   /**
    * Opens or creates a journal.
    *
-   * @param maxBytes of all jobs together, and of their large answers; more are refused
-   * @param nanoTime such as {@link System#nanoTime}
-   * @param warnings told, in words for the operator, of what cannot be read
+   * @param maxBytes the limit for all jobs, and separately for their large responses
+   * @param nanoTime a monotonic clock
+   * @param warnings receives messages about unreadable files, for the operator
    */
   public static Journal open(
       Path directory, long maxBytes, LongSupplier nanoTime, Consumer<String> warnings)
       throws IOException {
     Journal journal = new Journal(directory, maxBytes, nanoTime, warnings);
-    for (Path part : List.of(journal.jobs, journal.uploads.directory(), journal.coming)) {
+    for (Path part : List.of(journal.jobs, journal.uploads.directory(), journal.incoming)) {
       Files.createDirectories(part);
     }
     List<Path> unread = children(journal.aside);
@@ -118,35 +115,36 @@ public final class Journal {
       journal.load(job);
     }
     for (Path upload : children(journal.uploads.directory())) {
-      journal.finish(upload);
+      journal.recoverFile(upload);
     }
-    for (Path arrival : children(journal.coming)) {
-      journal.finish(arrival);
+    for (Path arrival : children(journal.incoming)) {
+      journal.recoverFile(arrival);
     }
-    unread.forEach(journal::finish);
+    unread.forEach(journal::recoverFile);
     try {
-      for (Path broken : children(journal.coming)) {
+      for (Path broken : children(journal.incoming)) {
         Files.delete(broken);
       }
     } catch (IOException e) {
-      warnings.accept("cannot clear " + journal.coming + ", which does no harm: " + e.getMessage());
+      warnings.accept(
+          "cannot clear " + journal.incoming + ", which does no harm: " + e.getMessage());
     }
     return journal;
   }
 
-  /** Gives a job its final name, where only that is missing; sets it aside if it is unreadable. */
-  private void finish(Path made) {
-    try (FileChannel channel = FileChannel.open(made, READ)) {
-      // Else nobody was told that it is here.
+  /** Publishes a complete file, or sets it aside if it is unreadable. */
+  private void recoverFile(Path source) {
+    try (FileChannel channel = FileChannel.open(source, READ)) {
+      // An incomplete file was never acknowledged.
       if (JobFile.isEnded(channel)) {
-        finish(made, channel);
+        recoverFile(source, channel);
       }
     } catch (IOException e) {
-      warnings.accept("did not take in " + made + ": " + e.getMessage());
+      warnings.accept("cannot load " + source + ": " + e.getMessage());
     }
   }
 
-  private void finish(Path made, FileChannel channel) {
+  private void recoverFile(Path source, FileChannel channel) {
     try {
       JournalEntry entry = JobFile.entry(channel);
       JobFile.requireWhole(entry, channel);
@@ -154,13 +152,13 @@ public final class Journal {
       if (here.isPresent()) {
         requireSame(here.get(), entry);
       }
-      publish(made, entry);
+      publish(source, entry);
     } catch (IOException | IllegalArgumentException e) {
-      setAside(made, e.getMessage());
+      setAside(source, e.getMessage());
     }
   }
 
-  /** Moves a job's file to where it does no harm and is not lost. */
+  /** Moves a job's file to {@code aside/} and warns the operator. */
   private void setAside(Path job, @Nullable String why) {
     Path kept = aside.resolve(job.getFileName());
     try {
@@ -180,12 +178,12 @@ public final class Journal {
   }
 
   /**
-   * Gives a job up whose id the site has given to another, and keeps its file.
+   * Drops a job whose id the site assigned to another job, and keeps its file.
    *
-   * @param why told to the operator
+   * @param why the reason shown to the operator
    */
   void setAside(JobId id, String why) {
-    synchronized (naming) {
+    synchronized (renameLock) {
       forget(id);
       setAside(file(id), why);
     }
@@ -195,11 +193,11 @@ public final class Journal {
     try (FileChannel channel = FileChannel.open(job, READ)) {
       JournalEntry entry = JobFile.entry(channel);
       if (!job.equals(file(entry.job().id()))) {
-        throw new IllegalArgumentException("it is job " + entry.job().id());
+        throw new IllegalArgumentException("the file contains job " + entry.job().id());
       }
       long since = Files.getLastModifiedTime(job).toMillis();
-      if (since > ran.millis()) {
-        // A release that counts otherwise wrote the file, or somebody copied it.
+      if (since > runningTime.millis()) {
+        // The file was copied, or written by a release that used the wall clock.
         since = stamp(job);
       }
       adopt(entry, since);
@@ -208,19 +206,19 @@ public final class Journal {
     }
   }
 
-  /** Has a file's time of change say how long this node has run, which it gives. */
+  /** Sets the file's modification time to the current running time, and returns that time. */
   private long stamp(Path job) {
-    long now = ran.millis();
+    long now = runningTime.millis();
     try {
       Files.setLastModifiedTime(job, FileTime.fromMillis(now));
     } catch (IOException e) {
-      // Then the job is kept for longer.
+      // The only effect is that the job expires later.
     }
     return now;
   }
 
   private synchronized void adopt(JournalEntry entry, long sinceMillis) {
-    Kept kept = new Kept(entry, arrived + 1, sinceMillis);
+    StoredJob kept = new StoredJob(entry, arrived + 1, sinceMillis);
     if (entries.putIfAbsent(entry.job().id(), kept) == null) {
       arrived++;
       arrivals.put(arrived, entry.job().id());
@@ -230,24 +228,24 @@ public final class Journal {
 
   /** All jobs that are here, ordered by id. */
   public synchronized List<JournalEntry> entries() {
-    return entries.values().stream().map(Kept::entry).toList();
+    return entries.values().stream().map(StoredJob::entry).toList();
   }
 
   /**
-   * Jobs that came here.
+   * Newly stored jobs.
    *
-   * @param last the number of the last of all, counted from 1
+   * @param last the highest arrival number so far
    */
   record Arrivals(List<JobId> jobs, long last) {}
 
-  /** Those that came after that number; some may be gone again. */
+  /** Returns the jobs with a higher arrival number. Some may have been removed since. */
   synchronized Arrivals arrivedAfter(long number) {
     return new Arrivals(List.copyOf(arrivals.tailMap(number, false).values()), arrived);
   }
 
-  /** One of them. */
+  /** Returns the job, if it is stored here. */
   public synchronized Optional<JournalEntry> entry(JobId id) {
-    return Optional.ofNullable(entries.get(id)).map(Kept::entry);
+    return Optional.ofNullable(entries.get(id)).map(StoredJob::entry);
   }
 
   /** True if a tenant has a job or a submission of that id here. */
@@ -260,49 +258,49 @@ public final class Journal {
     return uploads;
   }
 
-  /** Bounds what jobs may take of this disk. */
+  /** Returns the disk quota for jobs. */
   JournalRoom room() {
     return room;
   }
 
-  /** Forces a submission that has ended to disk, and makes it visible, unless that is done. */
+  /** Forces a completed upload to disk and makes it visible. Idempotent. */
   void seal(JournalEntry entry) throws IOException {
     Optional<JournalEntry> here = entry(entry.job().id());
     if (here.isPresent()) {
       requireSame(here.get(), entry);
       return;
     }
-    Path made = uploads.file(entry.job());
-    force(made);
+    Path source = uploads.file(entry.job());
+    force(source);
     force(uploads.directory());
-    publish(made, entry);
+    publish(source, entry);
   }
 
-  /** Gives a whole, forced file its final name, unless the job is here, and well. */
-  private void publish(Path made, JournalEntry entry) throws IOException {
+  /** Moves a complete, forced file into place, unless an intact copy exists. */
+  private void publish(Path source, JournalEntry entry) throws IOException {
     JobId id = entry.job().id();
-    synchronized (naming) {
+    synchronized (renameLock) {
       Optional<JournalEntry> here = entry(id);
       if (here.isPresent() && !(damaged.contains(id) && here.get().equals(entry))) {
-        Files.delete(made);
+        Files.delete(source);
         requireSame(here.get(), entry);
         return;
       }
-      long since = stamp(made);
-      Files.move(made, file(id), StandardCopyOption.ATOMIC_MOVE);
+      long since = stamp(source);
+      Files.move(source, file(id), StandardCopyOption.ATOMIC_MOVE);
       adopt(entry, since);
       damaged.remove(id);
     }
   }
 
   /** Forces a file to disk, or the names of a directory's files. */
-  private static void force(Path made) throws IOException {
-    try (FileChannel channel = FileChannel.open(made, READ)) {
+  private static void force(Path source) throws IOException {
+    try (FileChannel channel = FileChannel.open(source, READ)) {
       channel.force(true);
     }
   }
 
-  /** {@link IOException} where two of one id are not one. */
+  /** Throws if two entries with the same id differ. */
   public static void requireSame(JournalEntry one, JournalEntry other) throws IOException {
     if (!one.equals(other)) {
       throw new IOException("another job is called " + one.job().id() + " here");
@@ -313,27 +311,27 @@ public final class Journal {
     return jobs.resolve(id.text());
   }
 
-  /** Takes in a job from another node. */
+  /** Starts receiving a job from a peer. */
   public Arrival receive(JournalEntry entry) throws IOException, JobException {
     room.require(entry.job().items(), entry.bytes());
-    Path made = Files.createTempFile(coming, "job-", "");
-    return new Arrival(entry, made, FileChannel.open(made, READ, WRITE));
+    Path source = Files.createTempFile(incoming, "job-", "");
+    return new Arrival(entry, source, FileChannel.open(source, READ, WRITE));
   }
 
-  /** A job that comes from another node; one thread. */
+  /** A job being received from a peer. Not thread-safe. */
   public final class Arrival implements AutoCloseable {
     private final JournalEntry entry;
-    private final Path made;
+    private final Path source;
     private final FileChannel channel;
     private final JournalRoom.Growth growth = room.new Growth();
 
-    private Arrival(JournalEntry entry, Path made, FileChannel channel) {
+    private Arrival(JournalEntry entry, Path source, FileChannel channel) {
       this.entry = entry;
-      this.made = made;
+      this.source = source;
       this.channel = channel;
     }
 
-    /** Takes what remains in the buffer. */
+    /** Appends the buffer's remaining bytes. */
     public void add(ByteBuffer items) throws IOException, JobException {
       if (channel.position() + items.remaining() > entry.bytes()) {
         throw new IOException("job " + entry.job().id() + ": more bytes than its slices have");
@@ -342,27 +340,28 @@ public final class Journal {
       FilePieces.write(channel, items);
     }
 
-    /** Compares all digests and makes it visible, forced to disk. */
+    /** Verifies all digests, forces the job to disk and makes it visible. */
     public void commit() throws IOException {
       JobFile.requireWhole(entry, channel);
       FilePieces.write(channel, JobFile.trailer(entry));
       channel.force(true);
       channel.close();
-      force(coming);
-      publish(made, entry);
+      force(incoming);
+      publish(source, entry);
     }
 
-    /** Forgets it; harmless after {@link #commit}. */
+    /** Discards the partial file. Harmless after {@link #commit}. */
     @Override
     public void close() throws IOException {
       channel.close();
-      Files.deleteIfExists(made);
+      Files.deleteIfExists(source);
     }
   }
 
   /**
-   * A slice's items. {@link IOException} where they cannot be read, or are others: then the job is
-   * wanted from another node.
+   * Opens a slice's items.
+   *
+   * @throws IOException if they are unreadable or corrupt; the job is then fetched from a peer
    */
   SliceItems items(JournalEntry entry, int slice) throws IOException {
     FileChannel channel = FileChannel.open(file(entry.job().id()), READ);
@@ -376,30 +375,29 @@ public final class Journal {
     }
   }
 
-  /** Whether a job is to be fetched from another node: it is not here, or damaged. */
+  /** Returns whether a job is missing or corrupt and must be fetched from a peer. */
   boolean wants(JobId id) {
     return damaged.contains(id) || entry(id).isEmpty();
   }
 
-  /** Time for which a job is still kept here; not positive once that is over. */
+  /** Returns a job's remaining lifetime, which is zero or negative after expiry. */
   Duration left(Job job) {
-    Kept kept = kept(job.id());
-    long lived = kept == null ? 0 : ran.millis() - kept.sinceMillis();
+    StoredJob kept = kept(job.id());
+    long lived = kept == null ? 0 : runningTime.millis() - kept.sinceMillis();
     return job.spec().expires().minusMillis(lived);
   }
 
-  private synchronized @Nullable Kept kept(JobId id) {
+  private synchronized @Nullable StoredJob kept(JobId id) {
     return entries.get(id);
   }
 
-  /** Writes down how long this node has run, now and then. */
+  /** Saves the running time if a save is due. */
   void saveTime() {
-    ran.save();
+    runningTime.save();
   }
 
-  /** Takes a job's items, piece by piece, as they lie in its file. */
+  /** Receives the raw bytes of a job's items in chunks. */
   public interface Pieces {
-    /** The next. */
     void take(ByteBuffer piece) throws IOException;
   }
 
@@ -410,7 +408,7 @@ public final class Journal {
     }
   }
 
-  /** The first bytes of an item, at most so many. */
+  /** Returns up to {@code most} leading bytes of an item. */
   byte[] itemStart(JournalEntry entry, int item, int most) throws IOException {
     Slice slice = entry.job().sliceOf(item);
     long begin = entry.begin(slice.number());
@@ -420,28 +418,30 @@ public final class Journal {
     }
   }
 
-  /** Where it lies now: a submission that has ended gets its final name while others read it. */
+  /** Opens the job at its current path. An upload may be renamed while it is being replicated. */
   private FileChannel open(Job job) throws IOException {
-    synchronized (naming) {
+    synchronized (renameLock) {
       return FileChannel.open(
           entry(job.id()).isPresent() ? file(job.id()) : uploads.file(job), READ);
     }
   }
 
-  /** The large answers that are here. */
+  /** Returns the store of large responses. */
   public AnswerFiles answers() {
     return answers;
   }
 
-  /** Deletes a job with all that belongs to it. */
+  /** Deletes a job and its responses. */
   public void remove(JobId id) throws IOException {
     removeItems(id);
     answers.remove(id);
   }
 
-  /** Deletes a job, but no answers: the site has another copy, or another job, of that id. */
+  /**
+   * Deletes a job but keeps its responses, because the site has another copy or job with this id.
+   */
   void removeItems(JobId id) throws IOException {
-    synchronized (naming) {
+    synchronized (renameLock) {
       forget(id);
       Files.deleteIfExists(file(id));
     }
@@ -449,14 +449,14 @@ public final class Journal {
 
   private synchronized void forget(JobId id) {
     damaged.remove(id);
-    Kept gone = entries.remove(id);
+    StoredJob gone = entries.remove(id);
     if (gone != null) {
       arrivals.remove(gone.number());
       room.onRemoved(gone.entry());
     }
   }
 
-  /** The files of a directory, ordered by name; none where there is no such directory. */
+  /** Lists a directory by name. Returns an empty list if it does not exist. */
   static List<Path> children(Path directory) throws IOException {
     List<Path> children = new ArrayList<>();
     try (var entries = Files.newDirectoryStream(directory)) {

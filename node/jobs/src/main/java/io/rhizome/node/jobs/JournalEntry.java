@@ -12,18 +12,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A job and where in its file of items each slice lies. Immutable.
+ * A job and the position of each slice in its file. Immutable.
  *
- * @param slices in order, one for each of the job's slices
+ * @param slices one element per slice, in order
  */
 public record JournalEntry(Job job, List<Part> slices) {
   private static final int FORMAT = 2;
 
   /**
-   * A slice's bytes.
+   * The bytes of one slice.
    *
-   * @param end where they end, and the next slice's begin
-   * @param digest of these bytes
+   * @param end the exclusive end offset
+   * @param digest the SHA-256 of the bytes
    */
   public record Part(long end, Digest digest) {}
 
@@ -35,22 +35,22 @@ public record JournalEntry(Job job, List<Part> slices) {
     }
   }
 
-  /** Where a slice's bytes begin. */
+  /** Returns a slice's start offset. */
   public long begin(int slice) {
     return slice == 0 ? 0 : slices.get(slice - 1).end();
   }
 
-  /** How many bytes all items have, with what they are framed by. */
+  /** Returns the size of all items, including their length prefixes. */
   public long bytes() {
     return slices.get(slices.size() - 1).end();
   }
 
-  /** How many of these bytes lie in the slices from one on up to another, which is not counted. */
+  /** Returns the size of the slices [from, end). */
   long bytes(int from, int end) {
     return slices.get(end - 1).end() - begin(from);
   }
 
-  /** As it is stored and sent. */
+  /** Encodes the entry for disk and wire. */
   public byte[] encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -66,7 +66,11 @@ public record JournalEntry(Job job, List<Part> slices) {
     return bytes.toByteArray();
   }
 
-  /** Reads what {@link #encode} wrote; {@link IllegalArgumentException} where it is not that. */
+  /**
+   * Decodes the output of {@link #encode}.
+   *
+   * @throws IllegalArgumentException if it is malformed
+   */
   public static JournalEntry decode(byte[] stored) {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(stored))) {
       int format = in.readUnsignedByte();
@@ -87,7 +91,7 @@ public record JournalEntry(Job job, List<Part> slices) {
       }
       return new JournalEntry(job, slices);
     } catch (IOException e) {
-      throw new IllegalArgumentException(stored.length + " bytes are no job", e);
+      throw new IllegalArgumentException(stored.length + " bytes are not a valid job", e);
     }
   }
 }

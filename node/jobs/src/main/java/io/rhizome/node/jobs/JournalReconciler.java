@@ -17,69 +17,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node's journal and its site's store together, on a thread of its own: fetches jobs that
- * others accepted while this node was away, and their large answers, adds to the store what only
- * journals have, deletes what has expired, and what lost its id to another job that was submitted
- * at the same time. As all jobs are listed for it, that is done when the site's nodes change, and
- * else every few seconds. This node's own rubbish goes without the store, too: on a full disk there
- * is none.
+ * Reconciles this node's journal with the site's store, on its own thread. Fetches missed jobs and
+ * large responses, adds jobs that only the journal has to the store, and removes expired jobs and
+ * those that lost their id to a concurrent submission.
+ *
+ * <p>A pass lists all jobs, so it runs only when membership changes and otherwise every few
+ * seconds. Local cleanup works without the store, which is closed when the disk is full.
  */
 public final class JournalReconciler implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JournalReconciler.class);
-  private static final int REST_TICKS = 5;
+  private static final int SKIPPED_TICKS = 5;
 
-  /** For so long whoever took a job in is left to tell the store. */
-  static final long UNTOLD_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** The time that the accepting node gets to add a job to the store itself. */
+  static final long REGISTRATION_GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final JobContext parts;
+  private final JobContext context;
   private final JobRunner runner;
-  private final MajorityReplicator copies;
+  private final MajorityReplicator replicator;
   private final ResultWriter answers;
   private final Ticker ticker = new Ticker("jobs-upkeep", this::tick);
 
-  /** Jobs of which others may keep answers that are not here. */
-  private final Set<JobId> unsure = new HashSet<>();
+  /** Jobs for which peers may have responses that this node lacks. */
+  private final Set<JobId> responsesToSync = new HashSet<>();
 
-  /** Jobs that only the journal has, with the time on the monotonic clock when that was seen. */
-  private final Map<JobId, Long> untold = new HashMap<>();
+  /** Jobs that only the journal has, with the monotonic time when that was first seen. */
+  private final Map<JobId, Long> unregistered = new HashMap<>();
 
-  /** Jobs whose time is over and that the store is still to forget. */
-  private final Map<JobId, Job> over = new HashMap<>();
+  /** Expired jobs that must still be removed from the store. */
+  private final Map<JobId, Job> expired = new HashMap<>();
 
   private boolean wrongClock;
   private Optional<Site> site = Optional.empty();
-  private int rest;
+  private int ticksToSkip;
 
-  /** Upkeep of these; {@link #start} begins. */
-  public JournalReconciler(JobContext parts, JobRunner runner) {
-    this.parts = parts;
+  /** Creates a reconciler, which is idle until {@link #start}. */
+  public JournalReconciler(JobContext context, JobRunner runner) {
+    this.context = context;
     this.runner = runner;
-    this.copies = parts.copies();
-    this.answers = parts.answers();
+    this.replicator = context.replicator();
+    this.answers = context.answers();
   }
 
-  /** Begins. */
   public void start() {
     ticker.start();
   }
 
   private void tick() throws JobException, IOException {
-    if (rest > 0) {
-      rest--;
-      if (site.equals(Optional.of(parts.stores().current().site()))) {
+    if (ticksToSkip > 0) {
+      ticksToSkip--;
+      if (site.equals(Optional.of(context.stores().current().site()))) {
         return;
       }
     }
-    rest = REST_TICKS;
+    ticksToSkip = SKIPPED_TICKS;
     once();
   }
 
   void once() throws JobException, IOException {
-    Journal journal = parts.journal();
+    Journal journal = context.journal();
     clear();
-    JobStore store = parts.stores().current();
+    JobStore store = context.stores().current();
     Site current = store.site();
-    // Before the store's, which then has each of them that was accepted.
+    // List the journal first, so that the store's listing includes every accepted job in it.
     List<JournalEntry> here = journal.entries();
     List<JournalEntry> missed = new ArrayList<>();
     SortedMap<JobId, Job> known = new TreeMap<>();
@@ -90,7 +89,7 @@ public final class JournalReconciler implements AutoCloseable {
         unwanted.add(entry.job().id());
       }
     }
-    forget(store, known);
+    removeExpired(store, known);
     Set<JobId> unread = store.unread();
     Set<JobId> all = new HashSet<>(unread);
     for (JournalEntry entry : here) {
@@ -99,129 +98,128 @@ public final class JournalReconciler implements AutoCloseable {
       if (other == null) {
         missed.add(entry);
       } else if (!other.equals(entry.job())) {
-        giveUp(entry.job(), other);
+        resolveIdConflict(entry.job(), other);
       }
     }
     all.addAll(known.keySet());
     if (!site.equals(Optional.of(current))) {
-      unsure.addAll(known.keySet());
+      responsesToSync.addAll(known.keySet());
     }
     site = Optional.of(current);
     List<Job> missing = new ArrayList<>();
     for (Job job : known.values()) {
       if (unwanted.contains(job.id())) {
-        // The store remembers it until it expires, for nodes that are away now.
+        // The store keeps the entry until it expires, for nodes that are offline now.
         journal.remove(job.id());
-        if (parts.clock().isPast(job)) {
+        if (context.clock().isPast(job)) {
           store.remove(job);
         }
       } else if (journal.wants(job.id())) {
         missing.add(job);
       }
     }
-    journal.answers().clear(all, parts.clock().nanos());
+    journal.answers().clear(all, context.clock().nanos());
     runner.retain(all);
-    tell(store, missed);
+    addToStore(store, missed);
     fetch(store, current, missing);
   }
 
-  private void sayWhetherClockIsWrong() {
-    Optional<String> trouble = parts.clock().trouble();
+  private void warnIfClockIsWrong() {
+    Optional<String> trouble = context.clock().trouble();
     if (trouble.isPresent() && !wrongClock) {
       log.warn("jobs: {}", trouble.get());
     }
     wrongClock = trouble.isPresent();
   }
 
-  /** Leaves an id to the job that the site knows by it. */
-  private void giveUp(Job own, Job other) throws IOException {
+  /** Drops the local job in favour of the store's job with the same id. */
+  private void resolveIdConflict(Job own, Job other) throws IOException {
     if (own.spec().isSameAs(other.spec()) && own.items() == other.items()) {
-      // Both halves of a split site took it in.
-      parts.journal().removeItems(own.id());
+      // Both sides of a partition accepted the same job.
+      context.journal().removeItems(own.id());
     } else {
-      parts.journal().setAside(own.id(), "its site has given its id to another job");
+      context.journal().setAside(own.id(), "its site has given its id to another job");
     }
   }
 
-  /** Fetches these jobs and then large answers, those too where there is no room for more jobs. */
+  /** Fetches missing jobs, then large responses, even if there was no space for the jobs. */
   private void fetch(JobStore store, Site site, List<Job> missing) throws JobException {
     try {
       for (Job job : missing) {
-        if (isNowhere(site, job.id()) && parts.clock().isPast(job)) {
+        if (isNowhere(site, job.id()) && context.clock().isPast(job)) {
           store.remove(job);
         }
       }
     } finally {
-      unsure.removeIf(id -> parts.journal().entry(id).isEmpty());
-      if (!unsure.isEmpty() && answers.fetch(site, unsure)) {
-        unsure.clear();
+      responsesToSync.removeIf(id -> context.journal().entry(id).isEmpty());
+      if (!responsesToSync.isEmpty() && answers.fetch(site, responsesToSync)) {
+        responsesToSync.clear();
       }
     }
   }
 
-  /** Deletes what nobody needs any more, whatever the store knows. */
+  /** Deletes stale uploads and expired jobs without consulting the store. */
   private void clear() throws IOException {
-    Journal journal = parts.journal();
-    journal.uploads().deleteStale(parts.clock().nanos());
+    Journal journal = context.journal();
+    journal.uploads().deleteStale(context.clock().nanos());
     for (JournalEntry entry : journal.entries()) {
       Job job = entry.job();
       if (journal.left(job).compareTo(Duration.ZERO) <= 0) {
-        over.put(job.id(), job);
+        expired.put(job.id(), job);
         journal.remove(job.id());
       }
     }
-    sayWhetherClockIsWrong();
+    warnIfClockIsWrong();
     journal.saveTime();
   }
 
-  /**
-   * Has the store forget jobs whose time is over: of those that it knows they are none any more.
-   */
-  private void forget(JobStore store, Map<JobId, Job> known) throws JobException {
-    for (Job job : List.copyOf(over.values())) {
+  /** Removes expired jobs from the store and from {@code known}. */
+  private void removeExpired(JobStore store, Map<JobId, Job> known) throws JobException {
+    for (Job job : List.copyOf(expired.values())) {
       if (job.equals(known.get(job.id()))) {
         store.remove(job);
         known.remove(job.id());
       }
-      over.remove(job.id());
+      expired.remove(job.id());
     }
   }
 
   /**
-   * Tells the store of those jobs that it has missed for a while. Where there are other nodes one
-   * of them may have had it forget a job whose time is over, while this one was away.
+   * Adds jobs that the store has lacked for a while. If the site has other nodes, skips expired
+   * jobs: a peer may have removed them while this node was away.
    */
-  private void tell(JobStore store, List<JournalEntry> missed) {
-    long now = parts.clock().nanos();
+  private void addToStore(JobStore store, List<JournalEntry> missed) {
+    long now = context.clock().nanos();
     boolean alone = store.site().all().size() <= 1;
     Set<JobId> ids = new HashSet<>();
     for (JournalEntry entry : missed) {
       ids.add(entry.job().id());
-      if (now - untold.computeIfAbsent(entry.job().id(), id -> now) >= UNTOLD_NANOS
-          && (alone || !parts.clock().isPast(entry.job()))) {
-        tell(store, entry);
+      if (now - unregistered.computeIfAbsent(entry.job().id(), id -> now)
+              >= REGISTRATION_GRACE_NANOS
+          && (alone || !context.clock().isPast(entry.job()))) {
+        addToStore(store, entry);
       }
     }
-    untold.keySet().retainAll(ids);
+    unregistered.keySet().retainAll(ids);
   }
 
-  /** Tells the store of a job; where it cannot have one, it can still have others. */
-  private void tell(JobStore store, JournalEntry entry) {
+  /** Adds one job to the store. A failure does not affect the other jobs. */
+  private void addToStore(JobStore store, JournalEntry entry) {
     try {
-      var unused = copies.add(store, entry, parts.journal());
+      var unused = replicator.add(store, entry, context.journal());
     } catch (JobException | IOException e) {
       log.debug("jobs: {}", e.getMessage());
     }
   }
 
-  /** Fetches a job; gives whether neither this node nor any other has its items. */
+  /** Tries to fetch a job. Returns true if no node has its items. */
   private boolean isNowhere(Site site, JobId id) throws JobException {
     Optional<IOException> last = Optional.empty();
     for (String peer : site.present()) {
-      if (!peer.equals(parts.self())) {
+      if (!peer.equals(context.self())) {
         try {
-          if (parts.peers().fetch(peer, id, parts.journal())) {
-            unsure.add(id);
+          if (context.peers().fetch(peer, id, context.journal())) {
+            responsesToSync.add(id);
             runner.wake();
             return false;
           }
@@ -231,7 +229,7 @@ public final class JournalReconciler implements AutoCloseable {
       }
     }
     last.ifPresent(e -> log.debug("jobs: job {} is fetched later: {}", id, e.getMessage()));
-    return last.isEmpty() && parts.journal().entry(id).isEmpty();
+    return last.isEmpty() && context.journal().entry(id).isEmpty();
   }
 
   @Override

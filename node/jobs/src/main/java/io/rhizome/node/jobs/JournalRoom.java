@@ -12,14 +12,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds what a journal takes of its disk: its jobs count, and so do files that are not jobs yet,
- * as they grow. Some of the disk is left to others. Any thread; blocks on the disk.
+ * Enforces the journal's disk quota and the disk's free-space reserve. Counts stored jobs and files
+ * that are still being received. Blocks on disk. Thread-safe.
  */
 final class JournalRoom {
   /**
-   * Bytes that a job counts for beside those of its items, and that each item does: every node of
-   * the site remembers each job, and each slice, until it expires, in a sixtieth of that much
-   * memory.
+   * The overhead charged per job and per item. Every node keeps each job and slice in memory until
+   * it expires, which takes about a sixtieth of the charge.
    */
   static final long JOB_BYTES = 256 * 1024;
 
@@ -31,9 +30,9 @@ final class JournalRoom {
   private final AtomicLong jobs = new AtomicLong();
 
   /**
-   * Room on that disk.
+   * Creates a quota.
    *
-   * @param maxBytes of all together
+   * @param maxBytes the total limit
    * @param incoming directories of files that are not jobs yet
    */
   JournalRoom(long maxBytes, DiskReserve reserve, List<Path> incoming) {
@@ -42,12 +41,10 @@ final class JournalRoom {
     this.incoming = List.copyOf(incoming);
   }
 
-  /** A job is here now. */
   void onAdded(JournalEntry entry) {
     jobs.addAndGet(counted(entry.job().items(), entry.bytes()));
   }
 
-  /** A job is gone. */
   void onRemoved(JournalEntry entry) {
     jobs.addAndGet(-counted(entry.job().items(), entry.bytes()));
   }
@@ -57,10 +54,10 @@ final class JournalRoom {
   }
 
   /**
-   * Fails where there is no room for one more job.
+   * Throws if one more job does not fit.
    *
-   * @param items how many it has, as far as that is known
-   * @param bytes those of its items that are still to come
+   * @param items the item count known so far
+   * @param bytes the bytes still to be written
    */
   void require(int items, long bytes) throws JobException {
     long wanted;
@@ -73,12 +70,12 @@ final class JournalRoom {
     if (wanted > maxBytes) {
       throw new JobException(
           Code.FULL,
-          "jobs: with this one they count for %d bytes here, and may for %d (jobs.maxBytes); %s"
-              .formatted(wanted, maxBytes, "put more items into each, or have them expire sooner"));
+          "jobs: this job would raise the node's usage to %d bytes; the limit is %d (jobs.maxBytes); %s"
+              .formatted(wanted, maxBytes, "use fewer, larger jobs or a shorter expiry"));
     }
   }
 
-  /** Says why no job goes on here, as answers need room; empty while there is some. */
+  /** Returns why jobs must pause if the disk has no space for responses. */
   Optional<String> objection() {
     try {
       reserve.require(0);
@@ -103,13 +100,13 @@ final class JournalRoom {
     return bytes;
   }
 
-  /** A job that comes in, of which each 64 KiB are let in by itself: several may come at once. */
+  /** Checks the quota for every 64 KiB of an incoming job, because several may arrive at once. */
   final class Growth {
     private static final int STEP_BYTES = 64 * 1024;
 
     private long unchecked;
 
-    /** Fails where there is no room for so many more bytes of a job with so many items. */
+    /** Throws if the additional bytes do not fit. */
     void add(int bytes, int items) throws JobException {
       unchecked += bytes;
       if (unchecked >= STEP_BYTES) {

@@ -8,31 +8,30 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Which claims are void: those of nodes that are gone, and those that gave no sign of life for so
- * long while this node watched; those of other sites, whose link may be down, for {@value
- * #AWAY_MINUTES} minutes. Each node judges by its own clock, which is passed in; that a claim is
- * void for two at once does no harm, as only one of them is given it.
+ * Detects expired claims. A claim expires if its node has left, or if this node saw no renewal for
+ * the lease time. A claim of another site lasts {@value #OFFLOAD_LEASE_MINUTES} minutes, because
+ * the link may be down. Each node uses its own clock. If two nodes see an expiry, only one wins the
+ * new claim.
  *
- * <p>Not thread-safe. Keeps one entry for each claim that it was shown last.
+ * <p>Keeps one entry per observed claim. Not thread-safe.
  */
 public final class Leases {
-  private static final long AWAY_MINUTES = 10;
-  private static final long AWAY_NANOS = TimeUnit.MINUTES.toNanos(AWAY_MINUTES);
+  private static final long OFFLOAD_LEASE_MINUTES = 10;
+  private static final long OFFLOAD_LEASE_NANOS = TimeUnit.MINUTES.toNanos(OFFLOAD_LEASE_MINUTES);
 
   private final long leaseNanos;
   private final Map<String, Seen> seen = new TreeMap<>();
 
   private record Seen(long beat, long sinceNanos) {}
 
-  /** Claims are void after so long without a sign of life. */
   public Leases(long leaseNanos) {
     this.leaseNanos = leaseNanos;
   }
 
   /**
-   * Whether a slice may be claimed.
+   * Returns whether a slice may be claimed.
    *
-   * @param present the nodes that are there
+   * @param present the live nodes
    */
   public boolean isFree(long nowNanos, Slice slice, SliceState state, Collection<String> present) {
     String key = slice.job().text() + "/" + slice.number();
@@ -46,12 +45,12 @@ public final class Leases {
       seen.put(key, before);
     }
     long silent = nowNanos - before.sinceNanos();
-    return Offload.isAway(state)
-        ? silent >= AWAY_NANOS
+    return Offload.isOffloaded(state)
+        ? silent >= OFFLOAD_LEASE_NANOS
         : !present.contains(state.owner()) || silent >= leaseNanos;
   }
 
-  /** Forgets what was seen of jobs that are no more. */
+  /** Drops the state of all other jobs. */
   public void retain(Set<JobId> jobs) {
     seen.keySet().removeIf(key -> !jobs.contains(new JobId(key.substring(0, key.indexOf('/')))));
   }

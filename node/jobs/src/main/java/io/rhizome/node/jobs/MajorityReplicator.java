@@ -14,29 +14,29 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Future;
 
 /**
- * Has a majority of the site keep something, this node included. All are told at once: it takes as
- * long as the slowest disk of that majority, not as long as one after the other. The site's nodes
- * are those that its store counts and those that the mesh reaches.
+ * Replicates data to a majority of the site, including this node. Writes run in parallel, so the
+ * latency is that of the majority's slowest disk. The site consists of the store's baseline nodes
+ * and the reachable peers.
  */
 final class MajorityReplicator {
   private final String self;
   private final SitePeers peers;
   private final Executor executor;
 
-  /** Returns once it is forced to disk at that node. */
-  interface Call {
+  /** Writes to a peer, and returns once the data is forced to disk there. */
+  interface PeerWrite {
     void keep(String node) throws IOException;
   }
 
-  /** The same at this node. */
-  interface Here {
+  /** Writes locally, and returns once the data is forced to disk. */
+  interface LocalWrite {
     void keep() throws IOException;
   }
 
   /**
-   * Copies from this node.
+   * Creates a replicator.
    *
-   * @param executor what waits for peers
+   * @param executor runs blocking calls to peers
    */
   MajorityReplicator(String self, SitePeers peers, Executor executor) {
     this.self = self;
@@ -45,7 +45,7 @@ final class MajorityReplicator {
   }
 
   /**
-   * Adds a job of that journal to the store, once a majority keeps it.
+   * Replicates a job, then adds it to the store.
    *
    * @return as {@link JobStore#add}
    */
@@ -55,7 +55,7 @@ final class MajorityReplicator {
     return store.add(entry.job());
   }
 
-  /** Has a majority keep a job of that journal, which seals it if need be; as {@link #spread}. */
+  /** Seals a job if necessary and replicates it with {@link #spread}. */
   void keep(Site site, JournalEntry entry, Journal journal) throws JobException, IOException {
     spread(
         site,
@@ -65,13 +65,14 @@ final class MajorityReplicator {
   }
 
   /**
-   * Returns once this node keeps it and so many others that any majority has one of them; the rest
-   * are given it too, in the background.
+   * Returns once a majority that includes this node has the data. The remaining writes continue in
+   * the background.
    *
-   * @throws JobException {@code UNAVAILABLE} where too few do
-   * @throws IOException where this node cannot; others may have it
+   * @throws JobException {@code UNAVAILABLE} if too few writes succeed
+   * @throws IOException if the local write fails; peers may have the data
    */
-  void spread(Site site, String what, Here here, Call call) throws JobException, IOException {
+  void spread(Site site, String what, LocalWrite local, PeerWrite call)
+      throws JobException, IOException {
     SortedSet<String> reached = peers.reached();
     SortedSet<String> all = new TreeSet<>(site.all());
     all.addAll(reached);
@@ -87,7 +88,7 @@ final class MajorityReplicator {
           });
       open++;
     }
-    here.keep();
+    local.keep();
     List<String> reasons = new ArrayList<>();
     while (missing > 0) {
       if (open-- == 0) {
@@ -98,7 +99,7 @@ final class MajorityReplicator {
                     what,
                     Site.majority(all.size()),
                     all.size(),
-                    reasons.isEmpty() ? "no other is here" : String.join("; ", reasons)));
+                    reasons.isEmpty() ? "no peer is reachable" : String.join("; ", reasons)));
       }
       try {
         Future<String> done = calls.take();
@@ -109,7 +110,7 @@ final class MajorityReplicator {
         reasons.add(String.valueOf((cause == null ? e : cause).getMessage()));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new JobException(Code.UNAVAILABLE, "this node stops", e);
+        throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
       }
     }
   }

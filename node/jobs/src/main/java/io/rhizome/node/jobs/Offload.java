@@ -9,20 +9,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A run of a job's slices that another site works on, as a job of its own. It stands in the slices'
- * owner, so that every node of this site knows where they are. Immutable.
+ * A range of slices that another site runs as a job of its own. The value is encoded in the slices'
+ * owner, so every node of this site can find them. Immutable.
  *
- * @param site where
- * @param job what it is called there
- * @param base the slice with which it begins: its item 0 is that slice's first
+ * @param site the remote site
+ * @param job the job's id at the remote site
+ * @param base the first slice, whose first item is the remote job's item 0
  */
 record Offload(String site, JobId job, int base) implements Comparable<Offload> {
   private static final Pattern FORM = Pattern.compile("@(\\d+)/([^/]+)/(.*)", Pattern.DOTALL);
   private static final int ID_CHARS = 40;
 
   /**
-   * A run of slices from {@code base} on. Its id is the same whichever node makes it, and another
-   * each time that the slice is claimed anew.
+   * Creates a range that starts at {@code base}. Every node derives the same id, and each new claim
+   * of the slice gives a new id.
    */
   static Offload of(String from, String to, Job parent, int base, SliceState seen) {
     String name = String.join("\n", from, to, parent.id().text(), base + "", seen.beat() + "");
@@ -30,31 +30,31 @@ record Offload(String site, JobId job, int base) implements Comparable<Offload> 
     return new Offload(to, new JobId("part-" + digest.substring(0, ID_CHARS)), base);
   }
 
-  /** The claimant of its slices. */
+  /** Returns the name under which the slices are claimed. */
   String owner() {
     return "@" + base + "/" + job.text() + "/" + site;
   }
 
-  /** Whose slice that is; empty where this site works on it, or nobody does. */
+  /** Parses a slice's owner. Returns empty unless the slice is offloaded. */
   static Optional<Offload> of(SliceState state) {
     Matcher parts = FORM.matcher(state.owner());
-    return isAway(state) && parts.matches()
+    return isOffloaded(state) && parts.matches()
         ? Optional.of(
             new Offload(
                 parts.group(3), new JobId(parts.group(2)), Integer.parseInt(parts.group(1))))
         : Optional.empty();
   }
 
-  /** Whether another site works on it. */
-  static boolean isAway(SliceState state) {
+  /** Returns whether another site has claimed the slice. */
+  static boolean isOffloaded(SliceState state) {
     return state.phase() == SliceState.Phase.CLAIMED && state.owner().startsWith("@");
   }
 
   /**
-   * The job that the other site is given.
+   * Builds the job for the remote site.
    *
-   * @param region where it comes from if the parent does not know
-   * @param left how long the parent is kept from now on
+   * @param region the origin, if the parent names none
+   * @param left the parent's remaining lifetime
    */
   Job child(Job parent, String from, String region, int slices, Duration left, long nowMillis) {
     JobSpec spec = parent.spec();
@@ -63,7 +63,7 @@ record Offload(String site, JobId job, int base) implements Comparable<Offload> 
     return new Job(spec.handedOver(job, from, region, left), items, nowMillis);
   }
 
-  /** The parent's item that is its item 0. */
+  /** Returns the parent's index of the remote job's item 0. */
   int first(Job parent) {
     return parent.slice(base).first();
   }

@@ -11,37 +11,37 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which sites work on a job. Those do whose nodes hold its model and that are best by its
- * objective: by price or by weight of energy, or all of them. Where this site is one of them, it
- * works on what it has, where the data is, and others take their share only of what is more than
- * its nodes have {@value #AHEAD} items of each. Where it is none, all of it goes elsewhere. No site
- * is given more than {@value #MOST} items at a time, nor more than {@link #MOST_BYTES} where that
- * is more than one slice: the next when those are done. What a site handed over is not handed on.
+ * Decides which sites run a job. Candidates are the sites that hold the model and are best under
+ * the objective; for latency, all are equal. If this site is a candidate, it keeps {@value
+ * #LOCAL_ITEMS_PER_NODE} items per node and shares only the excess. Otherwise it offloads
+ * everything.
  *
- * @param elsewhere why this site does not work on it itself; empty where it does
- * @param shares how many slices to hand to which site now
+ * <p>A site gets one part at a time, of at most {@value #MAX_PART_ITEMS} items and {@link
+ * #MAX_PART_BYTES}, but at least one slice. An offloaded part is never offloaded again.
+ *
+ * @param elsewhere why this site does not run the job; empty if it does
+ * @param shares the number of slices to send to each site now
  */
 record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares) {
-  /** Items that are worth their way at least. */
-  private static final int LEAST = 64;
+  /** The smallest part that is worth the transfer. */
+  private static final int MIN_PART_ITEMS = 64;
 
-  /** Items that a site has of a job at most. */
-  private static final int MOST = 1_024;
+  private static final int MAX_PART_ITEMS = 1_024;
 
-  /** Bytes that a site is given at a time, so that a slow link takes minutes for them. */
-  static final long MOST_BYTES = 8 << 20;
+  /** The size limit of a part, which a slow link transfers within minutes. */
+  static final long MAX_PART_BYTES = 8 << 20;
 
   /** Items that each of this site's nodes keeps. */
-  private static final int AHEAD = 512;
+  private static final int LOCAL_ITEMS_PER_NODE = 512;
 
-  /** All is done here. */
+  /** The plan that offloads nothing. */
   private static final OffloadPlan HERE = new OffloadPlan(Optional.empty(), new TreeMap<>());
 
   /**
-   * What to do about a job.
+   * Plans one job.
    *
-   * @param open slices that nobody works on
-   * @param busy sites that work on some of it
+   * @param open the number of unclaimed slices
+   * @param busy the sites that already have a part
    */
   static OffloadPlan of(Job job, List<Offer> offers, int open, Set<String> busy) {
     Objective objective = job.spec().placement().objective();
@@ -56,14 +56,15 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     }
     int own = good.get(0).site().isEmpty() ? good.get(0).nodes() : 0;
     int nodes = good.stream().mapToInt(Offer::nodes).sum();
-    int spare = open - own * (AHEAD / job.sliceItems());
+    int spare = open - own * (LOCAL_ITEMS_PER_NODE / job.sliceItems());
     SortedMap<String, Integer> shares = new TreeMap<>();
     for (Offer offer : good) {
-      // Where nobody works on it here, none may be left over.
+      // Round up if this site runs nothing, so that no slice is left over.
       int rounding = own == 0 ? nodes - 1 : 0;
       long share =
-          Math.min(MOST / job.sliceItems(), ((long) spare * offer.nodes() + rounding) / nodes);
-      if (share >= (own == 0 ? 1 : LEAST / job.sliceItems())
+          Math.min(
+              MAX_PART_ITEMS / job.sliceItems(), ((long) spare * offer.nodes() + rounding) / nodes);
+      if (share >= (own == 0 ? 1 : MIN_PART_ITEMS / job.sliceItems())
           && !offer.site().isEmpty()
           && !busy.contains(offer.site())) {
         shares.put(offer.site(), (int) share);
@@ -72,10 +73,10 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     return new OffloadPlan(own > 0 ? Optional.empty() : Optional.of(why(good)), shares);
   }
 
-  /** The slices from one on up to another, which is not counted. */
+  /** The slices [from, end). */
   record Run(int from, int end) {}
 
-  /** What to hand to one site: of the slices that nobody works on the last, at most so many. */
+  /** Returns the last contiguous range of unclaimed slices, at most {@code most} long. */
   static Run next(JournalEntry items, List<SliceState> states, int most) {
     int end = states.size();
     while (end > 0 && !isOpen(states.get(end - 1))) {
@@ -85,7 +86,7 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     while (from > 0
         && end - from < most
         && isOpen(states.get(from - 1))
-        && (from == end || items.bytes(from - 1, end) <= MOST_BYTES)) {
+        && (from == end || items.bytes(from - 1, end) <= MAX_PART_BYTES)) {
       from--;
     }
     return new Run(from, end);

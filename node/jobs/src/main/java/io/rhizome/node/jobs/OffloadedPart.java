@@ -4,24 +4,24 @@ package io.rhizome.node.jobs;
 import java.util.List;
 
 /**
- * A part of a job that another site works on. One thread.
+ * A part of a job that another site runs. Not thread-safe.
  *
- * @param slices those of the part that were not done when it was looked at
- * @param states of all the job's slices; kept up with what is changed here
+ * @param slices the part's slices that were unfinished when the states were read
+ * @param states the states of all slices of the job; updated by this object's changes
  */
 record OffloadedPart(
     JobStore store, Job job, Offload to, List<Integer> slices, List<SliceState> states) {
-  /** Those of its slices that are still there. */
+  /** Returns the slices that are still offloaded. */
   List<Integer> left() {
-    return slices.stream().filter(number -> Offload.isAway(states.get(number))).toList();
+    return slices.stream().filter(number -> Offload.isOffloaded(states.get(number))).toList();
   }
 
-  /** How many items these have. */
+  /** Returns the number of items that are still offloaded. */
   int items() {
     return left().stream().mapToInt(number -> job.slice(number).count()).sum();
   }
 
-  /** Items of the whole part whose results are here. */
+  /** Returns the number of items of the whole part whose results were fetched. */
   int fetched() {
     String owner = to.owner();
     int fetched = 0;
@@ -34,21 +34,21 @@ record OffloadedPart(
     return fetched;
   }
 
-  /** Says that others need not do what is left. */
+  /** Renews the claims of the remaining slices. */
   void renew() throws JobException {
     for (int number : left()) {
       change(number, SliceChange.renew(states.get(number)));
     }
   }
 
-  /** Has others do what is left. */
+  /** Releases the claims of the remaining slices. */
   void release() throws JobException {
     for (int number : left()) {
       change(number, SliceChange.release(states.get(number)));
     }
   }
 
-  /** Keeps the results of all items of a slice. */
+  /** Stores all results of a slice and marks it done. */
   void finish(Slice slice, List<ItemResult> results) throws JobException {
     store.keep(slice, results);
     int failed = (int) results.stream().filter(ItemResult::failed).count();

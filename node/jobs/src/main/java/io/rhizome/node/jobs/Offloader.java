@@ -19,61 +19,62 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has other sites work on parts of this site's jobs, as {@link OffloadPlan} says, and fetches what
- * came of it, on a thread of its own. While a site is cut off it works on what it was given, and
- * its results are fetched once it is reached again. What is away is claimed in the store like any
- * slice (see {@link Offload}); of a job one node of this site does it, and where two do each result
- * is kept once. A part that the other site does not know, or gave up, is done anew. What is not
- * away any more, whatever came of it, the other site is told that it need not keep.
+ * Sends parts of jobs to other sites according to {@link OffloadPlan} and fetches their results, on
+ * its own thread. A partitioned site keeps running its part, and the results are fetched when the
+ * link returns.
+ *
+ * <p>Offloaded slices are claimed in the store like any other (see {@link Offload}). One node
+ * manages each job; if two overlap, each result is still stored once. A part that the remote site
+ * lost or cancelled runs again. When a part ends for any reason, the remote site is asked to drop
+ * it.
  */
 public final class Offloader implements StartConditions, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Offloader.class);
   private static final long REFUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final JobContext parts;
+  private final JobContext context;
   private final String site;
   private final String region;
   private final OtherSites sites;
   private final PartFetcher fetcher;
 
-  /** What this node found of a job the last time that it looked. */
+  /** The result of the last check of each job. */
   private final Map<JobId, Seen> seen = new ConcurrentHashMap<>();
 
-  /** Sites that took nothing over, with the time on the monotonic clock. */
+  /** Sites that refused a part, with the monotonic time of the refusal. */
   private final Map<String, Long> refused = new HashMap<>();
 
-  /** Parts that this node looks after, each with its job. */
-  private final Map<Offload, Job> followed = new TreeMap<>();
+  /** The parts that this node manages, with their parent jobs. */
+  private final Map<Offload, Job> tracked = new TreeMap<>();
 
-  /** Parts that are not away any more, of which their sites are still to be told. */
-  private final Map<Offload, Job> over = new TreeMap<>();
+  /** Ended parts whose sites must still be notified. */
+  private final Map<Offload, Job> ended = new TreeMap<>();
 
   private final Ticker ticker = new Ticker("jobs-offload", this::once);
 
   private record Seen(Optional<String> elsewhere, List<String> away) {}
 
   /**
-   * For this site; {@link #start} begins.
+   * Creates an offloader, which is idle until {@link #start}.
    *
-   * @param site what it is called; where it has no name nothing is handed over
-   * @param region where items come from whose job does not know
+   * @param site this site's name; if empty, nothing is offloaded
+   * @param region the origin of jobs that name none
    */
-  public Offloader(JobContext parts, String site, String region, OtherSites sites) {
-    this.parts = parts;
+  public Offloader(JobContext context, String site, String region, OtherSites sites) {
+    this.context = context;
     this.site = site;
     this.region = region;
     this.sites = sites;
-    this.fetcher = new PartFetcher(sites, parts.answers(), parts.clock()::nanos);
+    this.fetcher = new PartFetcher(sites, context.answers(), context.clock()::nanos);
   }
 
-  /** Begins. */
   public void start() {
     if (!site.isEmpty()) {
       ticker.start();
     }
   }
 
-  /** Where another site works on a job, or on a part of it, and what is waited for. */
+  /** Describes the job's offloaded parts, for its status. */
   public List<String> waiting(Job job) {
     Seen last = seen.get(job.id());
     return last == null ? List.of() : last.away();
@@ -84,58 +85,58 @@ public final class Offloader implements StartConditions, AutoCloseable {
     if (site.isEmpty()) {
       return Optional.empty();
     }
-    // A small job would be done here before this node looks at it for the first time.
+    // Plan now if necessary, or a small job would finish locally before its first check.
     Seen last = seen.get(job.id());
     return last == null
         ? OffloadPlan.of(job, sites.offers(job), 0, Set.of()).elsewhere()
         : last.elsewhere();
   }
 
-  /** Looks at every open job once. */
+  /** Checks every open job once. */
   void once() throws JobException, IOException {
-    JobStore store = parts.stores().current();
+    JobStore store = context.stores().current();
     SortedSet<JobId> open = new TreeSet<>();
-    for (OpenJobs.Open each : parts.open().list(store)) {
+    for (OpenJobs.Open each : context.open().list(store)) {
       open.add(each.job().id());
       List<OtherSites.Offer> offers = offers(each.job());
-      if (isWorthALook(each.job(), offers)) {
-        look(store, each, offers);
+      if (needsCheck(each.job(), offers)) {
+        checkJob(store, each, offers);
       }
     }
     seen.keySet().retainAll(open);
-    followed.values().removeIf(job -> parts.journal().entry(job.id()).isEmpty());
-    over.values().removeIf(job -> parts.journal().entry(job.id()).isEmpty());
-    over.keySet().removeIf(this::isTold);
-    fetcher.retain(followed.keySet());
+    tracked.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
+    ended.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
+    ended.keySet().removeIf(this::tryDropRemotely);
+    fetcher.retain(tracked.keySet());
   }
 
-  /** Tells a site that it need not keep a part. */
-  private boolean isTold(Offload part) {
+  /** Asks the remote site to drop a part. Returns whether that succeeded. */
+  private boolean tryDropRemotely(Offload part) {
     try {
       if (sites.reaches(part.site())) {
         sites.giveUp(part.site(), part.job());
         return true;
       }
     } catch (IOException e) {
-      log.debug("jobs: site {} is told later: {}", part.site(), e.getMessage());
+      log.debug("jobs: site {} will be notified later: {}", part.site(), e.getMessage());
     }
     return false;
   }
 
-  /** To read all its slices takes time: not where no other site can have a part. */
-  private boolean isWorthALook(Job job, List<OtherSites.Offer> offers) {
+  /** Reading all slices is expensive, so it is skipped if no other site can have a part. */
+  private boolean needsCheck(Job job, List<OtherSites.Offer> offers) {
     Seen last = seen.get(job.id());
     boolean alone = offers.stream().allMatch(offer -> offer.site().isEmpty());
     return !alone || last == null || !last.away().isEmpty() || last.elsewhere().isPresent();
   }
 
-  private void look(JobStore store, OpenJobs.Open each, List<OtherSites.Offer> offers)
+  private void checkJob(JobStore store, OpenJobs.Open each, List<OtherSites.Offer> offers)
       throws JobException, IOException {
     Job job = each.job();
     boolean cancelled = each.entry().cancelled();
     List<SliceState> states = store.slices(job);
     if (states.stream().allMatch(state -> state.phase() == SliceState.Phase.DONE)) {
-      parts.open().onDone(each.entry());
+      context.open().onDone(each.entry());
     }
     SortedMap<Offload, List<Integer>> away = away(states);
     Set<String> busy = new TreeSet<>();
@@ -147,8 +148,8 @@ public final class Offloader implements StartConditions, AutoCloseable {
       OffloadedPart part =
           new OffloadedPart(store, job, slices.getKey(), slices.getValue(), states);
       if (mine) {
-        followed.put(part.to(), job);
-        follow(part, cancelled);
+        tracked.put(part.to(), job);
+        pollPart(part, cancelled);
       }
       if (part.items() > 0) {
         waiting.put(part.to(), waiting(part));
@@ -174,15 +175,15 @@ public final class Offloader implements StartConditions, AutoCloseable {
     return away;
   }
 
-  /** Of a job only these parts are away still. */
+  /** Marks all parts of the job as ended, except the given ones. */
   private void endOthers(Job job, Set<Offload> away) {
-    followed.forEach(
+    tracked.forEach(
         (part, parent) -> {
           if (parent.equals(job) && !away.contains(part)) {
-            over.put(part, job);
+            ended.put(part, job);
           }
         });
-    followed.keySet().removeAll(over.keySet());
+    tracked.keySet().removeAll(ended.keySet());
   }
 
   private static int open(List<SliceState> states) {
@@ -190,22 +191,22 @@ public final class Offloader implements StartConditions, AutoCloseable {
   }
 
   private List<OtherSites.Offer> offers(Job job) {
-    long now = parts.clock().nanos();
+    long now = context.clock().nanos();
     refused.values().removeIf(at -> now - at >= REFUSED_NANOS);
     return sites.offers(job).stream().filter(offer -> !refused.containsKey(offer.site())).toList();
   }
 
-  /** One node at a time looks after a job. */
+  /** Assigns each job to one live node. */
   private boolean isMine(Site now, Job job) {
     List<String> present = List.copyOf(now.present());
     return !present.isEmpty()
         && present
             .get(Math.floorMod(job.id().text().hashCode(), present.size()))
-            .equals(parts.self());
+            .equals(context.self());
   }
 
-  /** Fetches what is there of a part; has what will not come from there done here. */
-  private void follow(OffloadedPart part, boolean cancelled) throws JobException {
+  /** Fetches a part's available results, or releases the part if none will come. */
+  private void pollPart(OffloadedPart part, boolean cancelled) throws JobException {
     Offload to = part.to();
     if (cancelled) {
       part.release();
@@ -214,7 +215,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
     try {
       Optional<OtherSites.Progress> progress = sites.progress(to.site(), to.job());
       if (progress.isEmpty()) {
-        refused.put(to.site(), parts.clock().nanos());
+        refused.put(to.site(), context.clock().nanos());
       }
       if (progress.isEmpty() || progress.get().cancelled()) {
         part.release();
@@ -231,7 +232,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
     return sites.reaches(part.to().site()) ? at : at + ", to which there is no link now";
   }
 
-  /** Claims the last run of slices that nobody works on for that site, and sends them there. */
+  /** Claims the last range of unclaimed slices for another site and sends it there. */
   private void handOver(
       JobStore store, JournalEntry items, List<SliceState> states, String other, int most)
       throws JobException {
@@ -262,8 +263,8 @@ public final class Offloader implements StartConditions, AutoCloseable {
       JobStore store, JournalEntry items, List<SliceState> states, Offload to, int end)
       throws JobException {
     Job job = items.job();
-    Duration left = parts.journal().left(job);
-    Job child = to.child(job, site, region, end - to.base(), left, parts.clock().millis());
+    Duration left = context.journal().left(job);
+    Job child = to.child(job, site, region, end - to.base(), left, context.clock().millis());
     try {
       sites.handOver(
           to.site(),
@@ -271,19 +272,20 @@ public final class Offloader implements StartConditions, AutoCloseable {
           items.bytes(to.base(), end),
           taker -> {
             for (int number = to.base(); number < end; number++) {
-              try (SliceItems slice = parts.journal().items(items, number)) {
+              try (SliceItems slice = context.journal().items(items, number)) {
                 for (int i = 0; i < job.slice(number).count(); i++) {
                   taker.take(slice.next());
                 }
               }
             }
           });
-      // Where another node looked for it while it was on its way, it is to be given up there.
-      followed.put(to, job);
+      // Track the part now: if a peer released it during the transfer, it must be dropped
+      // remotely.
+      tracked.put(to, job);
       log.info("jobs: {} items of job {} go to site {}", child.items(), job.id(), to.site());
     } catch (IOException e) {
-      log.info("jobs: site {} does not take items over now: {}", to.site(), e.getMessage());
-      refused.put(to.site(), parts.clock().nanos());
+      log.info("jobs: site {} did not accept offloaded items: {}", to.site(), e.getMessage());
+      refused.put(to.site(), context.clock().nanos());
       for (int number = to.base(); number < end; number++) {
         var unused = store.change(job.slice(number), SliceChange.release(states.get(number)));
       }

@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The jobs that are not known to be done and whose items are here, those that are given up
- * included. To list ten thousand jobs costs more than to claim what is open of them: these are of
- * the store's last list, and of what came to this node's journal since, for which it is asked one
- * by one. That a job was given up or goes on again is seen later, then. Any thread.
+ * Tracks the unfinished jobs whose items are stored here, including cancelled ones. Listing ten
+ * thousand jobs costs more than claiming their open slices. This class therefore uses the store's
+ * cached listing and looks up newer journal entries one by one. Cancellations and retries are seen
+ * with a delay. Thread-safe.
  */
 public final class OpenJobs {
-  /** Of how many jobs the store is asked at a time, each by itself. */
-  private static final int MAX_ASKED = 64;
+  /** The maximum number of single lookups per call. */
+  private static final int MAX_LOOKUPS = 64;
 
   private final Journal journal;
   private final Map<JobId, Open> open = new HashMap<>();
@@ -26,34 +26,33 @@ public final class OpenJobs {
   /** Jobs that are here, but that the store did not know yet. */
   private final Set<JobId> unknown = new HashSet<>();
 
-  /** Jobs that are done, with the round in which they were. */
+  /** Finished jobs, with the round in which they finished. */
   private final Map<JobId, Integer> done = new HashMap<>();
 
   private List<JobStore.Entry> listed = List.of();
-  private long spell = -1;
+  private long generation = -1;
   private long arrived;
 
-  /** One of them. */
+  /** An unfinished job. */
   record Open(JobStore.Entry entry, JournalEntry items) {
     Job job() {
       return items.job();
     }
   }
 
-  /** Of that journal. */
   OpenJobs(Journal journal) {
     this.journal = journal;
   }
 
-  /** Those that there are, in no order. */
-  @SuppressWarnings("ReferenceEquality") // The same object is the same list.
+  /** Returns the open jobs in no particular order. */
+  @SuppressWarnings("ReferenceEquality") // A new instance signals a new listing.
   synchronized List<Open> list(JobStore store) throws JobException {
-    long now = store.site().spell();
+    long now = store.site().generation();
     List<JobStore.Entry> all = store.recentJobs();
-    if (now != spell) {
-      // The store is another, and may know less.
+    if (now != generation) {
+      // A restarted store may have lost results.
       done.clear();
-      spell = now;
+      generation = now;
     }
     Journal.Arrivals arrivals = journal.arrivedAfter(arrived);
     arrived = arrivals.last();
@@ -64,12 +63,12 @@ public final class OpenJobs {
     }
     unknown.removeIf(id -> journal.entry(id).isEmpty());
     open.keySet().removeIf(id -> journal.entry(id).isEmpty());
-    ask(store);
+    lookUpUnknownJobs(store);
     return List.copyOf(open.values());
   }
 
   private void replace(List<JobStore.Entry> all) {
-    // Of what came while the list was made it may know nothing.
+    // The listing may lack jobs that arrived while it was built.
     unknown.addAll(open.keySet());
     open.clear();
     Set<JobId> ids = new HashSet<>();
@@ -81,9 +80,9 @@ public final class OpenJobs {
     done.keySet().retainAll(ids);
   }
 
-  private void ask(JobStore store) throws JobException {
+  private void lookUpUnknownJobs(JobStore store) throws JobException {
     int asked = 0;
-    for (Iterator<JobId> ids = unknown.iterator(); ids.hasNext() && asked < MAX_ASKED; asked++) {
+    for (Iterator<JobId> ids = unknown.iterator(); ids.hasNext() && asked < MAX_LOOKUPS; asked++) {
       Optional<JobStore.Entry> entry = store.job(ids.next());
       if (entry.isPresent()) {
         ids.remove();
@@ -92,7 +91,7 @@ public final class OpenJobs {
     }
   }
 
-  /** Adds what the store knows, unless it is done or its items are not here. */
+  /** Adds a job, unless it is finished or its items are not stored here. */
   private void add(JobStore.Entry entry) {
     if (!Objects.equals(done.get(entry.job().id()), entry.round())) {
       journal
@@ -102,7 +101,7 @@ public final class OpenJobs {
     }
   }
 
-  /** All of that is done: it is left out until it goes on again. */
+  /** Excludes a finished job until it is retried. */
   synchronized void onDone(JobStore.Entry entry) {
     done.put(entry.job().id(), entry.round());
     open.remove(entry.job().id());

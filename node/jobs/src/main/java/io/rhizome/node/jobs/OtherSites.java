@@ -6,66 +6,63 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Other sites, as far as the mesh reaches them, and what they do for this one: a part of a job that
- * is handed over is a job of theirs, of whatever id its giver chose. Calls block, for minutes where
- * much is sent over a slow link; any thread but an event loop's. {@link IOException} where a site
- * is not reached.
+ * The port to other sites. An offloaded part becomes a job of the remote site, with an id that the
+ * sender chooses. Calls block, for minutes on a slow link, so they must not run on an event loop.
+ * They throw {@link IOException} if the site is unreachable. Thread-safe.
  */
 public interface OtherSites {
   /**
-   * A site whose nodes may run a job's items now.
+   * A site that may run a job's items now.
    *
-   * @param site its name; empty for this one
-   * @param nodes how many of its nodes hold the model, and may run it
-   * @param pricePerGb of the link there
-   * @param energyWeight what a run there weighs
+   * @param site the name; empty for the local site
+   * @param nodes the number of nodes that hold the model and may run it
+   * @param pricePerGb the price of the link to the site
+   * @param energyWeight the site's energy weight
    */
   record Offer(String site, int nodes, double pricePerGb, double energyWeight) {}
 
   /** The sites that may run that job's items now, this one included; does not block. */
   List<Offer> offers(Job job);
 
-  /** Whether any of its nodes is reached now; does not block. */
+  /** Returns whether any node of the site is reachable. Does not block. */
   boolean reaches(String site);
 
   /**
-   * Hands items over, as that job. Returns once the site has accepted it, or may have: where the
-   * link broke before it could say so, {@link #progress} tells.
+   * Sends items as a job. Returns if the site accepted it, or may have: if the acknowledgement was
+   * lost, {@link #progress} gives the outcome.
    *
-   * @param bytes of all items
-   * @throws IOException where it has not
+   * @param bytes the total size of the items
+   * @throws IOException if the job was not accepted
    */
   void handOver(String site, Job job, long bytes, Items items) throws IOException;
 
-  /** What is handed over, read as it is sent. */
+  /** The items to send, read lazily. */
   interface Items {
-    /** Calls it with each item, in order. */
+    /** Passes each item to the consumer, in order. */
     void forEach(Taker taker) throws IOException;
   }
 
-  /** Takes items. */
+  /** Consumes items. */
   interface Taker {
-    /** The next. */
     void take(byte[] item) throws IOException;
   }
 
-  /** How far that job is there; empty where the site knows none of that id. */
+  /** Returns the remote job's progress, or empty if the site does not know the id. */
   Optional<Progress> progress(String site, JobId job) throws IOException;
 
   /**
-   * How far a job is.
+   * The progress of a remote job.
    *
-   * @param done items that have a result
-   * @param cancelled whether it was given up there
+   * @param done the number of items with a result
    */
   record Progress(int done, boolean cancelled) {}
 
   /**
-   * Results that there are of so many items from that one on, in their order, and as many as come
-   * in one go: more may follow the last. None where there are no more.
+   * Returns one page of the existing results in the given item range, in order. More may follow the
+   * last one. An empty page means that there are no more.
    */
   List<ItemResult> results(String site, JobId job, int first, int count) throws IOException;
 
-  /** Says that a job is not needed there any more, whether it is done or not. */
+  /** Asks the site to drop a job, whether or not it is finished. */
   void giveUp(String site, JobId job) throws IOException;
 }

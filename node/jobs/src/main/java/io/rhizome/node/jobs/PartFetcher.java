@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Fetches what other sites made of parts of this site's jobs, slice by slice: where the link breaks
- * what came before is kept. A part's claim is renewed as long as it gets on, there or on its way
- * back; another goes home once its lease is over. One thread; blocks.
+ * Fetches the results of offloaded parts slice by slice, so a link failure loses no completed
+ * slice. A part's claim is renewed while its execution or transfer makes progress. Otherwise the
+ * lease expires and the part runs locally. Blocks. Not thread-safe.
  */
 final class PartFetcher {
   private static final long RENEW_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -23,10 +23,9 @@ final class PartFetcher {
   private final LongSupplier nanoTime;
   private final Map<Offload, Renewal> renewed = new TreeMap<>();
 
-  /** When a part's claim was renewed last, and how far it was then. */
+  /** The time and progress at a part's last renewal. */
   private record Renewal(long atNanos, int progress) {}
 
-  /** From these sites, by a clock such as {@link System#nanoTime}. */
   PartFetcher(OtherSites sites, ResultWriter answers, LongSupplier nanoTime) {
     this.sites = sites;
     this.answers = answers;
@@ -34,9 +33,9 @@ final class PartFetcher {
   }
 
   /**
-   * Keeps the results of slices that are done there.
+   * Stores the results of the slices that the remote site has finished.
    *
-   * @param done how many of the whole part's items are
+   * @param done the number of finished items in the whole part
    */
   void fetch(OffloadedPart part, int done) throws JobException, IOException {
     renew(part, done);
@@ -53,7 +52,7 @@ final class PartFetcher {
     }
   }
 
-  /** The same of the slices from one to another. */
+  /** Fetches an inclusive range of slices. */
   private void fetch(OffloadedPart part, int done, Slice from, Slice to)
       throws JobException, IOException {
     Offload there = part.to();
@@ -69,17 +68,18 @@ final class PartFetcher {
       for (ItemResult theirs : some) {
         int item = theirs.item() + base;
         if (item < next || item >= end) {
-          throw new IOException("it sent the result of item " + item + " for that of " + next);
+          throw new IOException(
+              "the site sent the result of item " + item + "; expected item " + next);
         }
         next = item + 1;
-        take(part, own(part, item, theirs), slice);
+        collectResult(part, toLocalResult(part, item, theirs), slice);
       }
       renew(part, done);
     }
   }
 
-  /** This site's result of an item; a large answer is kept by then. */
-  private ItemResult own(OffloadedPart part, int item, ItemResult theirs)
+  /** Converts a remote result to a local one. Replicates a large response first. */
+  private ItemResult toLocalResult(OffloadedPart part, int item, ItemResult theirs)
       throws JobException, IOException {
     return theirs.failed()
         ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
@@ -87,17 +87,17 @@ final class PartFetcher {
   }
 
   /**
-   * Takes the next result.
+   * Collects a result, and finishes its slice once that is complete.
    *
-   * @param taken those of the same slice that came before; of another they are dropped
+   * @param collected the results collected so far; those of earlier slices are dropped
    */
-  private static void take(OffloadedPart part, ItemResult result, List<ItemResult> taken)
-      throws JobException {
+  private static void collectResult(
+      OffloadedPart part, ItemResult result, List<ItemResult> collected) throws JobException {
     Slice slice = part.job().sliceOf(result.item());
-    taken.removeIf(earlier -> earlier.item() < slice.first());
-    taken.add(result);
-    if (taken.size() == slice.count()) {
-      part.finish(slice, List.copyOf(taken));
+    collected.removeIf(earlier -> earlier.item() < slice.first());
+    collected.add(result);
+    if (collected.size() == slice.count()) {
+      part.finish(slice, List.copyOf(collected));
     }
   }
 

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * What a job's {@link JobPlacement} asks of the node that runs it: that its window is open, by this
- * node's clock, and that the node is on mains power where the job wants that. Any thread.
+ * Checks a job's {@link JobPlacement} on this node: the window must be open by the local clock, and
+ * the node must be on mains power if the job requires it. Thread-safe.
  */
 public final class PlacementConditions implements StartConditions {
   private final String node;
@@ -15,10 +15,10 @@ public final class PlacementConditions implements StartConditions {
   private final BooleanSupplier onMains;
 
   /**
-   * Conditions at this node.
+   * Creates the conditions.
    *
-   * @param node what people call it
-   * @param onMains whether it is on mains power now; quick, from any thread
+   * @param node this node's display name
+   * @param onMains the current power state; must be fast and thread-safe
    */
   public PlacementConditions(String node, InstantSource clock, BooleanSupplier onMains) {
     this.node = node;

@@ -4,13 +4,13 @@ package io.rhizome.node.jobs;
 import java.util.List;
 
 /**
- * A job's results in the order of items, a few at a time: one at first, then twice as many each
- * time; a large one comes alone. One thread at a time; calls block.
+ * Pages through a job's results in item order. The page size starts at one and doubles. A large
+ * result is a page of its own. Blocks. Not thread-safe.
  */
 public final class ResultPages {
   private static final int PAGE_ITEMS = 64;
 
-  /** A large answer, twice: it may come from another node. */
+  /** Twice the size of a large response, which may be copied from a peer. */
   private static final long LARGE_BYTES = 32 << 20;
 
   private final Jobs jobs;
@@ -23,9 +23,9 @@ public final class ResultPages {
   private boolean large;
 
   /**
-   * Those of the items from one on up to another, which is not counted.
+   * Reads the results of the items [first, end).
    *
-   * @param failedOnly whether only those are wanted that say why their item failed
+   * @param failedOnly whether to return only errors
    */
   public ResultPages(Jobs jobs, JobId job, int first, int end, boolean failedOnly) {
     this.jobs = jobs;
@@ -35,25 +35,24 @@ public final class ResultPages {
     this.failedOnly = failedOnly;
   }
 
-  /** Whether all were read. */
   public boolean ended() {
     return next >= end;
   }
 
   /**
-   * The memory that the next ones are expected to take: that of small ones, unless there was a
-   * large one before, or nothing was read yet.
+   * Estimates the memory of the next page. Assumes a large result at the start, and once one was
+   * seen.
    */
   public long mostBytes() {
     return begun && !large ? (long) PAGE_ITEMS * ItemResult.MAX_INLINE_BYTES : LARGE_BYTES;
   }
 
-  /** The first bytes of the item that a result is of, at most so many. */
+  /** Returns up to {@code most} leading bytes of a result's input item. */
   public byte[] itemStart(ItemResult result, int most) {
     return jobs.itemStart(job, result.item(), most);
   }
 
-  /** The next ones, at most {@value #PAGE_ITEMS}; may be none though more follow. */
+  /** Returns up to {@value #PAGE_ITEMS} results. A page may be empty before the end. */
   public List<ItemResult> next() throws JobException {
     if (ended()) {
       return List.of();

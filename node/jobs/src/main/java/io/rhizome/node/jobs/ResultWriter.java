@@ -13,49 +13,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes results of answers, and has large ones lie in the journals of the site: of a majority when
- * the result is made, of all in the end. Any thread.
+ * Turns responses into results. A large response is stored in the journals of a majority before its
+ * result exists, and eventually on all nodes. Thread-safe.
  */
 final class ResultWriter {
   private static final Logger log = LoggerFactory.getLogger(ResultWriter.class);
 
-  /** Most that are fetched from a node at a time. */
+  /** The maximum number of responses fetched from one peer per pass. */
   static final int MAX_FETCHED = 4_096;
 
   private final String self;
-  private final AnswerFiles here;
+  private final AnswerFiles files;
   private final SitePeers peers;
-  private final MajorityReplicator copies;
+  private final MajorityReplicator replicator;
 
-  ResultWriter(String self, AnswerFiles here, SitePeers peers, MajorityReplicator copies) {
+  ResultWriter(String self, AnswerFiles files, SitePeers peers, MajorityReplicator replicator) {
     this.self = self;
-    this.here = here;
+    this.files = files;
     this.peers = peers;
-    this.copies = copies;
+    this.replicator = replicator;
   }
 
-  /** The result of an item that was answered. */
+  /** Creates an item's result. Replicates a large response first. */
   ItemResult kept(JobStore store, Job job, int item, byte[] answer)
       throws JobException, IOException {
     if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
       return new ItemResult(item, ItemResult.Kind.ANSWER, answer);
     }
     Digest digest = Digest.sha256(answer);
-    copies.spread(
+    replicator.spread(
         store.site(),
         "the answer to item " + item,
-        () -> here.keep(job.id(), digest, answer),
+        () -> files.keep(job.id(), digest, answer),
         peer -> peers.keepAnswer(peer, job.id(), digest, answer));
     return new ItemResult(item, ItemResult.Kind.STORED, digest.bytes());
   }
 
   /**
-   * A large answer, wherever it is kept.
+   * Reads a large response from this node or a peer.
    *
-   * @throws IOException where it was not found, and a node that may have it could not be asked
+   * @throws IOException if it was not found and some peer could not be asked
    */
   Optional<byte[]> find(Site site, JobId job, Digest digest) throws IOException {
-    Optional<byte[]> answer = here.find(job, digest);
+    Optional<byte[]> answer = files.find(job, digest);
     Optional<IOException> last = Optional.empty();
     for (String peer : others(site)) {
       if (answer.isPresent()) {
@@ -74,9 +74,9 @@ final class ResultWriter {
   }
 
   /**
-   * Fetches the large answers of these jobs that others of the site keep and this node does not.
+   * Fetches the jobs' large responses that this node lacks.
    *
-   * @return whether that was all
+   * @return whether all were fetched
    */
   boolean fetch(Site site, Collection<JobId> jobs) {
     boolean all = true;
@@ -99,20 +99,20 @@ final class ResultWriter {
         peer,
         jobs,
         (job, digest) -> {
-          if (missing.size() < MAX_FETCHED && !here.has(job, digest)) {
+          if (missing.size() < MAX_FETCHED && !files.has(job, digest)) {
             missing.add(new Missing(job, digest));
           }
         });
     for (Missing each : missing) {
       Optional<byte[]> answer = peers.answer(peer, each.job(), each.digest());
       if (answer.isPresent()) {
-        here.keep(each.job(), each.digest(), answer.get());
+        files.keep(each.job(), each.digest(), answer.get());
       }
     }
     return missing.size() < MAX_FETCHED;
   }
 
-  /** Those that take part, as the store or the mesh sees them. */
+  /** Returns the peers that are live according to the store or the mesh. */
   private SortedSet<String> others(Site site) {
     SortedSet<String> others = new TreeSet<>(site.present());
     others.addAll(peers.reached());

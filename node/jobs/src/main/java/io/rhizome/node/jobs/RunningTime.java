@@ -13,9 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts how long a node has run, all its starts together. No wall clock changes that. As it is
- * written once a minute, the last moments before a crash do not count. Any thread; {@link #save}
- * blocks.
+ * Measures a node's total running time across restarts, independent of the wall clock. The value is
+ * saved once a minute, so a crash loses the time since then. Thread-safe; {@link #save} blocks.
  */
 final class RunningTime {
   private static final Logger log = LoggerFactory.getLogger(RunningTime.class);
@@ -27,7 +26,7 @@ final class RunningTime {
   private final long beforeMillis;
   private long savedNanos;
 
-  /** Goes on from what that file says, if it is there. */
+  /** Continues from the value in the file, if it exists. */
   RunningTime(LongSupplier nanoTime, Path file) throws IOException {
     this.nanoTime = nanoTime;
     this.file = file;
@@ -48,7 +47,7 @@ final class RunningTime {
     return beforeMillis + TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startedNanos);
   }
 
-  /** Writes the time down once a minute, or once a full disk has room again. */
+  /** Saves the time once a minute. After a failure, the next call tries again. */
   synchronized void save() {
     long now = nanoTime.getAsLong();
     if (now - savedNanos < SAVED_NANOS) {

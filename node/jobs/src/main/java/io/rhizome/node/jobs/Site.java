@@ -4,15 +4,15 @@ package io.rhizome.node.jobs;
 import java.util.SortedSet;
 
 /**
- * This node's place in its site.
+ * The membership of a site's store, as this node sees it.
  *
- * @param spell counts how often this node took part anew; what was claimed in an earlier spell is
- *     others' now
- * @param present the nodes that take part now, by the names that they claim with
- * @param all the nodes that the site counts, of which a majority must be there
+ * @param generation the number of times this node has started its store; claims from an earlier
+ *     generation are lost
+ * @param present the live nodes, by the names under which they claim slices
+ * @param all the baseline nodes, of which a majority must be live
  */
-public record Site(long spell, SortedSet<String> present, SortedSet<String> all) {
-  /** How many of so many are a majority. */
+public record Site(long generation, SortedSet<String> present, SortedSet<String> all) {
+  /** Returns the size of a majority. */
   public static int majority(int of) {
     return of / 2 + 1;
   }

@@ -12,26 +12,24 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * The time of day at a site, for people: what a majority of its nodes' wall clocks have reached, as
- * one may be a week ahead or start in 1970. How long something lasts is measured by the monotonic
- * clock. Any thread; does not block.
+ * The site's wall-clock time, for display: the latest time that a majority of its clocks has
+ * reached. A single clock may be a week ahead or start in 1970. Durations use the monotonic clock.
+ * Thread-safe. Does not block.
  */
 public final class SiteClock {
   private static final long TOLERANCE_MILLIS = Duration.ofMinutes(10).toMillis();
 
-  /** No clock that is before this is right: it is when this was written. */
-  private static final long MADE_MILLIS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+  /** A time before this code was written, so any earlier reading is wrong. */
+  private static final long EARLIEST_MILLIS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
 
   private final LongSupplier wallMillis;
   private final LongSupplier nanoTime;
   private final Supplier<Collection<Long>> others;
 
   /**
-   * The clock of one node.
+   * Creates a clock.
    *
-   * @param wallMillis such as {@link System#currentTimeMillis}
-   * @param nanoTime such as {@link System#nanoTime}
-   * @param others what the wall clocks of the site's other nodes say now; does not block
+   * @param others the peers' current wall clocks; must not block
    */
   public SiteClock(
       LongSupplier wallMillis, LongSupplier nanoTime, Supplier<Collection<Long>> others) {
@@ -40,12 +38,12 @@ public final class SiteClock {
     this.others = others;
   }
 
-  /** For durations, as {@link System#nanoTime}. */
+  /** Returns monotonic time, for durations. */
   long nanos() {
     return nanoTime.getAsLong();
   }
 
-  /** Milliseconds since the epoch; this node's own where no clock of the site can be right. */
+  /** Returns Unix milliseconds. Falls back to the local clock if no clock is plausible. */
   long millis() {
     long own = wallMillis.getAsLong();
     long[] sorted =
@@ -57,7 +55,7 @@ public final class SiteClock {
   }
 
   private static boolean isPossible(long millis) {
-    return millis >= MADE_MILLIS;
+    return millis >= EARLIEST_MILLIS;
   }
 
   /** True if a job has expired by the time of day, as far as that is known. */
@@ -65,14 +63,14 @@ public final class SiteClock {
     return isPossible(job.submittedMillis()) && job.expiresMillis() <= millis();
   }
 
-  /** Tells the operator if this node's wall clock is wrong; empty if it is not. */
+  /** Returns a warning for the operator if this node's wall clock is wrong. */
   public Optional<String> trouble() {
     long own = wallMillis.getAsLong();
     if (!isPossible(own)) {
       return Optional.of("this node's clock says %s: set it".formatted(text(own)));
     }
     List<Long> site = List.copyOf(others.get());
-    // Two clocks do not tell which of them is right.
+    // With only two clocks, either may be the wrong one.
     long right = site.size() == 1 ? site.get(0) : millis();
     return !isPossible(right) || Math.abs(own - right) <= TOLERANCE_MILLIS
         ? Optional.empty()

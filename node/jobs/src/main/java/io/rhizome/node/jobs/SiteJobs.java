@@ -10,68 +10,68 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A site's jobs: the journal has what was asked for, the store how far it is. */
+/** Implements {@link Jobs}. The journal holds the inputs; the store holds progress and results. */
 public final class SiteJobs implements Jobs {
-  /** For so long a node may not have heard of a job that another one has just accepted. */
-  private static final int NEWS_MILLIS = 200;
+  /** The time to wait for a job that another node may have just accepted. */
+  private static final int PROPAGATION_MILLIS = 200;
 
   private static final int PAUSE_MILLIS = 10;
   private static final byte[] NOTHING = {};
 
-  private final JobContext parts;
+  private final JobContext context;
   private final Runnable added;
   private final ResultWriter answers;
   private final Residency residency;
   private final JobStatusCache statuses;
-  private final JobAcceptor submissions;
+  private final JobAcceptor acceptor;
 
   /**
-   * Limits of one job.
+   * The size limits of a job.
    *
-   * @param itemBytes of one item
-   * @param jobBytes of all its items
+   * @param itemBytes the limit per item
+   * @param jobBytes the limit for all items together
    */
   public record Limits(int itemBytes, long jobBytes) {}
 
-  /** Tells why a job's items wait. */
+  /** Explains why a job's items wait. */
   public interface Reasons {
-    /** Empty where nothing is known to be in the way. */
+    /** Returns the known reasons, if any. */
     List<String> of(Job job);
   }
 
-  /** Tells what policy has against a job's items being kept at this node. */
+  /** Checks whether policy lets this node store a job's items. */
   public interface Residency {
-    /** Names the rule; empty where it has nothing. */
+    /** Returns the violated rule, if any. */
     Optional<String> objection(JobSpec spec);
   }
 
   /**
-   * Jobs on these parts.
+   * Creates the service.
    *
-   * @param limits of one job
-   * @param residency asked before an item of a job is taken
-   * @param reasons why a job's items wait, as far as this node knows
-   * @param added hears of jobs that were accepted or go on
+   * @param residency checked before any item is stored
+   * @param reasons explains why items wait on this node
+   * @param added called when a job is accepted or retried
    */
   public SiteJobs(
-      JobContext parts, Limits limits, Residency residency, Reasons reasons, Runnable added) {
-    this.parts = parts;
+      JobContext context, Limits limits, Residency residency, Reasons reasons, Runnable added) {
+    this.context = context;
     this.residency = residency;
     this.added = added;
-    this.answers = parts.answers();
+    this.answers = context.answers();
     this.statuses = new JobStatusCache(reasons);
-    this.submissions = new JobAcceptor(parts, limits, statuses, added);
+    this.acceptor = new JobAcceptor(context, limits, statuses, added);
   }
 
   @Override
   public JobId named(String tenant, JobId name) {
     JobId own = JobId.of(tenant, name);
-    Journal journal = parts.journal();
+    Journal journal = context.journal();
     if (own.equals(name) || journal.has(own, tenant)) {
       return own;
     }
-    // The first release knows no marks: its jobs keep their ids, and its nodes must find them.
-    return journal.has(name, tenant) || !parts.peers().knowOwnIds() ? name : own;
+    // The first release has no tenant suffixes. Its jobs keep their ids, and its nodes must find
+    // new jobs.
+    return journal.has(name, tenant) || !context.peers().supportTenantIds() ? name : own;
   }
 
   @Override
@@ -83,24 +83,24 @@ public final class SiteJobs implements Jobs {
           "policy does not let this node keep the items of job %s: %s; submit it at a node that may"
               .formatted(spec.id(), objection.get()));
     }
-    return submissions.upload(spec, firstItem);
+    return acceptor.upload(spec, firstItem);
   }
 
-  /** A job as the store knows it, or as it was accepted if the store is still to hear of it. */
+  /** Looks a job up in the store, or in the journal if the store does not have it yet. */
   private Optional<JobStore.Entry> find(JobStore store, JobId id) throws JobException {
-    // First, as what is accepted is there before it is in the store.
-    Optional<JournalEntry> here = parts.journal().entry(id);
+    // Read the journal first, because a job reaches it before the store.
+    Optional<JournalEntry> here = context.journal().entry(id);
     return store
         .job(id)
         .or(
             () ->
                 here.map(JournalEntry::job)
-                    .filter(job -> !parts.clock().isPast(job))
+                    .filter(job -> !context.clock().isPast(job))
                     .map(JobStore.Entry::of));
   }
 
   private JobStore.Entry require(JobStore store, JobId id) throws JobException {
-    int left = store.site().present().size() > 1 ? NEWS_MILLIS / PAUSE_MILLIS : 0;
+    int left = store.site().present().size() > 1 ? PROPAGATION_MILLIS / PAUSE_MILLIS : 0;
     while (true) {
       Optional<JobStore.Entry> found = find(store, id);
       if (found.isPresent()) {
@@ -113,33 +113,33 @@ public final class SiteJobs implements Jobs {
         Thread.sleep(PAUSE_MILLIS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new JobException(Code.UNAVAILABLE, "this node stops", e);
+        throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
       }
     }
   }
 
-  /** A job that the store knows from now on. */
-  private Job told(JobStore store, JobId id) throws JobException {
+  /** Returns a job, and adds it to the store if it is missing there. */
+  private Job ensureStored(JobStore store, JobId id) throws JobException {
     Job job = require(store, id).job();
     if (store.job(id).isEmpty()) {
-      var unused = submissions.acceptAgain(job);
+      var unused = acceptor.acceptAgain(job);
     }
     return job;
   }
 
-  /** The store, of which somebody believes that it has that job. */
+  /** Returns the store, or reports the job as unknown if the site never had jobs. */
   private JobStore store(JobId id) throws JobException {
-    if (!parts.stores().isUsed()) {
+    if (!context.stores().isUsed()) {
       throw JobException.unknown(id);
     }
-    return parts.stores().current();
+    return context.stores().current();
   }
 
   @Override
   public int uploaded(JobId id, String tenant) throws JobException {
-    Optional<Job> known = parts.journal().entry(id).map(JournalEntry::job);
-    if (known.isEmpty() && parts.stores().isUsed()) {
-      known = parts.stores().current().job(id).map(JobStore.Entry::job);
+    Optional<Job> known = context.journal().entry(id).map(JournalEntry::job);
+    if (known.isEmpty() && context.stores().isUsed()) {
+      known = context.stores().current().job(id).map(JobStore.Entry::job);
     }
     if (known.isPresent()) {
       if (!known.get().spec().tenant().equals(tenant)) {
@@ -148,7 +148,7 @@ public final class SiteJobs implements Jobs {
       return known.get().items();
     }
     try {
-      return parts.journal().uploads().itemCount(id, tenant);
+      return context.journal().uploads().itemCount(id, tenant);
     } catch (IOException e) {
       throw JobAcceptor.full(e);
     }
@@ -156,14 +156,14 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public List<JobStatus> list() throws JobException {
-    if (!parts.stores().isUsed()) {
+    if (!context.stores().isUsed()) {
       return List.of();
     }
-    List<Job> here = parts.journal().entries().stream().map(JournalEntry::job).toList();
-    JobStore store = parts.stores().current();
+    List<Job> here = context.journal().entries().stream().map(JournalEntry::job).toList();
+    JobStore store = context.stores().current();
     SortedMap<JobId, JobStore.Entry> all = new TreeMap<>();
     for (Job job : here) {
-      if (!parts.clock().isPast(job)) {
+      if (!context.clock().isPast(job)) {
         all.put(job.id(), JobStore.Entry.of(job));
       }
     }
@@ -191,7 +191,7 @@ public final class SiteJobs implements Jobs {
         }
         boolean large = result.kind() == ItemResult.Kind.STORED;
         if (!large || found.isEmpty()) {
-          found.add(whole(store.site(), job, result));
+          found.add(resolveResult(store.site(), job, result));
         }
         if (large) {
           return found;
@@ -202,8 +202,8 @@ public final class SiteJobs implements Jobs {
     return found;
   }
 
-  /** A result with its answer, wherever that is kept. */
-  private ItemResult whole(Site site, Job job, ItemResult result) throws JobException {
+  /** Replaces a reference to a large response with the response itself. */
+  private ItemResult resolveResult(Site site, Job job, ItemResult result) throws JobException {
     if (result.kind() != ItemResult.Kind.STORED) {
       return result;
     }
@@ -217,7 +217,7 @@ public final class SiteJobs implements Jobs {
               () ->
                   new JobException(
                       Code.UNAVAILABLE,
-                      "the answer to item %d of job %s is at none of the nodes that are here"
+                      "the result of item %d of job %s is on no reachable node"
                           .formatted(result.item(), job.id()))));
     } catch (IOException e) {
       throw new JobException(
@@ -227,7 +227,7 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public byte[] itemStart(JobId id, int item, int most) {
-    Journal journal = parts.journal();
+    Journal journal = context.journal();
     try {
       Optional<JournalEntry> entry = journal.entry(id);
       return entry.isPresent() ? journal.itemStart(entry.get(), item, most) : NOTHING;
@@ -239,18 +239,18 @@ public final class SiteJobs implements Jobs {
   @Override
   public JobStatus cancel(JobId id) throws JobException {
     JobStore store = store(id);
-    store.cancel(told(store, id), true);
+    store.cancel(ensureStored(store, id), true);
     return status(id);
   }
 
   @Override
   public JobStatus retry(JobId id) throws JobException {
     JobStore store = store(id);
-    Job job = told(store, id);
+    Job job = ensureStored(store, id);
     if (require(store, id).isUnwanted()) {
       throw new JobException(
           Code.INVALID,
-          "id: job %s is a part of one of site %s, which does not want it back any more"
+          "id: job %s was offloaded by site %s, which no longer needs it"
               .formatted(id, job.spec().source().site()));
     }
     int number = 0;

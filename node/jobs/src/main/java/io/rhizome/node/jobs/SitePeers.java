@@ -8,33 +8,31 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * How a node reaches the others of its site, named as in {@link Site}. Calls block, within seconds
- * for each piece sent; any thread but an event loop's.
+ * The port to the other nodes of the site, named as in {@link Site}. Calls block for up to seconds
+ * per chunk, so they must not run on an event loop. Thread-safe.
  */
 public interface SitePeers {
-  /** The site's other nodes that are reached now and take part. Does not block. */
+  /** Returns the reachable peers that have jobs enabled. Does not block. */
   SortedSet<String> reached();
 
-  /** Wall clocks of the nodes that have told theirs, in milliseconds. Does not block. */
+  /** Returns the wall clocks that peers reported, in milliseconds. Does not block. */
   Collection<Long> clocks();
 
-  /**
-   * Whether all nodes that are reached know the ids that {@link JobId#of} makes. Does not block.
-   */
-  boolean knowOwnIds();
+  /** Returns whether all reachable peers support the ids of {@link JobId#of}. Does not block. */
+  boolean supportTenantIds();
 
-  /** Has a peer keep a job of that journal; returns once it is forced to disk there. */
+  /** Copies a job to a peer. Returns once it is forced to disk there. */
   void keep(String peer, JournalEntry entry, Journal from) throws IOException;
 
-  /** Fetches a job from a peer into that journal; false where the peer has none of that id. */
+  /** Copies a job from a peer. Returns false if the peer does not have it. */
   boolean fetch(String peer, JobId id, Journal into) throws IOException, JobException;
 
-  /** Has a peer keep a large answer; returns once it is forced to disk there. */
+  /** Copies a large response to a peer. Returns once it is forced to disk there. */
   void keepAnswer(String peer, JobId id, Digest digest, byte[] answer) throws IOException;
 
-  /** Tells which large answers a peer keeps of these jobs. */
+  /** Lists a peer's large responses for the given jobs. */
   void answers(String peer, Collection<JobId> jobs, AnswerFiles.Taker taker) throws IOException;
 
-  /** A large answer that a peer keeps. */
+  /** Fetches a large response from a peer. */
   Optional<byte[]> answer(String peer, JobId id, Digest digest) throws IOException;
 }

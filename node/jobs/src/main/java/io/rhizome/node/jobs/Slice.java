@@ -2,11 +2,10 @@
 package io.rhizome.node.jobs;
 
 /**
- * Some items of a job, one after the other, that one node claims together.
+ * A range of a job's items that a node claims as a unit.
  *
- * @param job whose
- * @param number among the job's slices, from 0
- * @param first item, from 0
- * @param count of items, at least 1
+ * @param number the slice's index, from 0
+ * @param first the index of the first item, from 0
+ * @param count the number of items, at least 1
  */
 public record Slice(JobId job, int number, int first, int count) {}

@@ -5,25 +5,24 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What a node asks to be written of a slice.
+ * A conditional update of a slice's state.
  *
- * @param kind what
- * @param claimant the node
- * @param beat as it saw it: of a claim, that of the state it saw, else that of its own claim
- * @param failed how many items failed; of {@code FINISH}
+ * @param claimant the requesting node
+ * @param beat the expected {@link SliceState#beat}
+ * @param failed the number of failed items; only for {@code FINISH}
  */
 public record SliceChange(Kind kind, String claimant, long beat, int failed) {
-  /** What is asked. */
+  /** The requested transition. */
   public enum Kind {
-    /** To work on it. */
+    /** Acquires the claim. */
     CLAIM(0),
-    /** To go on working on it. */
+    /** Extends the claim's lease. */
     RENEW(1),
-    /** That others do. */
+    /** Releases the claim. */
     RELEASE(2),
-    /** That nothing is left to do. */
+    /** Marks the slice as done. */
     FINISH(3),
-    /** That its failed items run again. */
+    /** Reopens the slice for its failed items. */
     RETRY(4);
 
     private final int code;
@@ -38,36 +37,34 @@ public record SliceChange(Kind kind, String claimant, long beat, int failed) {
           return kind;
         }
       }
-      throw new IllegalArgumentException("no change of a slice has the code " + code);
+      throw new IllegalArgumentException("unknown slice change code " + code);
     }
   }
 
-  /** Claims a slice as it was seen. */
+  /** Claims a slice if its state is unchanged. */
   public static SliceChange claim(String claimant, SliceState seen) {
     return new SliceChange(Kind.CLAIM, claimant, seen.beat(), 0);
   }
 
-  /** Says that a claim goes on. */
   public static SliceChange renew(SliceState claimed) {
     return new SliceChange(Kind.RENEW, claimed.owner(), claimed.beat(), 0);
   }
 
-  /** Gives a claim back. */
   public static SliceChange release(SliceState claimed) {
     return new SliceChange(Kind.RELEASE, claimed.owner(), claimed.beat(), 0);
   }
 
-  /** Says that every item has a result. */
+  /** Marks a slice as done once every item has a result. */
   public static SliceChange finish(SliceState claimed, int failed) {
     return new SliceChange(Kind.FINISH, claimed.owner(), claimed.beat(), failed);
   }
 
-  /** Opens a slice again whose failed items' results were dropped. */
+  /** Reopens a slice after its failed results were deleted. */
   public static SliceChange retry(SliceState done) {
     return new SliceChange(Kind.RETRY, "", done.beat(), 0);
   }
 
-  /** As it travels. */
+  /** Encodes the change for the wire. */
   public byte[] encode() {
     byte[] name = claimant.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(1 + 8 + 4 + name.length)

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 
 /**
- * The items of a slice, read one at a time: all of them may be more than fits in memory. One
- * thread; blocks on disk.
+ * Reads a slice's items one at a time, because together they may not fit in memory. Blocks on disk.
+ * Not thread-safe.
  */
 final class SliceItems implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 * 1024;
@@ -17,7 +17,9 @@ final class SliceItems implements AutoCloseable {
   private final DataInputStream in;
   private long left;
 
-  /** Reads what lies in {@code file} from there, as {@link ItemsFile} wrote it, and closes it. */
+  /**
+   * Reads the range [from, end) in the format of {@link ItemsFile}. Takes ownership of the file.
+   */
   SliceItems(FileChannel file, long from, long end) throws IOException {
     this.in =
         new DataInputStream(
@@ -25,16 +27,20 @@ final class SliceItems implements AutoCloseable {
     this.left = end - from;
   }
 
-  /** The next; {@link IOException} where there is none. */
+  /**
+   * Returns the next item.
+   *
+   * @throws IOException if there is none
+   */
   byte[] next() throws IOException {
     byte[] item = new byte[nextLength()];
     in.readFully(item);
     return item;
   }
 
-  /** The first bytes, at most so many, of the item after that number of others. */
-  byte[] start(int others, int most) throws IOException {
-    for (int i = 0; i < others; i++) {
+  /** Skips {@code skipped} items and returns up to {@code most} leading bytes of the next. */
+  byte[] start(int skipped, int most) throws IOException {
+    for (int i = 0; i < skipped; i++) {
       in.skipNBytes(nextLength());
     }
     return in.readNBytes(Math.min(nextLength(), most));
@@ -44,7 +50,7 @@ final class SliceItems implements AutoCloseable {
     int length = left < ItemsFile.LENGTH_BYTES ? -1 : in.readInt();
     left -= ItemsFile.LENGTH_BYTES;
     if (length < 0 || length > left) {
-      throw new IOException("its items end within one");
+      throw new IOException("the slice ends within an item");
     }
     left -= length;
     return length;

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Results of a slice's items as they are stored together: of each item the first one stands. */
+/** Encodes and merges the results of a slice. An item's first result wins. */
 public final class SliceResults {
   private static final byte FORMAT = 1;
   private static final int HEAD_BYTES = 4 + 1 + 4;
 
   private SliceResults() {}
 
-  /** Results by item; of those of {@code later} only what {@code first} has none of. */
+  /** Merges results in item order. Those in {@code first} take precedence. */
   public static List<ItemResult> merge(List<ItemResult> first, List<ItemResult> later) {
     TreeMap<Integer, ItemResult> all = new TreeMap<>();
     first.forEach(result -> all.put(result.item(), result));
@@ -22,12 +22,12 @@ public final class SliceResults {
     return List.copyOf(all.values());
   }
 
-  /** Those that did not fail. */
+  /** Returns the successful results. */
   public static List<ItemResult> good(List<ItemResult> results) {
     return results.stream().filter(result -> !result.failed()).toList();
   }
 
-  /** As they are stored. */
+  /** Encodes results for the store. */
   public static byte[] encode(List<ItemResult> results) {
     int bytes = 1;
     for (ItemResult result : results) {
@@ -41,7 +41,11 @@ public final class SliceResults {
     return out.array();
   }
 
-  /** Reads what {@link #encode} wrote; {@link IllegalArgumentException} where it is not that. */
+  /**
+   * Decodes the output of {@link #encode}.
+   *
+   * @throws IllegalArgumentException if it is malformed
+   */
   public static List<ItemResult> decode(byte[] stored) {
     ByteBuffer in = ByteBuffer.wrap(stored);
     List<ItemResult> results = new ArrayList<>();
@@ -54,14 +58,14 @@ public final class SliceResults {
         ItemResult.Kind kind = ItemResult.Kind.of(in.get());
         int length = in.getInt();
         if (length < 0 || length > in.remaining()) {
-          throw new IllegalArgumentException("results that end within an item");
+          throw new IllegalArgumentException("the stored results are truncated");
         }
         byte[] value = new byte[length];
         in.get(value);
         results.add(new ItemResult(item, kind, value));
       }
     } catch (BufferUnderflowException e) {
-      throw new IllegalArgumentException("results that end within an item", e);
+      throw new IllegalArgumentException("the stored results are truncated", e);
     }
     return results;
   }

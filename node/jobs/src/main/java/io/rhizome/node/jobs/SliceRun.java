@@ -16,13 +16,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One claimed slice: runs its items, keeps what comes of them, and says that it is done, or gives
- * it back. Its items run together, but a few at first, and each other when one has ended or a
- * moment later: an interactive request should not find all of them before it at every event loop.
- * Large ones run one after the other, as memory is short.
+ * Runs the items of one claimed slice, stores their results, and finishes or releases the slice.
+ * Items run concurrently but start gradually, so that they do not delay interactive requests on the
+ * event loops. Large items run one at a time to bound memory.
  *
- * <p>Where nodes ended again and again while they ran a slice, its items run one by one, and the
- * one that they ended at fails. One thread.
+ * <p>If nodes crashed repeatedly while running the slice, its items run one by one, and the item
+ * that causes the crashes fails. Not thread-safe.
  */
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -30,51 +29,52 @@ final class SliceRun {
   private static final int AT_ONCE = 2;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** Claims that ended with their nodes until items run one by one, and until one fails. */
-  static final int CAREFUL_CLAIMS = 3;
+  /** The numbers of lost claims after which items run one by one, and after which one fails. */
+  static final int ONE_BY_ONE_CLAIMS = 3;
 
-  static final int MOST_CLAIMS = 5;
+  static final int MAX_CLAIMS = 5;
 
-  private final JobContext parts;
+  private final JobContext context;
   private final ItemRunner runner;
   private final ItemMemory memory;
   private final JobStore store;
   private final JournalEntry entry;
   private final Slice slice;
-  private final boolean careful;
+  private final boolean oneByOne;
   private final SortedMap<Integer, ItemResult> results = new TreeMap<>();
   private final BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
 
   private SliceState state;
   private long renewedNanos = System.nanoTime();
-  private int open;
-  private int taken;
-  private String later = "";
+  private int inFlight;
+  private int reservedKib;
+  private String retryReason = "";
 
-  private record Ended(int item, int share, @Nullable Outcome outcome, @Nullable Throwable broke) {}
+  private record Ended(
+      int item, int share, @Nullable Outcome outcome, @Nullable Throwable failure) {}
 
   SliceRun(
-      JobContext parts,
+      JobContext context,
       ItemRunner runner,
       ItemMemory memory,
       JobStore store,
       ClaimQueue.Claim claim) {
-    this.parts = parts;
+    this.context = context;
     this.runner = runner;
     this.memory = memory;
     this.store = store;
     this.entry = claim.entry();
     this.slice = claim.slice();
     this.state = claim.state();
-    this.careful = state.attempts() > CAREFUL_CLAIMS;
+    this.oneByOne = state.attempts() > ONE_BY_ONE_CLAIMS;
   }
 
-  /** Returns why some of its items must wait; empty where each has a result. */
+  /** Runs the slice. Returns why some items must wait, or empty if all have a result. */
   Optional<String> run() throws JobException, IOException, InterruptedException {
     try {
       return runAll();
     } finally {
-      memory.give(taken);
+      memory.release(reservedKib);
     }
   }
 
@@ -82,24 +82,24 @@ final class SliceRun {
     if (state.attempts() > 1 || state.beat() > 1) {
       store.results(slice).forEach(result -> results.put(result.item(), result));
     }
-    if (state.attempts() > MOST_CLAIMS) {
+    if (state.attempts() > MAX_CLAIMS) {
       failFirst();
     }
     for (int i = 0; i < TRIES && !isDone(); i++) {
       attempt(i);
     }
     if (!results.isEmpty()) {
-      // What another began may not be on all copies.
+      // Also rewrite the previous owner's results, which may be missing on some replicas.
       store.keep(slice, List.copyOf(results.values()));
     }
     if (!isDone()) {
       var unused = release();
-      return Optional.of(later);
+      return Optional.of(retryReason);
     }
     int failed = (int) results.values().stream().filter(ItemResult::failed).count();
     if (store.change(slice, SliceChange.finish(state, failed)).isEmpty()
         && store.job(slice.job()).isEmpty()) {
-      // It expired meanwhile: what was kept is not for the next job of that id.
+      // The job expired meanwhile. A later job with the same id must not inherit these results.
       store.remove(entry.job());
     }
     return Optional.empty();
@@ -109,7 +109,7 @@ final class SliceRun {
     return results.size() == slice.count();
   }
 
-  /** Gives it back; false where another has it. */
+  /** Releases the claim. Returns false if another node has taken it. */
   boolean release() throws JobException {
     return store.change(slice, SliceChange.release(state)).isPresent();
   }
@@ -122,7 +122,7 @@ final class SliceRun {
     if (item < slice.first() + slice.count()) {
       keepNow(
           ItemResult.error(
-              item, "%d nodes ended while they ran it".formatted(state.attempts() - 1)));
+              item, "%d nodes stopped while running this item".formatted(state.attempts() - 1)));
     }
   }
 
@@ -132,54 +132,56 @@ final class SliceRun {
   }
 
   private void attempt(int tries) throws JobException, IOException, InterruptedException {
-    try (SliceItems items = parts.journal().items(entry, slice.number())) {
+    try (SliceItems items = context.journal().items(entry, slice.number())) {
       for (int item = slice.first(); item < slice.first() + slice.count(); item++) {
         byte[] request = items.next();
         if (!results.containsKey(item)) {
-          begin(item, request, tries);
+          startItem(item, request, tries);
         }
       }
     }
-    while (open > 0) {
-      settle(Long.MAX_VALUE);
+    while (inFlight > 0) {
+      awaitOutcome(Long.MAX_VALUE);
     }
   }
 
-  private void begin(int item, byte[] request, int tries)
+  private void startItem(int item, byte[] request, int tries)
       throws JobException, IOException, InterruptedException {
     int share = memory.share(slice.job(), request.length);
-    while ((careful && open > 0) || !memory.take(share, open > 0 ? 0 : untilRenewal())) {
-      if (open > 0) {
-        settle(Long.MAX_VALUE);
+    while ((oneByOne && inFlight > 0)
+        || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
+      if (inFlight > 0) {
+        awaitOutcome(Long.MAX_VALUE);
       }
     }
-    taken += share;
-    if (open >= AT_ONCE) {
-      settle(PAUSE_NANOS);
+    reservedKib += share;
+    if (inFlight >= AT_ONCE) {
+      awaitOutcome(PAUSE_NANOS);
     }
-    open++;
+    inFlight++;
     var unused =
         runner
             .run(entry.job(), request, tries)
-            .whenComplete((outcome, broke) -> ended.add(new Ended(item, share, outcome, broke)));
+            .whenComplete(
+                (outcome, failure) -> ended.add(new Ended(item, share, outcome, failure)));
   }
 
-  /** Takes in what came of an item, if one ends within that time. */
-  private void settle(long nanos) throws JobException, IOException, InterruptedException {
+  /** Waits up to the given time for an item to finish, and records its outcome. */
+  private void awaitOutcome(long nanos) throws JobException, IOException, InterruptedException {
     long begun = System.nanoTime();
     Ended next = null;
     while (next == null && System.nanoTime() - begun < nanos) {
       next = ended.poll(Math.min(nanos, untilRenewal()), TimeUnit.NANOSECONDS);
     }
     if (next != null) {
-      open--;
-      take(next);
-      taken -= next.share();
-      memory.give(next.share());
+      inFlight--;
+      recordOutcome(next);
+      reservedKib -= next.share();
+      memory.release(next.share());
     }
   }
 
-  /** How long nothing has to be said of the claim; says that it goes on where it is time. */
+  /** Renews the claim if that is due, and returns the time until the next renewal. */
   private long untilRenewal() throws JobException {
     long left = RENEW_NANOS - (System.nanoTime() - renewedNanos);
     if (left > 0) {
@@ -200,24 +202,24 @@ final class SliceRun {
     renewedNanos = System.nanoTime();
   }
 
-  private void take(Ended end) throws JobException, IOException {
+  private void recordOutcome(Ended end) throws JobException, IOException {
     Outcome outcome = end.outcome();
     if (outcome == null) {
-      throw new IllegalStateException("an item's run broke", end.broke());
+      throw new IllegalStateException("the item runner failed unexpectedly", end.failure());
     }
     if (outcome instanceof Later wait) {
-      later = wait.why();
+      retryReason = wait.why();
       return;
     }
     ItemResult result;
     if (outcome instanceof Answered answered) {
       memory.onAnswer(slice.job(), answered.answer().length);
-      result = parts.answers().kept(store, entry.job(), end.item(), answered.answer());
+      result = context.answers().kept(store, entry.job(), end.item(), answered.answer());
     } else {
       memory.onAnswer(slice.job(), 0);
       result = ItemResult.error(end.item(), ((Failed) outcome).why());
     }
-    if (careful) {
+    if (oneByOne) {
       keepNow(result);
     } else {
       results.put(end.item(), result);

@@ -6,44 +6,43 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Who works on a slice. Every change goes through {@link #after}, at one place at a time (the
- * store's business): of two claims that saw the same, one is refused.
+ * The claim state of a slice. The store applies every change atomically through {@link #after}, so
+ * only one of two concurrent claims succeeds.
  *
  * <pre>
- * phase    event                                    next
- * OPEN     claimed                                  CLAIMED, beat + 1, attempts + 1
- * CLAIMED  its claim says that it goes on           CLAIMED, beat + 1
- * CLAIMED  another sees the same beat for too long  CLAIMED by that, beat + 1, attempts + 1
- * CLAIMED  its claim gives it back                  OPEN, beat + 1, attempts - 1
- * CLAIMED  its claim has a result for every item    DONE
- * DONE     retried                                  OPEN, beat + 1, no attempts
+ * phase    event                           next
+ * OPEN     claimed                         CLAIMED, attempts + 1
+ * CLAIMED  renewed by the owner            CLAIMED
+ * CLAIMED  claimed after the lease expired CLAIMED by the new owner, attempts + 1
+ * CLAIMED  released by the owner           OPEN, attempts - 1
+ * CLAIMED  finished by the owner           DONE
+ * DONE     retried                         OPEN, attempts = 0
  * </pre>
  *
- * <p>A beat never comes twice: who claimed at a beat and finds another has lost the claim. No
+ * <p>The beat is a fencing token: an owner that finds a different beat has lost its claim. No
  * clocks are compared.
  *
- * @param phase what is being done about it
- * @param owner who claimed it last; empty where nobody did
- * @param beat counts claims and signs of life
- * @param attempts how often it was claimed and not given back
- * @param failed how many items failed; of a slice that is done
+ * @param owner the last claimant; empty for none
+ * @param beat incremented by every change
+ * @param attempts the number of claims that were not released
+ * @param failed the number of failed items, once the slice is done
  */
 public record SliceState(Phase phase, String owner, long beat, int attempts, int failed) {
-  /** Nobody has worked on it. */
+  /** The state of a slice that was never claimed. */
   public static final SliceState NEW = new SliceState(Phase.OPEN, "", 0, 0, 0);
 
-  /** Stands for a state that a newer release stored: as if another site worked on the slice. */
+  /** Replaces a state in a newer release's format. The slice is treated as offloaded. */
   public static final SliceState UNREAD = new SliceState(Phase.CLAIMED, "@", -1, 1, 0);
 
   private static final byte FORMAT = 1;
 
-  /** What is being done about a slice. */
+  /** The lifecycle of a slice. */
   public enum Phase {
-    /** Nothing. */
+    /** The slice is unclaimed. */
     OPEN(0),
-    /** A node works on it. */
+    /** A node or another site is running the slice. */
     CLAIMED(1),
-    /** Nothing is left to do. */
+    /** Every item has a result. */
     DONE(2);
 
     private final int code;
@@ -58,11 +57,11 @@ public record SliceState(Phase phase, String owner, long beat, int attempts, int
           return phase;
         }
       }
-      throw new IllegalArgumentException("a slice has no phase " + code);
+      throw new IllegalArgumentException("unknown slice phase " + code);
     }
   }
 
-  /** What it is after such a change; empty where that comes too late. */
+  /** Returns the state after a change, or empty if the change is stale. */
   public Optional<SliceState> after(SliceChange change) {
     if (beat != change.beat()) {
       return Optional.empty();
@@ -85,7 +84,7 @@ public record SliceState(Phase phase, String owner, long beat, int attempts, int
     return may ? Optional.of(next) : Optional.empty();
   }
 
-  /** As it is stored. */
+  /** Encodes the state for the store. */
   public byte[] encode() {
     byte[] name = owner.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(2 + 8 + 4 + 4 + name.length)
@@ -98,11 +97,16 @@ public record SliceState(Phase phase, String owner, long beat, int attempts, int
         .array();
   }
 
-  /** Reads what {@link #encode} wrote; {@link IllegalArgumentException} where it is not that. */
+  /**
+   * Decodes the output of {@link #encode}.
+   *
+   * @throws IllegalArgumentException if it is malformed
+   */
   public static SliceState decode(byte[] stored) {
     ByteBuffer in = ByteBuffer.wrap(stored);
     if (stored.length < 18 || in.get() != FORMAT) {
-      throw new IllegalArgumentException(stored.length + " bytes are no slice of a format known");
+      throw new IllegalArgumentException(
+          stored.length + " bytes are not a slice state of a known format");
     }
     Phase phase = Phase.of(in.get());
     long beat = in.getLong();

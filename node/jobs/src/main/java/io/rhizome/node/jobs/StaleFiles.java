@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Files that nobody has changed for an hour while this node ran. The hour is measured by the
- * monotonic clock: a wall clock that leaps makes nothing old. One thread.
+ * Detects files that stayed unchanged for an hour while this node ran. Uses the monotonic clock, so
+ * a jump of the wall clock has no effect. Not thread-safe.
  */
 final class StaleFiles {
   private static final long OLD_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -22,7 +22,7 @@ final class StaleFiles {
 
   private record Seen(FileTime modified, long sinceNanos) {}
 
-  /** True if the file is a leftover now. */
+  /** Observes the file and returns whether it is stale. */
   boolean isOld(Path file, long nowNanos) throws IOException {
     FileTime modified;
     try {

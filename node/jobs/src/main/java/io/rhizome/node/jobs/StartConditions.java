@@ -4,19 +4,19 @@ package io.rhizome.node.jobs;
 import java.util.Optional;
 
 /**
- * What must hold before items of a job begin at this node; what has begun goes on. Asked whenever
- * this node looks for work and whenever somebody asks how far a job is, so it is quick. Any thread.
+ * Conditions for starting a job's items on this node. Running items are not affected. Checked on
+ * every search for work and every status request, so implementations must be fast. Thread-safe.
  */
 @FunctionalInterface
 public interface StartConditions {
-  /** Nothing has to. */
+  /** Allows every job. */
   StartConditions NONE = job -> Optional.empty();
 
-  /** Why none of that job's items may begin here now; empty where they may. */
+  /** Returns why the job's items may not start now, or empty if they may. */
   Optional<String> whyNot(Job job);
 
-  /** These, then those: both must hold, and these give their reason first. */
-  default StartConditions and(StartConditions those) {
-    return job -> whyNot(job).or(() -> those.whyNot(job));
+  /** Requires both conditions. The receiver is checked first. */
+  default StartConditions and(StartConditions other) {
+    return job -> whyNot(job).or(() -> other.whyNot(job));
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Does something about once a second, on a thread of its own, until it is closed. */
+/** Runs a task about once a second on its own thread, until closed. */
 final class Ticker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Ticker.class);
   private static final long PERIOD_MILLIS = 1_000;
@@ -18,22 +18,20 @@ final class Ticker implements AutoCloseable {
   private final Task task;
   private final ScheduledExecutorService thread;
 
-  /** Why it failed last, which is said once. */
-  private String said = "";
+  /** The last failure message, which is logged only once. */
+  private String lastFailure = "";
 
-  /** What is done; where it fails it is done again the next time. */
+  /** The periodic task. A failure does not cancel later runs. */
   interface Task {
     void run() throws JobException, IOException;
   }
 
-  /** Of a thread that is called so. */
   Ticker(String name, Task task) {
     this.name = name;
     this.task = task;
     this.thread = Executors.newSingleThreadScheduledExecutor(work -> new JobThread(work, name));
   }
 
-  /** Begins. */
   void start() {
     var unused = thread.scheduleWithFixedDelay(this::tick, 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -41,19 +39,19 @@ final class Ticker implements AutoCloseable {
   private void tick() {
     try {
       task.run();
-      said = "";
+      lastFailure = "";
     } catch (JobException e) {
       log.debug("{}: {}", name, e.getMessage());
     } catch (IOException | RuntimeException e) {
       String why = String.valueOf(e.getMessage());
-      if (!why.equals(said)) {
-        log.warn("{}: goes on later: {}", name, why);
+      if (!why.equals(lastFailure)) {
+        log.warn("{}: failed and will be retried: {}", name, why);
       }
-      said = why;
+      lastFailure = why;
     }
   }
 
-  /** Ends what is being done. */
+  /** Interrupts the task and waits briefly for it to end. */
   @Override
   public void close() {
     thread.shutdownNow();

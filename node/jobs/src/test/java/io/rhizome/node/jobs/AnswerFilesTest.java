@@ -35,7 +35,7 @@ final class AnswerFilesTest {
   }
 
   @Test
-  void givesBackWhatWasKeptUnlessItsDiskChangedIt() throws Exception {
+  void returnsAStoredResponseUnlessItIsCorrupt() throws Exception {
     answers.keep(ONE, DIGEST, ANSWER);
     assertThat(answers.find(ONE, DIGEST)).hasValueSatisfying(a -> assertThat(a).isEqualTo(ANSWER));
     assertThat(answers.find(TWO, DIGEST)).isEmpty();

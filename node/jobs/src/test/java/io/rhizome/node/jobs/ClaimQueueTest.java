@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which slices a node claims; time is the test's. */
+/** Checks the choice of slices, in virtual time. */
 final class ClaimQueueTest {
   private static final String WHY = "its window is shut";
 
@@ -60,13 +60,13 @@ final class ClaimQueueTest {
     }
   }
 
-  /** What is claimed a second later. */
+  /** Returns the slice that is claimed one second later. */
   private Optional<Slice> next() throws JobException {
     nanos += TimeUnit.SECONDS.toNanos(1);
     return atOnce();
   }
 
-  /** The next, claimed and ended with so many items that failed. */
+  /** Claims the next slice and finishes it with the given number of failures. */
   private ClaimQueue.Claim finished(int failed) throws JobException {
     ClaimQueue.Claim claim = claims.next(nanos, store).orElseThrow();
     assertThat(store.change(claim.slice(), SliceChange.finish(claim.state(), failed))).isPresent();
@@ -89,7 +89,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void ofAJobThatMayNotBeginNothingIsClaimedUntilItMay() throws Exception {
+  void claimsNothingUntilTheStartConditionsHold() throws Exception {
     Job urgent = job("a", 5, 1);
     Job other = job("b", 0, 1);
     held.add(urgent.id());
@@ -105,7 +105,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatWasFoundBeforeIsNotClaimedEither() throws Exception {
+  void startConditionsAlsoApplyToQueuedCandidates() throws Exception {
     Job job = job("a", 0, 3 * 16);
 
     assertThat(next()).contains(job.slice(0));
@@ -119,7 +119,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatThisNodeClaimedBeforeItWasKilledItClaimsAtOnce() throws Exception {
+  void reclaimsOwnSlicesAtOnceAfterACrash() throws Exception {
     Job job = job("a", 0, 1);
     assertThat(next()).contains(job.slice(0));
     assertThat(next()).as("it works on that").isEmpty();
@@ -130,7 +130,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void aClaimThatEndedWithoutAWordIsClaimedAgain() throws Exception {
+  void reclaimsAnAbandonedSlice() throws Exception {
     Job job = job("a", 0, 1);
     assertThat(next()).contains(job.slice(0));
     claims.onEnd(job.slice(0));
@@ -138,7 +138,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatWasClaimedButNotAnsweredIsClaimedAgain() throws Exception {
+  void reclaimsASliceAfterALostClaimResponse() throws Exception {
     Job job = job("a", 0, 1);
     store.breakAfterChange();
     assertThatThrownBy(this::next).isInstanceOf(JobException.class);
@@ -147,7 +147,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void bothReasonsAreToldOfAJobThatRestsAndMayNotBegin() throws Exception {
+  void reportsBothBackoffAndUnmetConditions() throws Exception {
     Job job = job("a", 0, 1);
     claims.onLater(job.id(), "nobody holds digits", nanos);
     assertThat(claims.waiting(job)).containsExactly("nobody holds digits");
@@ -159,7 +159,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatComesMeanwhileIsClaimedBeforeAllJobsAreListedAgain() throws Exception {
+  void claimsANewJobBeforeTheNextListing() throws Exception {
     Job first = job("a", 0, 1);
     assertThat(next()).contains(first.slice(0));
     store.keepList();
@@ -170,7 +170,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatTheStoreLearnsLaterIsClaimedBeforeAllJobsAreListedAgain() throws Exception {
+  void claimsAJobStoredLateBeforeTheNextListing() throws Exception {
     Job job = here("a", 0, 1);
     store.keepList();
     assertThat(next()).isEmpty();
@@ -183,7 +183,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatIsGoneFromHereIsNotClaimed() throws Exception {
+  void skipsAJobRemovedFromTheJournal() throws Exception {
     Job first = job("a", 0, 1);
     Job second = job("b", 0, 1);
     assertThat(next()).contains(first.slice(0));
@@ -209,7 +209,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void whatWasDoneIsClaimedAgainWhereTheStoreBeganAnewAndDoesNotKnow() throws Exception {
+  void reclaimsFinishedSlicesThatARestartedStoreLost() throws Exception {
     Job job = job("a", 0, 1);
     var unused = finished(0);
     assertThat(next()).isEmpty();

@@ -81,7 +81,7 @@ class DailyWindowTest {
     "06:00-06:00",
     "22:00-06:00 Atlantis"
   })
-  void whatIsNoWindowIsRefusedByName(String text) {
+  void rejectsAMalformedWindowAndNamesTheField(String text) {
     assertThatThrownBy(() -> DailyWindow.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("window: ");

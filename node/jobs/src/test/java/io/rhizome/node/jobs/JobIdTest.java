@@ -18,7 +18,7 @@ final class JobIdTest {
   }
 
   @Test
-  void nobodyTakesTheIdOfATenantsJobByItsMark() {
+  void aTenantSuffixCannotBeForged() {
     JobId lab = JobId.of("lab", JUNE);
     JobId forged = new JobId(lab.text());
     assertThat(JobId.of("", forged)).isNotEqualTo(lab);
@@ -27,7 +27,7 @@ final class JobIdTest {
   }
 
   @Test
-  void whatLeavesNoRoomForAMarkOrIsAPartHasNone() {
+  void longNamesAndPartsGetNoSuffix() {
     JobId longest = new JobId("a".repeat(54));
     assertThat(JobId.of("lab", longest).text()).hasSize(JobId.MAX_CHARS).startsWith("aaa");
     JobId longer = new JobId("a".repeat(55));

@@ -27,14 +27,14 @@ final class JobsDirectoryTest {
   }
 
   @Test
-  void whatHasNoNumberIsOfTheFirstRelease() throws Exception {
+  void anUnversionedDirectoryHasTheFirstFormat() throws Exception {
     assertThat(open("").resolve("journal")).exists();
     assertThat(open("1\n").resolve("journal")).exists();
     assertThat(warnings).isEmpty();
   }
 
   @Test
-  void whatANewerReleaseWroteIsSetAsideAndNamed() throws Exception {
+  void filesOfANewerReleaseAreSetAsideAndReported() throws Exception {
     Path jobs = open("2\n");
     assertThat(jobs.resolve("journal")).doesNotExist();
     assertThat(jobs.resolve("newer/journal")).exists();

@@ -61,7 +61,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void whoJoinsANodeThatWorkedAloneHasItsLargeAnswersWhenItLeaves() throws Exception {
+  void aJoiningNodeFetchesEarlierLargeResults() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store);
     store.add(sealed(one, TestNode.NOW));
@@ -75,7 +75,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void whatCouldNotBeFetchedIsFetchedLater() throws Exception {
+  void retriesAFailedFetch() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
     TestNode two = node("b", store);
@@ -103,7 +103,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void whereTwoHalvesTookInTheSameJobTheLargeAnswersOfBothStayAndComeToAll() throws Exception {
+  void mergesLargeResultsFromBothSidesOfAPartition() throws Exception {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
     TestNode two = node("b", store);
@@ -154,7 +154,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void whoWasAwayDoesNotBringBackAJobWhoseTimeIsOver() throws Exception {
+  void aReturningNodeDoesNotReviveAnExpiredJob() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
     TestNode away = node("b", store);
@@ -165,14 +165,14 @@ final class JournalReconcilerTest {
     assertThat(store.jobs()).isEmpty();
     away.setClockAhead(Duration.ofMinutes(61));
     away.upkeep.once();
-    away.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
+    away.pass(Duration.ofNanos(JournalReconciler.REGISTRATION_GRACE_NANOS));
     away.upkeep.once();
     assertThat(store.jobs()).isEmpty();
     assertThat(away.jobs.list()).isEmpty();
   }
 
   @Test
-  void whatNobodyNeedsGoesWhereThereIsNoStoreToo() throws Exception {
+  void cleansUpWhileTheStoreIsClosed() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"));
     sealed(one, TestNode.NOW);
     JobId broken = new JobId("broken");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class JournalRoomTest {
   private static final long MIB = 1 << 20;
 
-  /** A disk of that size with so much room. */
+  /** A disk with a fixed size and adjustable free space. */
   private static final class Disk extends FileStore {
     private final long bytes;
     long free;

@@ -47,7 +47,7 @@ final class JournalTest {
   }
 
   @Test
-  void whatWasSealedIsThereAfterARestart() throws Exception {
+  void aSealedJobSurvivesARestart() throws Exception {
     JournalEntry made = sealed(open(), 40);
     JournalEntry found = open().entry(ID).orElseThrow();
     assertThat(found).isEqualTo(made);
@@ -196,7 +196,7 @@ final class JournalTest {
   }
 
   @Test
-  void whatChangedOnDiskIsReplacedByAnothersCopy() throws Exception {
+  void aCorruptJobIsReplacedByAPeersCopy() throws Exception {
     Journal journal = open();
     JournalEntry entry = sealed(journal, 40);
     ByteBuffer all = ByteBuffer.allocate((int) entry.bytes());
@@ -235,7 +235,7 @@ final class JournalTest {
     assertThat(open().uploads().itemCount(ID, "lab")).isEqualTo(1);
   }
 
-  /** Says that these bytes are a job. */
+  /** Builds an entry that presents the bytes as a job. */
   private static JournalEntry forged(byte[] items) {
     return new JournalEntry(
         new Job(SPEC, 1, 7), List.of(new JournalEntry.Part(items.length, Digest.sha256(items))));
@@ -285,6 +285,6 @@ final class JournalTest {
     Journal small = Journal.open(directory, JournalRoom.JOB_BYTES, System::nanoTime, warnings::add);
     assertThatThrownBy(() -> small.room().require(1, 0))
         .isInstanceOf(JobException.class)
-        .hasMessageContaining("put more items into each");
+        .hasMessageContaining("use fewer, larger jobs");
   }
 }

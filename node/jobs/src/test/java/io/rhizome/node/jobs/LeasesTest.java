@@ -18,7 +18,7 @@ final class LeasesTest {
   }
 
   @Test
-  void whatNobodyClaimedIsFreeAndWhatIsDoneIsNot() {
+  void anOpenSliceIsFreeAndAFinishedOneIsNot() {
     assertThat(leases.isFree(0, SLICE, SliceState.NEW, ALL)).isTrue();
     SliceState done = new SliceState(SliceState.Phase.DONE, "a", 2, 1, 0);
     assertThat(leases.isFree(0, SLICE, done, ALL)).isFalse();
@@ -39,7 +39,7 @@ final class LeasesTest {
   }
 
   @Test
-  void ofAJobThatIsForgottenNothingIsKept() {
+  void dropsTheLeasesOfARemovedJob() {
     assertThat(leases.isFree(0, SLICE, claimed("a", 1), ALL)).isFalse();
     leases.retain(Set.of());
     assertThat(leases.isFree(100, SLICE, claimed("a", 1), ALL)).as("seen anew").isFalse();

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A store in memory, of a site whose nodes are as the test says. */
+/** An in-memory store whose membership the test controls. */
 public final class MemoryJobStore implements JobStore {
   private final SortedMap<JobId, Entry> jobs = new TreeMap<>();
   private final Map<String, SliceState> slices = new TreeMap<>();
@@ -19,28 +19,28 @@ public final class MemoryJobStore implements JobStore {
   private @Nullable List<Entry> old;
   private boolean breaks;
 
-  /** Of a site of these nodes, which are all there. */
+  /** Starts with all given nodes live. */
   public MemoryJobStore(String... nodes) {
     this.site = new Site(1, new TreeSet<>(List.of(nodes)), new TreeSet<>(List.of(nodes)));
   }
 
   synchronized void present(String... nodes) {
-    site = new Site(site.spell(), new TreeSet<>(List.of(nodes)), site.all());
+    site = new Site(site.generation(), new TreeSet<>(List.of(nodes)), site.all());
   }
 
-  /** Begins anew, and knows nothing of how far jobs are. */
+  /** Starts a new generation without progress or results. */
   synchronized void beginAnew() {
-    site = new Site(site.spell() + 1, site.present(), site.all());
+    site = new Site(site.generation() + 1, site.present(), site.all());
     slices.clear();
     results.clear();
   }
 
-  /** The next change is made, but nobody is told. */
+  /** Makes the next change take effect but report a failure. */
   synchronized void breakAfterChange() {
     breaks = true;
   }
 
-  /** From now on whoever is content with an old list of all jobs gets that of now. */
+  /** Freezes the listing that {@link #recentJobs} returns. */
   synchronized void keepList() {
     old = jobs();
   }

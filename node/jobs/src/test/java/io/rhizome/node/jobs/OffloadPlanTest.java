@@ -41,14 +41,14 @@ class OffloadPlanTest {
   }
 
   @Test
-  void whatTheOwnNodesCanDoSoonStaysHere() {
+  void aSmallBacklogStaysLocal() {
     OffloadPlan plan = plan(Objective.LATENCY, 96, offer("", 3), offer("south", 3));
     assertThat(plan.elsewhere()).isEmpty();
     assertThat(plan.shares()).isEmpty();
   }
 
   @Test
-  void othersTakeTheirShareOfWhatIsMore() {
+  void otherSitesShareTheExcess() {
     OffloadPlan plan =
         plan(Objective.LATENCY, 96 + 60, offer("", 3), offer("south", 2), offer("west", 1));
     assertThat(plan.elsewhere()).isEmpty();
@@ -71,7 +71,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void whereNoNodeHereHoldsTheModelAllGoesElsewhere() {
+  void offloadsEverythingWithoutALocalHolder() {
     OffloadPlan plan = plan(Objective.LATENCY, 3, offer("south", 2));
     assertThat(plan.elsewhere()).contains("its items go to site south");
     assertThat(plan.shares()).containsOnly(entry("south", 3));
@@ -85,7 +85,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void whereNobodyHoldsItThereIsNothingToHandOver() {
+  void offloadsNothingWithoutAnyHolder() {
     OffloadPlan plan = plan(Objective.LATENCY, 1_000);
     assertThat(plan.elsewhere()).isEmpty();
     assertThat(plan.shares()).isEmpty();
@@ -115,7 +115,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void whatCameFromAnotherSiteIsNotHandedOn() {
+  void aPartIsNotOffloadedAgain() {
     OffloadPlan plan =
         OffloadPlan.of(
             job(Objective.LATENCY, "north"), List.of(offer("south", 1)), 1_000, Set.of());
@@ -125,7 +125,7 @@ class OffloadPlanTest {
 
   private static final int MIB = 1 << 20;
 
-  /** Slices of so many bytes; the last is done. */
+  /** Plans over slices of the given sizes. The last slice is done. */
   private static OffloadPlan.Run next(int most, int... sliceBytes) {
     List<JournalEntry.Part> parts = new ArrayList<>();
     List<SliceState> states = new ArrayList<>();

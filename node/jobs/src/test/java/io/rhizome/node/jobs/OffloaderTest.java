@@ -44,7 +44,7 @@ final class OffloaderTest {
     boolean cut;
     boolean refuses;
 
-    /** Results that it sends in one go, and how many of these goes the link still takes. */
+    /** The page size, and the number of pages before the link fails. */
     int page = ITEMS;
 
     int pages = Integer.MAX_VALUE;
@@ -170,7 +170,7 @@ final class OffloaderTest {
       }
       var unused = upload.accept();
     }
-    north.awaitTold(SPEC.id());
+    north.awaitStored(SPEC.id());
   }
 
   private JobStatus status() throws JobException {
@@ -207,7 +207,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatNobodyHereCanRunGoesToTheOtherSiteAndItsResultsComeBack() throws Exception {
+  void offloadsAJobWithoutALocalHolderAndFetchesItsResults() throws Exception {
     submit();
     offloader.once();
     assertThat(part().items()).isEqualTo(ITEMS);
@@ -226,7 +226,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatBelongsElsewhereDoesNotBeginHereBeforeItIsLookedAt() throws Exception {
+  void aRemoteJobDoesNotStartLocallyBeforeItsFirstCheck() throws Exception {
     submit();
     assertThat(offloader.whyNot(status().job())).contains("its items go to site south");
   }
@@ -262,7 +262,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatTheOtherSiteDoesNotKnowAnyMoreIsDoneHere() throws Exception {
+  void aLostPartRunsLocally() throws Exception {
     submit();
     offloader.once();
     Job part = part();
@@ -297,14 +297,14 @@ final class OffloaderTest {
     assertThat(beat()).isEqualTo(begun + 1);
   }
 
-  /** Counts signs of life of the last slice. */
+  /** Returns the beat of the last slice. */
   private long beat() throws JobException {
     List<SliceState> slices = northStore.slices(status().job());
     return slices.get(slices.size() - 1).beat();
   }
 
   @Test
-  void whatTheOtherSiteDoesNotTakeIsDoneHereAndItIsLeftAloneForAWhile() throws Exception {
+  void aRefusedPartRunsLocallyAndTheSiteIsAvoided() throws Exception {
     others.refuses = true;
     submit();
     offloader.once();
@@ -317,7 +317,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatWasGivenUpThereIsDoneHere() throws Exception {
+  void aRemotelyCancelledPartRunsLocally() throws Exception {
     submit();
     offloader.once();
     southStore.cancel(part(), true);
@@ -333,7 +333,7 @@ final class OffloaderTest {
     var unused = north.jobs.cancel(SPEC.id());
     offloader.once();
     assertThat(southStore.jobs().get(0).cancelled()).isTrue();
-    assertThat(northStore.slices(status().job())).noneMatch(Offload::isAway);
+    assertThat(northStore.slices(status().job())).noneMatch(Offload::isOffloaded);
     offloader.once();
     assertThat(southStore.jobs()).hasSize(1);
   }
@@ -347,22 +347,22 @@ final class OffloaderTest {
       }
       var unused = upload.accept();
     }
-    north.awaitTold(SPEC.id());
+    north.awaitStored(SPEC.id());
     offloader.once();
     assertThat(part().items())
         .describedAs("half of what is more than 510")
         .isEqualTo(800 - 110 * 6);
     assertThat(offloader.whyNot(status().job())).isEmpty();
     List<SliceState> slices = northStore.slices(status().job());
-    assertThat(slices.subList(0, 110)).noneMatch(Offload::isAway);
-    assertThat(slices.subList(110, 134)).allMatch(Offload::isAway);
+    assertThat(slices.subList(0, 110)).noneMatch(Offload::isOffloaded);
+    assertThat(slices.subList(110, 134)).allMatch(Offload::isOffloaded);
     offloader.once();
     assertThat(southStore.jobs()).hasSize(1);
     awaitSouthDone();
     offloader.once();
     assertThat(status().done()).isEqualTo(800 - 110 * 6);
     offloader.once();
-    // The store hears of a job right after it was accepted.
+    // A job is added to the store asynchronously after acceptance.
     Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> southStore.jobs().size() == 2);
   }
 
@@ -378,7 +378,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatCameBeforeTheLinkBrokeStays() throws Exception {
+  void keepsResultsFetchedBeforeALinkFailure() throws Exception {
     submit();
     offloader.once();
     awaitSouthDone();
@@ -393,7 +393,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void theOtherSiteNeedNotKeepWhatIsHere() throws Exception {
+  void theRemoteSiteDropsAFetchedPart() throws Exception {
     submit();
     offloader.once();
     awaitSouthDone();
@@ -409,14 +409,14 @@ final class OffloaderTest {
   }
 
   @Test
-  void whatIsNotWantedBackDoesNotRunAgainThere() throws Exception {
+  void aDroppedPartCannotBeRetried() throws Exception {
     submit();
     offloader.once();
     JobId part = part().id();
     var unused = south.jobs.cancel(part);
     assertThatThrownBy(() -> south.jobs.retry(part))
         .isInstanceOf(JobException.class)
-        .hasMessageContaining("site north, which does not want it back");
+        .hasMessageContaining("site north, which no longer needs it");
   }
 
   private boolean isGivenUpInSouth() {

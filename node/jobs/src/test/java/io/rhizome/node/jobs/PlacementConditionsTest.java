@@ -55,7 +55,7 @@ final class PlacementConditionsTest {
   }
 
   @Test
-  void ofTwoConditionsBothMustHold() {
+  void combinedConditionsMustBothHold() {
     Job job = job(new JobPlacement(Objective.LATENCY, NIGHT, true));
     StartConditions busy = any -> Optional.of("another site does it");
 

@@ -24,7 +24,7 @@ final class SiteClockTest {
   }
 
   @Test
-  void isWhatAMajorityOfClocksSays() {
+  void followsTheMajorityOfClocks() {
     assertThat(time(clock(AHEAD, NOW, NOW))).isEqualTo(NOW);
     assertThat(time(clock(NOW, AHEAD, NOW))).isEqualTo(NOW);
     assertThat(time(clock(NOW, AHEAD))).as("of two the earlier").isEqualTo(NOW);

@@ -65,7 +65,7 @@ final class SiteJobsTest {
         upload.add(item(i));
       }
       JobStatus accepted = upload.accept();
-      node.awaitTold(spec.id());
+      node.awaitStored(spec.id());
       return accepted;
     }
   }
@@ -100,7 +100,7 @@ final class SiteJobsTest {
     TestNode one = node("a", store, SiteJobsTest::echo);
     int jobs = 3;
     for (int i = 0; i < jobs; i++) {
-      // Together more slices than are read at once.
+      // The jobs have more slices than one batch holds.
       JobId id = new JobId("night-" + i);
       var unused =
           submit(one, new JobSpec(id, "lab", "digits", 0, 0, Duration.ofHours(1)), 10_000 + i);
@@ -147,7 +147,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void whatWasAcceptedIsKnownAtOnceThoughTheStoreIsStillToHearOfIt() throws Exception {
+  void anAcceptedJobIsVisibleBeforeItIsInTheStore() throws Exception {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store, SiteJobsTest::echo);
     TestNode two = node("b", store, SiteJobsTest::echo);
@@ -189,7 +189,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void whatFailedIsKeptApartAndRunsAgainWhenAsked() throws Exception {
+  void failedItemsAreMarkedAndRunAgainOnRetry() throws Exception {
     JobStore store = new MemoryJobStore("a");
     AtomicInteger runs = new AtomicInteger();
     TestNode one =
@@ -245,7 +245,7 @@ final class SiteJobsTest {
             "a",
             store,
             item -> {
-              // Before any answer, so that nobody is done and claims more until then.
+              // Close the window before any item finishes, so that no further slice is claimed.
               var unused = now.compareAndSet(night, night.plus(Duration.ofHours(12)));
               return new Answered(item);
             });
@@ -301,7 +301,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void ofACancelledJobNothingMoreRunsUntilItIsRetried() throws Exception {
+  void aCancelledJobRunsNothingUntilRetried() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
     submit(one, SPEC, 20);
@@ -350,7 +350,7 @@ final class SiteJobsTest {
     site.cut.add("c");
     again.upkeep.once();
     assertThat(empty.jobs()).as("whoever took it in tells the store").isEmpty();
-    again.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
+    again.pass(Duration.ofNanos(JournalReconciler.REGISTRATION_GRACE_NANOS));
     again.upkeep.once();
     assertThat(empty.jobs()).as("no majority keeps it").isEmpty();
     site.cut.clear();
@@ -363,7 +363,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void whatWasAcceptedWhileThisNodeWasAwayIsTheSameJobWhenSentAgainHere() throws Exception {
+  void resubmissionIsIdempotentOnANodeThatMissedTheJob() throws Exception {
     JobStore store = new MemoryJobStore("a", "b", "c");
     TestNode one = node("a", store, SiteJobsTest::echo);
     node("b", store, SiteJobsTest::echo);
@@ -383,7 +383,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void ofTwoJobsOfOneIdTheOneThatTheSiteKnowsIsRunEverywhere() throws Exception {
+  void theStoredJobWinsAnIdConflict() throws Exception {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store, SiteJobsTest::echo);
     TestNode two = node("b", store, SiteJobsTest::echo);
@@ -399,7 +399,7 @@ final class SiteJobsTest {
       two.journal.seal(two.journal.uploads().complete(new Job(later, 1, TestNode.NOW), items));
     }
     two.upkeep.once();
-    two.pass(Duration.ofNanos(JournalReconciler.UNTOLD_NANOS));
+    two.pass(Duration.ofNanos(JournalReconciler.REGISTRATION_GRACE_NANOS));
     two.upkeep.once();
     assertThat(store.jobs())
         .as("the one that cannot be kept by both does not hold up the next")
@@ -492,7 +492,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void whatPolicyDoesNotLetANodeKeepNeverReachesItsDisk() throws Exception {
+  void forbiddenItemsNeverReachTheDisk() throws Exception {
     TestNode node = node("n1", new MemoryJobStore("n1"), SiteJobsTest::echo);
     node.objection = Optional.of("residencyZones [eu] exclude zone 'us'");
     assertThatThrownBy(() -> submit(node, SPEC, 1))

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of slices whose items are large, or that nodes cannot run. */
+/** Covers slices with large items and slices that nodes cannot run. */
 final class SliceRunTest {
   private static final JobSpec SPEC =
       new JobSpec(new JobId("night-1"), "lab", "digits", 0, 0, Duration.ofHours(1));
@@ -50,7 +50,7 @@ final class SliceRunTest {
         upload.add(new byte[] {(byte) i});
       }
       Job job = upload.accept().job();
-      node.awaitTold(SPEC.id());
+      node.awaitStored(SPEC.id());
       return job;
     }
   }
@@ -62,7 +62,7 @@ final class SliceRunTest {
   }
 
   @Test
-  void whereAnswersAreLargeNoFurtherItemBeginsBeforeOneHasEnded() throws Exception {
+  void largeResponsesLimitConcurrency() throws Exception {
     var open = new ConcurrentLinkedQueue<CompletableFuture<Outcome>>();
     TestNode one =
         node(
@@ -75,7 +75,7 @@ final class SliceRunTest {
             });
     submit(one, 4);
     one.runner.start();
-    byte[] large = new byte[ItemMemory.MOST_KIB * 1024 * 3 / 4];
+    byte[] large = new byte[ItemMemory.MAX_KIB * 1024 * 3 / 4];
     for (int i = 0; i < 4; i++) {
       Awaitility.await().atMost(LIMIT).until(() -> !open.isEmpty());
       assertThat(open).as("under way when item %s is", i).hasSize(1);
@@ -86,7 +86,7 @@ final class SliceRunTest {
   }
 
   @Test
-  void whatANodeCannotReadAnotherRunsAndItIsReplaced() throws Exception {
+  void aCorruptSliceRunsOnAPeerAndIsRepaired() throws Exception {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store, SliceRunTest::echo);
     TestNode two = node("b", store, SliceRunTest::echo);
@@ -112,7 +112,7 @@ final class SliceRunTest {
     TestNode one = node("a", store, SliceRunTest::echo);
     Slice slice = submit(one, 3).slice(0);
     SliceState state = SliceState.NEW;
-    for (int i = 0; i < SliceRun.MOST_CLAIMS; i++) {
+    for (int i = 0; i < SliceRun.MAX_CLAIMS; i++) {
       state = store.change(slice, SliceChange.claim("gone", state)).orElseThrow();
     }
     store.keep(slice, List.of(new ItemResult(0, ItemResult.Kind.ANSWER, new byte[] {0})));
@@ -122,7 +122,7 @@ final class SliceRunTest {
     assertThat(one.jobs.results(SPEC.id(), 0, 3))
         .extracting(ItemResult::failed)
         .containsExactly(false, true, false);
-    assertThat(one.jobs.results(SPEC.id(), 1, 1).get(0).error()).contains("5 nodes ended");
+    assertThat(one.jobs.results(SPEC.id(), 1, 1).get(0).error()).contains("5 nodes stopped");
   }
 
   @Test

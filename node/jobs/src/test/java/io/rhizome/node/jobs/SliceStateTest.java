@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class SliceStateTest {
   @Test
-  void ofTwoThatSawTheSameOneClaimsIt() {
+  void onlyOneOfTwoConcurrentClaimsSucceeds() {
     SliceState first = SliceState.NEW.after(SliceChange.claim("a", SliceState.NEW)).orElseThrow();
     assertThat(first.phase()).isEqualTo(Phase.CLAIMED);
     assertThat(first.owner()).isEqualTo("a");
@@ -39,7 +39,7 @@ final class SliceStateTest {
   }
 
   @Test
-  void whatIsDoneIsClaimedByNobodyUntilItIsRetried() {
+  void aFinishedSliceCannotBeClaimedUntilRetried() {
     SliceState mine = SliceState.NEW.after(SliceChange.claim("a", SliceState.NEW)).orElseThrow();
     SliceState done = mine.after(SliceChange.finish(mine, 1)).orElseThrow();
     assertThat(done.after(SliceChange.claim("b", done))).isEmpty();

@@ -38,16 +38,15 @@ final class TestNode implements AutoCloseable {
   private final AtomicLong passedMillis = new AtomicLong();
   private final AtomicLong wrongMillis = new AtomicLong();
 
-  /** What must hold before items begin. */
   volatile StartConditions conditions = StartConditions.NONE;
 
-  /** Whether the site has a store now. */
+  /** True while the store is available. */
   volatile boolean open = true;
 
-  /** What policy has against items being kept here. */
+  /** The policy rule that forbids storing items here, if any. */
   volatile Optional<String> objection = Optional.empty();
 
-  private final JobContext parts;
+  private final JobContext context;
   private final ExecutorService executor = Executors.newCachedThreadPool();
 
   TestNode(String name, Path directory, JobStore store, Nodes nodes, ItemRunner items)
@@ -58,16 +57,16 @@ final class TestNode implements AutoCloseable {
     LongSupplier wall = () -> NOW + passedMillis.get() + wrongMillis.get();
     nodes.clocks.put(name, wall);
     SiteClock clock = new SiteClock(wall, this::nanos, peers::clocks);
-    parts = new JobContext(name, stores(store), journal, peers, clock, executor);
-    runner = new JobRunner(parts, items, job -> conditions.whyNot(job));
+    context = new JobContext(name, stores(store), journal, peers, clock, executor);
+    runner = new JobRunner(context, items, job -> conditions.whyNot(job));
     jobs =
         new SiteJobs(
-            parts,
+            context,
             new SiteJobs.Limits(100_000, 500_000),
             spec -> objection,
             runner::waiting,
             runner::wake);
-    upkeep = new JournalReconciler(parts, runner);
+    upkeep = new JournalReconciler(context, runner);
   }
 
   private long nanos() {
@@ -79,7 +78,7 @@ final class TestNode implements AutoCloseable {
     passedMillis.addAndGet(time.toMillis());
   }
 
-  /** From now on the wall clock of this node is so far ahead. */
+  /** Sets the offset of this node's wall clock. */
   void setClockAhead(Duration time) {
     wrongMillis.set(time.toMillis());
   }
@@ -95,14 +94,14 @@ final class TestNode implements AutoCloseable {
     return all;
   }
 
-  /** What has other sites work for this one, which is called so. */
+  /** Creates the offloader of the named site. */
   Offloader offloader(String site, OtherSites others) {
-    return new Offloader(parts, site, "alps", others);
+    return new Offloader(context, site, "alps", others);
   }
 
-  /** Returns once the store knows a job, which it does right after it was accepted. */
-  void awaitTold(JobId id) throws JobException {
-    JobStore store = parts.stores().current();
+  /** Waits until the store contains the job. */
+  void awaitStored(JobId id) throws JobException {
+    JobStore store = context.stores().current();
     Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> store.job(id).isPresent());
   }
 
@@ -137,12 +136,12 @@ final class TestNode implements AutoCloseable {
     executor.shutdownNow();
   }
 
-  /** Who is there; those that are cut off cannot be reached. */
+  /** The site's nodes. Those in {@code cut} are unreachable. */
   static final class Nodes {
     final Map<String, Journal> journals = new ConcurrentSkipListMap<>();
     final Map<String, LongSupplier> clocks = new ConcurrentSkipListMap<>();
 
-    /** True if some node is of a release that knows no ids with marks. */
+    /** True if some node's release lacks tenant suffixes in job ids. */
     volatile boolean old;
 
     final Set<String> cut = ConcurrentHashMap.newKeySet();
@@ -172,7 +171,7 @@ final class TestNode implements AutoCloseable {
       }
     }
 
-    /** The others, by calls within this process. */
+    /** Returns peers that are called in-process. */
     SitePeers seenBy(String self) {
       return new SitePeers() {
         @Override
@@ -191,7 +190,7 @@ final class TestNode implements AutoCloseable {
         }
 
         @Override
-        public boolean knowOwnIds() {
+        public boolean supportTenantIds() {
           return !old;
         }
 

@@ -5,7 +5,7 @@ import java.io.Serializable;
 import javax.cache.processor.EntryProcessor;
 import javax.cache.processor.MutableEntry;
 
-/** Gives a job up, or has it go on; gives whether there is one. */
+/** Cancels or resumes a job. Returns whether the job exists. */
 public final class Cancellation implements EntryProcessor<String, byte[], Boolean>, Serializable {
   private static final long serialVersionUID = 1;
 

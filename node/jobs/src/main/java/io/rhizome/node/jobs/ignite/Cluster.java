@@ -3,7 +3,7 @@ package io.rhizome.node.jobs.ignite;
 
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
-import io.rhizome.node.jobs.ignite.SitePlan.Ring;
+import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,59 +19,63 @@ import org.apache.ignite.cluster.ClusterState;
 import org.apache.ignite.events.EventType;
 import org.jspecify.annotations.Nullable;
 
-/** Ignite while it runs. One thread, but {@link #failure}. */
+/** A running Ignite node. Not thread-safe, except for {@link #failure}. */
 final class Cluster implements AutoCloseable {
   private final Ignite ignite;
-  private final Trouble trouble;
+  private final Faults faults;
 
-  /** What Ignite's threads say. */
-  private static final class Trouble {
+  /** Faults reported by Ignite's threads. */
+  private static final class Faults {
     private volatile @Nullable String failure;
     private volatile boolean segmented;
   }
 
-  private Cluster(Ignite ignite, Trouble trouble) {
+  private Cluster(Ignite ignite, Faults faults) {
     this.ignite = ignite;
-    this.trouble = trouble;
+    this.faults = faults;
   }
 
-  /** Starts it, which takes seconds; {@link org.apache.ignite.IgniteException} if it cannot. */
+  /**
+   * Starts Ignite, which takes seconds.
+   *
+   * @throws org.apache.ignite.IgniteException on failure
+   */
   static Cluster start(SiteNode node, Path directory, boolean alone) {
     SiteSettings.quiet();
-    Trouble trouble = new Trouble();
+    Faults faults = new Faults();
     Ignite started =
         Ignition.start(
-            SiteSettings.of(node, directory, alone, failure -> trouble.failure = failure));
+            SiteSettings.of(node, directory, alone, failure -> faults.failure = failure));
     started
         .events()
         .localListen(
             event -> {
-              trouble.segmented = true;
+              faults.segmented = true;
               return false;
             },
             EventType.EVT_NODE_SEGMENTED);
-    return new Cluster(started, trouble);
+    return new Cluster(started, faults);
   }
 
-  /** What it cannot go on after; null while all is well. */
+  /** Returns the fatal failure, or null if there is none. */
   @Nullable String failure() {
-    return trouble.failure;
+    return faults.failure;
   }
 
-  Ring ring() {
+  ClusterStatus status() {
     var cluster = ignite.cluster();
     ClusterNode oldest = cluster.forOldest().node();
-    return new Ring(
+    return new ClusterStatus(
         cluster.state() == ClusterState.ACTIVE,
-        trouble.segmented,
+        faults.segmented,
         oldest == null ? "" : oldest.consistentId().toString(),
         names(cluster.nodes()),
-        names(counted()));
+        names(baseline()));
   }
 
-  private Collection<? extends BaselineNode> counted() {
-    Collection<BaselineNode> counted = ignite.cluster().currentBaselineTopology();
-    return counted == null ? List.of() : counted;
+  private Collection<? extends BaselineNode> baseline() {
+    Collection<BaselineNode> baseline = ignite.cluster().currentBaselineTopology();
+    return baseline == null ? List.of() : baseline;
   }
 
   private static SortedSet<String> names(Collection<? extends BaselineNode> nodes) {
@@ -84,8 +88,8 @@ final class Cluster implements AutoCloseable {
     ignite.cluster().state(ClusterState.ACTIVE);
   }
 
-  /** Has exactly these nodes store the jobs, which are here or were counted before. */
-  void count(SortedSet<String> names) {
+  /** Sets the baseline topology. Each node must be live or in the previous baseline. */
+  void setBaseline(SortedSet<String> names) {
     List<BaselineNode> nodes = new ArrayList<>();
     SortedSet<String> found = new TreeSet<>();
     for (BaselineNode node : ignite.cluster().nodes()) {
@@ -94,7 +98,7 @@ final class Cluster implements AutoCloseable {
         found.add(node.consistentId().toString());
       }
     }
-    for (BaselineNode node : counted()) {
+    for (BaselineNode node : baseline()) {
       String name = node.consistentId().toString();
       if (names.contains(name) && !found.contains(name)) {
         nodes.add(node);
@@ -104,7 +108,7 @@ final class Cluster implements AutoCloseable {
     acceptLosses();
   }
 
-  /** Goes on without what only a node that is gone had: it is made anew from the journal. */
+  /** Resets lost partitions. Their contents are rebuilt from the journal. */
   void acceptLosses() {
     ignite.resetLostPartitions(ignite.cacheNames());
   }

@@ -40,16 +40,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Jobs in three caches of the site's Ignite cluster: the jobs, their slices' states, and results.
- * Each entry is on up to three nodes, and a write is answered when all of those have it.
+ * Stores jobs, slice states and results in three caches of the site's Ignite cluster. Each entry
+ * has up to three replicas, and a write returns once all have it.
  */
 final class IgniteJobStore implements JobStore {
   private static final Logger log = LoggerFactory.getLogger(IgniteJobStore.class);
   private static final int BACKUPS = 2;
 
   /**
-   * All caches lie in the same few files: all writes wait while a checkpoint begins, which goes
-   * through each of them, and in the end forces each to disk.
+   * A single cache group keeps the number of files small. Writes stall while a checkpoint starts,
+   * and a checkpoint visits and forces every file.
    */
   private static final String GROUP = "all";
 
@@ -69,10 +69,10 @@ final class IgniteJobStore implements JobStore {
   /** Jobs that a newer release stored in a form that is not known here. */
   private volatile Set<JobId> unread = Set.of();
 
-  /** All jobs as they were then. */
+  /** A cached listing. */
   private record Listed(List<Entry> jobs, long atNanos) {}
 
-  /** Over a cluster that is active. */
+  /** Requires an active cluster. */
   IgniteJobStore(Ignite ignite, Supplier<Site> site) {
     this.ignite = ignite;
     this.site = site;
@@ -95,7 +95,7 @@ final class IgniteJobStore implements JobStore {
 
   @Override
   public boolean add(Job job) throws JobException {
-    return asked(
+    return callIgnite(
         "add job " + job.id(),
         () -> {
           byte[] other = jobs.getAndPutIfAbsent(job.id().text(), JobCodec.encode(Entry.of(job)));
@@ -107,14 +107,14 @@ final class IgniteJobStore implements JobStore {
         });
   }
 
-  /** Whether a submission is that of before, sent again. */
+  /** Returns whether one submission repeats the other. */
   private static boolean isSame(Job one, Job other) {
     return one.spec().equals(other.spec()) && one.items() == other.items();
   }
 
   @Override
   public Optional<Entry> job(JobId id) throws JobException {
-    return asked(
+    return callIgnite(
         "read job " + id, () -> Optional.ofNullable(jobs.get(id.text())).map(JobCodec::decode));
   }
 
@@ -122,7 +122,7 @@ final class IgniteJobStore implements JobStore {
   public List<Entry> jobs() throws JobException {
     long begun = System.nanoTime();
     List<Entry> found =
-        asked(
+        callIgnite(
             "list jobs",
             () -> {
               SortedMap<String, Entry> all = new TreeMap<>();
@@ -167,7 +167,7 @@ final class IgniteJobStore implements JobStore {
   @Override
   public void cancel(Job job, boolean cancelled) throws JobException {
     boolean known =
-        asked(
+        callIgnite(
             "cancel job " + job.id(),
             () -> jobs.invoke(job.id().text(), new Cancellation(cancelled)));
     if (!known) {
@@ -178,7 +178,7 @@ final class IgniteJobStore implements JobStore {
 
   @Override
   public List<List<SliceState>> slices(List<Job> jobs) throws JobException {
-    return asked(
+    return callIgnite(
         "read the slices of jobs",
         () -> {
           Map<String, byte[]> stored = new HashMap<>();
@@ -217,7 +217,7 @@ final class IgniteJobStore implements JobStore {
 
   @Override
   public Optional<SliceState> change(Slice slice, SliceChange change) throws JobException {
-    return asked(
+    return callIgnite(
         "change slice " + slice.number() + " of job " + slice.job(),
         () ->
             Optional.ofNullable(slices.invoke(key(slice), new StateChange(change)))
@@ -235,11 +235,11 @@ final class IgniteJobStore implements JobStore {
   }
 
   /**
-   * Again where a node came or went meanwhile: where the one with the primary copy is lost, Ignite
-   * says that all is well though only some of the other copies were told.
+   * Repeats the write if the topology changed meanwhile. If the primary fails, Ignite reports
+   * success although only some backups were updated.
    */
   private void change(Slice slice, ResultsChange change) throws JobException {
-    asked(
+    callIgnite(
         "keep results of job " + slice.job(),
         () -> {
           for (int i = 0; i < MAX_WRITES; i++) {
@@ -250,13 +250,13 @@ final class IgniteJobStore implements JobStore {
             }
           }
           throw new JobException(
-              Code.UNAVAILABLE, "the site's nodes come and go; results of it are kept later");
+              Code.UNAVAILABLE, "the site's membership keeps changing; results are stored later");
         });
   }
 
   @Override
   public List<ItemResult> results(Slice slice) throws JobException {
-    return asked(
+    return callIgnite(
         "read results of job " + slice.job(),
         () -> {
           byte[] stored = results.get(key(slice));
@@ -266,14 +266,14 @@ final class IgniteJobStore implements JobStore {
 
   @Override
   public void remove(Job job) throws JobException {
-    asked(
+    callIgnite(
         "remove job " + job.id(),
         () -> {
           for (int i = 0; i < job.slices(); i++) {
             results.remove(key(job.id(), i));
             slices.remove(key(job.id(), i));
           }
-          // Last, so that what was cut short is done again.
+          // Remove the job last, so that an interrupted removal is repeated.
           return jobs.remove(job.id().text());
         });
   }
@@ -291,7 +291,7 @@ final class IgniteJobStore implements JobStore {
     return job.text() + "/" + number;
   }
 
-  private <T> T asked(String what, Callable<T> call) throws JobException {
+  private <T> T callIgnite(String what, Callable<T> call) throws JobException {
     try {
       return call.call();
     } catch (JobException e) {

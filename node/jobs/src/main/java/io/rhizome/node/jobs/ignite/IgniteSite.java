@@ -8,8 +8,8 @@ import io.rhizome.node.jobs.JobStores;
 import io.rhizome.node.jobs.JobThread;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.ignite.SitePlan.Action;
+import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
 import io.rhizome.node.jobs.ignite.SitePlan.Kind;
-import io.rhizome.node.jobs.ignite.SitePlan.Ring;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -26,13 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's part of the site's cluster: does what {@link SitePlan} says, on one thread of its
- * own. Nothing is opened until a job is submitted at this node or a neighbour has some.
+ * Runs this node's member of the site's Ignite cluster: executes {@link SitePlan} on its own
+ * thread. Ignite starts only when this node or a peer has a job.
  *
- * <p>Ignite refuses a node whose store and the cluster's went different ways. Such a store is read
- * alone, its results are written to a file and added to the cluster's store later; then it is set
- * aside and the node begins with an empty one. So is a store that cannot be read at all, whose jobs
- * the other nodes have.
+ * <p>Ignite refuses a node whose history has diverged from the cluster's. The node then opens its
+ * store in isolation, exports the results for a later import, sets the store aside and starts
+ * empty. An unreadable store is also set aside; the other nodes have its jobs.
  */
 public final class IgniteSite implements JobStores, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IgniteSite.class);
@@ -41,7 +40,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   private static final long MIN_PAUSE_NANOS = 1_000_000_000L;
   private static final long STOP_SECONDS = 30;
 
-  /** A fault that passes, such as a lock that was not free, does not come so often in a row. */
+  /** A transient fault, such as a held lock, does not occur this many times in a row. */
   private static final int MAX_UNREADABLE = 3;
 
   private final SiteNode node;
@@ -54,23 +53,24 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   private volatile boolean opening = true;
   private SitePlan plan;
   private @Nullable Cluster cluster;
-  private long spell;
-  private boolean carries;
+  private long generation;
+  private boolean importPending;
   private long pauseNanos = MIN_PAUSE_NANOS;
   private long pausedUntilNanos;
 
   /** Counts starts in a row at which the store could not be read. */
   private int unreadable;
 
-  /** What other threads see, all of one moment. */
-  private record Current(@Nullable JobStore store, Site site, Optional<Ring> ring, String reason) {
-    static Current closed(long spell, String reason) {
-      Site none = new Site(spell, new TreeSet<>(), new TreeSet<>());
+  /** A consistent snapshot for other threads. */
+  private record Current(
+      @Nullable JobStore store, Site site, Optional<ClusterStatus> status, String reason) {
+    static Current closed(long generation, String reason) {
+      Site none = new Site(generation, new TreeSet<>(), new TreeSet<>());
       return new Current(null, none, Optional.empty(), reason);
     }
   }
 
-  /** Takes part in a site; {@link #start} begins. */
+  /** Creates the member, which is idle until {@link #start}. */
   public IgniteSite(SiteNode node) throws IOException {
     this.node = node;
     this.files = new StoreFiles(node.directory());
@@ -84,7 +84,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return new SitePlan(node.name(), files.isFounded(), node.gone().toNanos(), System.nanoTime());
   }
 
-  /** Begins, in the background. */
+  /** Starts the background thread. */
   public void start() {
     var unused = thread.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -99,7 +99,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return now.store();
   }
 
-  /** The reason that the store is closed; empty if it is open. Any thread. */
+  /** The reason that the store is closed; empty if it is open. Thread-safe. */
   public Optional<String> trouble() {
     Current now = current;
     return used && now.store() == null ? Optional.of(now.reason()) : Optional.empty();
@@ -120,12 +120,12 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     used = true;
   }
 
-  /** What this node tells its neighbours. Any thread. */
+  /** Returns the state that this node reports to its peers. Thread-safe. */
   public SitePeer.Part part() {
     return new SitePeer.Part(
         InetSocketAddress.createUnresolved(node.host(), node.discoveryPort()),
         used,
-        current.ring().map(Ring::group));
+        current.status().map(ClusterStatus::group));
   }
 
   private void tick() {
@@ -137,12 +137,12 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       used = true;
       Cluster now = cluster;
       if (now != null && now.failure() != null) {
-        restart("it cannot go on: " + now.failure());
+        restart("Ignite failed: " + now.failure());
       } else if (System.nanoTime() - pausedUntilNanos >= 0) {
-        follow(now, neighbours);
+        executePlan(now, neighbours);
       }
     } catch (IOException | RuntimeException e) {
-      pause("the job store cannot go on: " + e.getMessage());
+      pause("the job store failed: " + e.getMessage());
     }
   }
 
@@ -150,12 +150,13 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return neighbour.said().map(SitePeer.Part::used).orElse(false);
   }
 
-  private void follow(@Nullable Cluster now, Collection<SitePeer> neighbours) throws IOException {
-    Optional<Ring> ring = Optional.ofNullable(now).map(Cluster::ring);
-    Action action = plan.next(System.nanoTime(), neighbours, ring);
+  private void executePlan(@Nullable Cluster now, Collection<SitePeer> neighbours)
+      throws IOException {
+    Optional<ClusterStatus> status = Optional.ofNullable(now).map(Cluster::status);
+    Action action = plan.next(System.nanoTime(), neighbours, status);
     if (now == null) {
       if (action.kind() == Kind.START) {
-        begin();
+        startCluster();
       }
       return;
     }
@@ -165,61 +166,61 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       case ACTIVATE -> now.activate();
       case COUNT -> {
         log.info("jobs: the site's nodes are {}", action.counted());
-        now.count(action.counted());
+        now.setBaseline(action.counted());
       }
       case START, NOTHING -> {}
     }
     if (cluster == now) {
-      see(now);
+      publishState(now);
     }
   }
 
-  /** Has other threads see how it is. */
-  private void see(Cluster now) throws IOException {
-    Ring ring = now.ring();
-    if (!ring.active()) {
+  /** Publishes the cluster's state to other threads. */
+  private void publishState(Cluster now) throws IOException {
+    ClusterStatus status = now.status();
+    if (!status.active()) {
       current =
           new Current(
               null,
-              site(ring),
-              Optional.of(ring),
+              site(status),
+              Optional.of(status),
               "the job store waits for more of its nodes: %d of %d are here"
-                  .formatted(ring.here(), ring.counted().size()));
+                  .formatted(status.here(), status.counted().size()));
       return;
     }
     JobStore store = current.store();
-    if (store == null && ring.group().writes()) {
+    if (store == null && status.group().writes()) {
       store = now.store(() -> current.site());
-      carries = true;
+      importPending = true;
       pauseNanos = MIN_PAUSE_NANOS;
       unreadable = 0;
-      log.info("jobs: the store is open, with {}", ring.present());
+      log.info("jobs: the store is open, with {}", status.present());
     }
-    current = new Current(store, site(ring), Optional.of(ring), JobException.STARTING);
+    current = new Current(store, site(status), Optional.of(status), JobException.STARTING);
     opening &= store == null;
-    if (store != null && carries && ring.group().writes()) {
-      carries = !carryOver(store);
+    if (store != null && importPending && status.group().writes()) {
+      importPending = !importResults(store);
     }
   }
 
-  private Site site(Ring ring) {
-    return new Site(spell, ring.present(), ring.counted());
+  private Site site(ClusterStatus status) {
+    return new Site(generation, status.present(), status.counted());
   }
 
-  private void begin() throws IOException {
+  private void startCluster() throws IOException {
     Optional<String> fault = files.probe();
     if (fault.isPresent()) {
-      // That is known at once; to have Ignite find out costs seconds of a core.
+      // The probe is instant, whereas a failed Ignite start costs seconds of CPU.
       pause("the job store cannot be written: " + fault.get(), MIN_PAUSE_NANOS);
       opening = false;
       return;
     }
-    spell++;
+    generation++;
     try {
       cluster = Cluster.start(node, files.ignite(), false);
     } catch (IgniteException e) {
-      if (StartFailure.of(e) == StartFailure.WENT_ANOTHER_WAY) {
-        log.warn("jobs: the site's store went another way than this node's while they were apart");
+      if (StartFailure.of(e) == StartFailure.DIVERGED) {
+        log.warn("jobs: this node's store diverged from the site's while they were disconnected");
         salvage();
       } else if (StartFailure.of(e) == StartFailure.UNREADABLE && ++unreadable == MAX_UNREADABLE) {
         log.warn("jobs: the store is damaged: {}", StartFailure.reason(e));
@@ -230,59 +231,60 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     }
   }
 
-  /** Reads the store alone and writes what the site's may not have. */
+  /** Opens the store in isolation and exports its results. */
   private void salvage() throws IOException {
-    boolean read = false;
+    boolean exported = false;
     try (Cluster alone = Cluster.start(node, files.ignite(), true)) {
       alone.activate();
       alone.acceptLosses();
-      Site site = site(alone.ring());
+      Site site = site(alone.status());
       ResultMigration.write(alone.store(() -> site), files.newCarried(System.currentTimeMillis()));
-      read = true;
+      exported = true;
     } catch (IgniteException | JobException e) {
-      log.warn("jobs: its results could not be read and will be made anew: {}", e.getMessage());
+      log.warn(
+          "jobs: cannot export the store's results; they will be recomputed: {}", e.getMessage());
     }
-    setAside(read);
+    setAside(exported);
   }
 
   /**
-   * Begins with an empty store.
+   * Moves the store aside, so that the next start is empty.
    *
-   * @param read whether all that the old one has is carried over
+   * @param exported whether its results were exported
    */
-  private void setAside(boolean read) throws IOException {
-    Path aside = files.setAside(System.currentTimeMillis(), read);
+  private void setAside(boolean exported) throws IOException {
+    Path aside = files.setAside(System.currentTimeMillis(), exported);
     log.warn(
-        "jobs: it was set aside in {}; this node begins with an empty one. {}",
+        "jobs: the store was set aside in {}; this node starts with an empty one. {}",
         aside,
-        read
-            ? "What it had is added to the site's"
+        exported
+            ? "Its results will be added to the site's store"
             : "Jobs run again where no other node has their results; delete it when it is not"
                 + " needed");
     unreadable = 0;
     plan = plan();
   }
 
-  /** Gives way to the site's other cluster, taking along what was done here. */
+  /** Exports the local results and restarts to join the site's other cluster. */
   private void merge(Cluster now) throws IOException {
     log.info("jobs: two parts of the site found each other; this one joins the other");
-    boolean read = false;
+    boolean exported = false;
     try {
       ResultMigration.write(
           now.store(() -> current.site()), files.newCarried(System.currentTimeMillis()));
-      read = true;
+      exported = true;
     } catch (JobException e) {
       log.warn("jobs: results of this part could not be read: {}", e.getMessage());
     }
     restart("this node joins the rest of its site");
     if (files.isFounded()) {
-      setAside(read);
+      setAside(exported);
     }
   }
 
   private void restart(String reason) {
-    log.info("jobs: the store begins anew: {}", reason);
-    current = Current.closed(spell, "the job store begins anew: " + reason);
+    log.info("jobs: the store is restarting: {}", reason);
+    current = Current.closed(generation, "the job store is restarting: " + reason);
     Cluster old = cluster;
     cluster = null;
     if (old != null) {
@@ -299,24 +301,25 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
   }
 
-  /** Tries again after that; says so where the reason is another than last time. */
+  /** Schedules a retry. Logs the reason if it has changed. */
   private void pause(String reason, long nanos) {
     if (!reason.equals(current.reason())) {
       log.warn("jobs: {}", reason);
     }
-    current = Current.closed(spell, reason);
+    current = Current.closed(generation, reason);
     pausedUntilNanos = System.nanoTime() + nanos;
   }
 
-  /** Adds results from before; false where that has to be tried again. */
-  private boolean carryOver(JobStore store) throws IOException {
+  /** Imports exported results. Returns false if the import must be retried. */
+  private boolean importResults(JobStore store) throws IOException {
     for (Path file : files.carried()) {
       try {
         ResultMigration.Added added = ResultMigration.add(file, store);
         log.info("jobs: added the results of {} slices from before", added.slices());
         if (!added.left().isEmpty()) {
           log.warn(
-              "jobs: results of {} are given up: the site has others of that id", added.left());
+              "jobs: results of {} are discarded: the site has different jobs with these ids",
+              added.left());
         }
         Files.delete(file);
       } catch (JobException e) {
@@ -325,7 +328,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       } catch (IOException | IllegalArgumentException e) {
         log.warn(
             "jobs: results in {} cannot be read and are left there: {}. Start the release that"
-                + " wrote them, or delete the file: what is missing is made anew",
+                + " wrote them, or delete the file: missing results are recomputed",
             file,
             e.getMessage());
       }

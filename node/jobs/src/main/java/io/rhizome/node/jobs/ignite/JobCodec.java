@@ -10,7 +10,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** A job as Ignite stores it: bytes of our own, which later versions can read. */
+/** Encodes a job for Ignite in a versioned format that later releases can read. */
 final class JobCodec {
   private static final int FORMAT = 2;
 
@@ -39,7 +39,7 @@ final class JobCodec {
       int round = in.readInt();
       return new JobStore.Entry(Job.read(in), cancelled, round);
     } catch (IOException e) {
-      throw new IllegalArgumentException(stored.length + " bytes are no job", e);
+      throw new IllegalArgumentException(stored.length + " bytes are not a valid job", e);
     }
   }
 }

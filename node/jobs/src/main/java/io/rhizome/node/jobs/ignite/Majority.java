@@ -13,9 +13,9 @@ import org.apache.ignite.resources.IgniteInstanceResource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a site's nodes write only where most of those are that store its jobs: else both halves of a
- * split site would. In a site of two, one is enough: it goes on when the other dies, and where the
- * link between them broke, what is done twice is done twice.
+ * Allows writes only if a majority of the baseline is live, so that only one side of a partition
+ * writes. In a site of two, one node is enough. Such a site survives a crash, but may run items
+ * twice during a partition.
  */
 public final class Majority implements TopologyValidator, Serializable {
   private static final long serialVersionUID = 1;
@@ -25,7 +25,7 @@ public final class Majority implements TopologyValidator, Serializable {
   @Override
   public boolean validate(Collection<ClusterNode> nodes) {
     Collection<BaselineNode> all =
-        Objects.requireNonNull(ignite, "Ignite gives it").cluster().currentBaselineTopology();
+        Objects.requireNonNull(ignite, "not injected").cluster().currentBaselineTopology();
     if (all == null) {
       return true;
     }
@@ -34,7 +34,7 @@ public final class Majority implements TopologyValidator, Serializable {
     return present >= wanted(all.size());
   }
 
-  /** How many of so many must be there. */
+  /** Returns the number of live nodes that a baseline of this size needs. */
   static int wanted(int all) {
     return all <= 2 ? 1 : all / 2 + 1;
   }

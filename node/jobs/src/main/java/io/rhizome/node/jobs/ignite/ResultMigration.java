@@ -24,11 +24,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Results that go from a store that is given up to the one that stays. Adding them twice, or where
- * the other has its own, changes nothing: an item's first result stands.
+ * Moves results from an abandoned store to the surviving one. The import is idempotent, and an
+ * item's existing result wins.
  *
- * <p>A file: jobs, each followed by a mark and its round if it was cancelled, its slices that have
- * results, and another mark.
+ * <p>The file is a sequence of jobs. Each is followed by a marker and its round if it was
+ * cancelled, by the slices that have results, and by an end marker.
  */
 final class ResultMigration {
   private static final int END_OF_JOB = -1;
@@ -36,7 +36,7 @@ final class ResultMigration {
 
   private ResultMigration() {}
 
-  /** Writes what a store has; the file appears whole. */
+  /** Exports a store. The file appears atomically. */
   static void write(JobStore from, Path file) throws IOException, JobException {
     Path temporary = file.resolveSibling(file.getFileName() + ".part");
     try (DataOutputStream out =
@@ -66,21 +66,21 @@ final class ResultMigration {
   }
 
   /**
-   * What was added.
+   * The outcome of an import.
    *
-   * @param slices how many there were results of
-   * @param left jobs that were not, as another has their id
+   * @param slices the number of slices with results
+   * @param left the jobs skipped because a different job has their id
    */
   record Added(int slices, List<JobId> left) {}
 
-  /** Adds what such a file has. */
+  /** Imports an exported file. */
   static Added add(Path file, JobStore to) throws IOException, JobException {
     int slices = 0;
     List<JobId> left = new ArrayList<>();
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       for (Optional<Job> job = next(in); job.isPresent(); job = next(in)) {
-        if (fits(job.get(), to)) {
+        if (tryAddJob(job.get(), to)) {
           slices += add(in, job.get(), to);
         } else {
           left.add(job.get().id());
@@ -91,8 +91,8 @@ final class ResultMigration {
     return new Added(slices, left);
   }
 
-  /** Whether the store has that job now, and no other of its id. */
-  private static boolean fits(Job job, JobStore to) throws JobException {
+  /** Adds the job. Returns false if a different job has its id. */
+  private static boolean tryAddJob(Job job, JobStore to) throws JobException {
     try {
       to.add(job);
       return true;
@@ -125,7 +125,7 @@ final class ResultMigration {
     }
   }
 
-  /** Gives a job up, unless it was made to go on since that round. */
+  /** Cancels a job, unless it was retried after the given round. */
   private static void cancel(Job job, int round, JobStore to) throws JobException {
     Optional<JobStore.Entry> there = to.job(job.id());
     if (there.isPresent() && !there.get().cancelled() && there.get().round() <= round) {
@@ -143,7 +143,7 @@ final class ResultMigration {
 
   private static void add(Slice slice, List<ItemResult> results, JobStore to) throws JobException {
     to.keep(slice, results);
-    // Whoever runs the slice finds them; where all are there it is done without running anything.
+    // The next claimant skips items with results. A complete slice is finished right here.
     List<ItemResult> all = to.results(slice);
     SliceState seen = SliceState.NEW;
     if (all.size() == slice.count()) {

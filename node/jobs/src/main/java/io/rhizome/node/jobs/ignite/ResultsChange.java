@@ -9,7 +9,7 @@ import javax.cache.processor.EntryProcessor;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
-/** Changes a slice's results where their primary copy is: adds, or drops what failed. */
+/** Adds results to a slice, or deletes its failed ones, on the primary replica. */
 public final class ResultsChange implements EntryProcessor<String, byte[], Boolean>, Serializable {
   private static final long serialVersionUID = 1;
 
@@ -19,12 +19,11 @@ public final class ResultsChange implements EntryProcessor<String, byte[], Boole
     this.added = added;
   }
 
-  /** Adds those of items that have none. */
+  /** Adds results for the items that have none. */
   static ResultsChange add(List<ItemResult> results) {
     return new ResultsChange(SliceResults.encode(results));
   }
 
-  /** Drops those that failed. */
   static ResultsChange dropFailed() {
     return new ResultsChange(null);
   }
@@ -39,7 +38,7 @@ public final class ResultsChange implements EntryProcessor<String, byte[], Boole
             : SliceResults.merge(before, SliceResults.decode(added));
     boolean changed = after.size() != before.size();
     if (changed || added != null) {
-      // What is added again may be on some of the copies only.
+      // Write even if nothing changed, because some replicas may have missed the first write.
       entry.setValue(SliceResults.encode(after));
     }
     return changed;

@@ -9,18 +9,19 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's part of a site's cluster.
+ * The settings of one member of a site's cluster.
  *
- * @param name what it claims with and is known as, for as long as its store lives: the node's id
- * @param directory what it keeps, made if need be
- * @param host the one address that it binds and is reached at
- * @param discoveryPort where it is found
- * @param dataPort where data comes
- * @param neighbours the site's other nodes that the mesh reaches now; any thread, does not block
- * @param tls proves this node's identity and checks the others'; null for plain text
- * @param forced whether each write is forced to disk; else a power cut of all nodes at once may
- *     cost the last moments, which are run again
- * @param gone how long a node must be gone until a site of three or more counts it no more
+ * @param name the node's id, used for claims and as Ignite's consistent id
+ * @param directory the data directory, created if necessary
+ * @param host the only address that is bound and advertised
+ * @param discoveryPort Ignite's discovery port
+ * @param dataPort Ignite's communication port
+ * @param neighbours the reachable peers; must be thread-safe and must not block
+ * @param tls the context for mutual TLS; null for plain text
+ * @param forced whether each write is forced to disk; otherwise the latest items may run again
+ *     after all nodes lose power
+ * @param gone how long a node must be absent before a site of three or more drops it from the
+ *     baseline
  */
 public record SiteNode(
     String name,

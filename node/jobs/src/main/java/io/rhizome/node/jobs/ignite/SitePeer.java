@@ -5,32 +5,31 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * Another node of the site that the mesh can reach.
+ * A reachable node of the same site.
  *
- * @param name what it claims with
- * @param said what it said of its part in the site last; empty where it has not been asked yet, or
- *     takes no part
+ * @param name the name under which it claims slices
+ * @param said its latest report; empty if it was not polled yet or has jobs disabled
  */
 public record SitePeer(String name, Optional<Part> said) {
   /**
-   * What a node says of its part in its site.
+   * A node's report about its store.
    *
-   * @param store where its store is found by others; not looked up yet
-   * @param used whether its site has jobs, as far as it knows; else it has no store open
-   * @param group the group of nodes that it works with; empty while it has none
+   * @param store the unresolved discovery address
+   * @param used whether the node knows of jobs at the site; if not, its store is closed
+   * @param group the cluster that it belongs to, if any
    */
   public record Part(InetSocketAddress store, boolean used, Optional<Group> group) {}
 
   /**
-   * Nodes that work as one cluster, as one of them sees it.
+   * An Ignite cluster, as one member sees it.
    *
-   * @param lead its oldest node's name
-   * @param nodes how many they are
-   * @param writes whether they may write: a majority of those that store the site's jobs
+   * @param lead the name of the oldest node
+   * @param nodes the number of live nodes
+   * @param writes whether enough baseline nodes are live for writes
    */
   public record Group(String lead, int nodes, boolean writes) {
-    /** Whether this group stays, of two that cannot both. */
-    boolean staysBefore(Group other) {
+    /** Returns whether this cluster survives a merge with the other. */
+    boolean survivesMergeWith(Group other) {
       if (writes != other.writes) {
         return writes;
       }

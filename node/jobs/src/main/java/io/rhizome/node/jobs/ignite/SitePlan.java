@@ -12,45 +12,44 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a node does next about its part in its site's cluster. Nothing is asked of operators: the
- * first node founds a cluster, others join it and are counted once they stayed; who is gone for
- * long is no longer counted; two clusters that find each other become one.
+ * Decides a node's next action in its site's Ignite cluster. No operator is needed: the first node
+ * founds the cluster, stable nodes enter the baseline, long-absent nodes leave it, and two clusters
+ * that meet merge.
  *
  * <pre>
- * no cluster yet      others have one, or this is the first by name that begins  START
- *                     else, after a while                                        START
- * segmented           Ignite says that the others count this node as failed      RESTART
- * two clusters        the other stays (see {@link Group#staysBefore})            MERGE where this
- *                                                          one may have written, else RESTART
- * inactive, leading   nothing was ever stored, or most that store it are here    ACTIVATE
- * active, leading     the nodes here are not those counted                       COUNT them
+ * no cluster        a peer has one, this node is first by name, or time is up  START
+ * segmented         the peers consider this node failed                        RESTART
+ * two clusters      the other survives, and this one may have written          MERGE
+ *                   the other survives, and this one cannot write              RESTART
+ * inactive, oldest  the baseline is empty, or most of it is live               ACTIVATE
+ * active, oldest    the live nodes differ from the baseline                    COUNT
  * </pre>
  *
- * <p>A site of two whose nodes lost each other goes on at both ends; each then counts itself alone,
- * and Ignite refuses to join what went different ways: see {@link IgniteSite} for what is done
- * then. In larger sites a minority waits.
+ * <p>{@link Group#survivesMergeWith} picks the survivor. In a partitioned site of two, both nodes
+ * continue with a baseline of one. Ignite refuses to join them later, which {@link IgniteSite}
+ * resolves. In larger sites the minority waits.
  *
- * <p>A state machine: time is passed in. Not thread-safe.
+ * <p>Time is passed in. Not thread-safe.
  */
 final class SitePlan {
   private static final long SECOND = 1_000_000_000L;
 
-  /** How long neighbours are given to say what they do before this node begins without. */
-  static final long HELLO_NANOS = 3 * SECOND;
+  /** The time to wait for the peers' reports before starting without them. */
+  static final long REPORT_WAIT_NANOS = 3 * SECOND;
 
-  /** How long a new node waits for one before it by name to found the site. */
+  /** The time that a new node waits for a peer with a lower name to found the cluster. */
   static final long FOUNDER_NANOS = 15 * SECOND;
 
-  /** How long two clusters see each other until one gives way. */
-  static final long TWO_NANOS = 5 * SECOND;
+  /** The time that two clusters see each other before one yields. */
+  static final long MERGE_DELAY_NANOS = 5 * SECOND;
 
-  /** How long a node must be there to be counted. */
-  static final long STAYS_NANOS = 2 * SECOND;
+  /** The time that a node must be live to enter the baseline. */
+  static final long STABLE_NANOS = 2 * SECOND;
 
-  /** How long one of a stopped site of two waits for the other until it goes on alone. */
+  /** The time that a node of a restarted two-node site waits before it activates alone. */
   static final long ALONE_NANOS = 10 * SECOND;
 
-  /** What to do. */
+  /** The kind of action. {@code COUNT} sets the baseline. */
   enum Kind {
     NOTHING,
     START,
@@ -61,9 +60,9 @@ final class SitePlan {
   }
 
   /**
-   * One thing to do.
+   * An action for the driver.
    *
-   * @param counted whom to count; of {@code COUNT}
+   * @param counted the new baseline; only for {@code COUNT}
    */
   record Action(Kind kind, SortedSet<String> counted) {
     static Action of(Kind kind) {
@@ -72,21 +71,21 @@ final class SitePlan {
   }
 
   /**
-   * The cluster that this node is in.
+   * The state of this node's cluster.
    *
    * @param active whether caches may be used
-   * @param segmented whether the others count this node as failed
+   * @param segmented whether the peers consider this node failed
    * @param lead the oldest node's name
-   * @param present the nodes that are there
-   * @param counted the nodes that store the site's jobs, there or not; empty where nobody ever did
+   * @param present the live nodes
+   * @param counted the baseline; empty before the first activation
    */
-  record Ring(
+  record ClusterStatus(
       boolean active,
       boolean segmented,
       String lead,
       SortedSet<String> present,
       SortedSet<String> counted) {
-    /** The same, as others are told. */
+    /** Returns the summary that is reported to peers. */
     Group group() {
       return new Group(lead, present.size(), active && here() >= Majority.wanted(counted.size()));
     }
@@ -101,15 +100,15 @@ final class SitePlan {
   private final long goneNanos;
   private final long beganNanos;
   private final Map<String, Long> here = new TreeMap<>();
-  private final Map<String, Long> gone = new TreeMap<>();
+  private final Map<String, Long> absentSince = new TreeMap<>();
   private long twoSinceNanos = Long.MAX_VALUE;
   private long stoppedSinceNanos = Long.MAX_VALUE;
 
   /**
-   * A plan for a node that is in no cluster yet.
+   * Creates the plan of a node outside any cluster.
    *
-   * @param founded whether it stored a site's jobs before
-   * @param goneNanos how long a node must be gone to be counted no more
+   * @param founded whether the node has a store from an earlier run
+   * @param goneNanos how long a node must be absent to leave the baseline
    */
   SitePlan(String self, boolean founded, long goneNanos, long nowNanos) {
     this.self = self;
@@ -118,12 +117,12 @@ final class SitePlan {
     this.beganNanos = nowNanos;
   }
 
-  /** What to do now, given the neighbours and the cluster, if this node is in one. */
-  Action next(long nowNanos, Collection<SitePeer> neighbours, Optional<Ring> ring) {
-    if (ring.isEmpty()) {
+  /** Returns the next action, given the peers and this node's cluster, if any. */
+  Action next(long nowNanos, Collection<SitePeer> neighbours, Optional<ClusterStatus> status) {
+    if (status.isEmpty()) {
       return Action.of(mayStart(nowNanos, neighbours) ? Kind.START : Kind.NOTHING);
     }
-    Ring own = ring.get();
+    ClusterStatus own = status.get();
     if (own.segmented()) {
       return Action.of(Kind.RESTART);
     }
@@ -133,13 +132,13 @@ final class SitePlan {
     if (!own.lead().equals(self)) {
       return Action.of(Kind.NOTHING);
     }
-    return own.active() ? counting(nowNanos, own) : activation(nowNanos, own);
+    return own.active() ? planBaseline(nowNanos, own) : activation(nowNanos, own);
   }
 
   private boolean mayStart(long now, Collection<SitePeer> neighbours) {
     long waited = now - beganNanos;
-    boolean allSaid = neighbours.stream().allMatch(neighbour -> neighbour.said().isPresent());
-    if (!allSaid && waited < HELLO_NANOS) {
+    boolean allReported = neighbours.stream().allMatch(neighbour -> neighbour.said().isPresent());
+    if (!allReported && waited < REPORT_WAIT_NANOS) {
       return false;
     }
     if (founded || waited >= FOUNDER_NANOS) {
@@ -158,7 +157,7 @@ final class SitePlan {
     return first;
   }
 
-  private boolean givesWay(long now, Collection<SitePeer> neighbours, Ring own) {
+  private boolean givesWay(long now, Collection<SitePeer> neighbours, ClusterStatus own) {
     boolean two = false;
     boolean givesWay = false;
     for (SitePeer neighbour : neighbours) {
@@ -167,7 +166,7 @@ final class SitePlan {
           && !own.present().contains(neighbour.name())
           && !group.get().lead().equals(own.lead())) {
         two = true;
-        givesWay |= group.get().staysBefore(own.group());
+        givesWay |= group.get().survivesMergeWith(own.group());
       }
     }
     if (!two) {
@@ -175,10 +174,10 @@ final class SitePlan {
       return false;
     }
     twoSinceNanos = Math.min(twoSinceNanos, now);
-    return givesWay && now - twoSinceNanos >= TWO_NANOS;
+    return givesWay && now - twoSinceNanos >= MERGE_DELAY_NANOS;
   }
 
-  private Action activation(long now, Ring own) {
+  private Action activation(long now, ClusterStatus own) {
     if (own.counted().isEmpty()) {
       return Action.of(Kind.ACTIVATE);
     }
@@ -192,15 +191,15 @@ final class SitePlan {
     return Action.of(alone ? Kind.ACTIVATE : Kind.NOTHING);
   }
 
-  private Action counting(long now, Ring own) {
+  private Action planBaseline(long now, ClusterStatus own) {
     here.keySet().retainAll(own.present());
     own.present().forEach(name -> here.putIfAbsent(name, now));
-    gone.keySet().removeAll(own.present());
-    gone.keySet().retainAll(own.counted());
+    absentSince.keySet().removeAll(own.present());
+    absentSince.keySet().retainAll(own.counted());
     SortedSet<String> counted = new TreeSet<>(own.counted());
     for (String name : own.counted()) {
       if (!own.present().contains(name)) {
-        long since = now - gone.computeIfAbsent(name, n -> now);
+        long since = now - absentSince.computeIfAbsent(name, n -> now);
         if (own.counted().size() == 2 || since >= goneNanos) {
           counted.remove(name);
         }
@@ -208,7 +207,7 @@ final class SitePlan {
     }
     here.forEach(
         (name, since) -> {
-          if (now - since >= STAYS_NANOS) {
+          if (now - since >= STABLE_NANOS) {
             counted.add(name);
           }
         });

@@ -26,42 +26,41 @@ import org.apache.ignite.spi.discovery.tcp.ipfinder.TcpDiscoveryIpFinderAdapter;
 import org.slf4j.LoggerFactory;
 
 /**
- * How Ignite is set up: small, on one address, on two ports and no others, telling nobody of
- * itself. By default it opens more ports on all addresses and takes as many threads as a server of
- * its own would.
+ * Configures a small Ignite node with one address, two ports and no update checks. Ignite's
+ * defaults open more ports on all addresses and size thread pools for a dedicated server.
  */
 final class SiteSettings {
   private static final long MIB = 1 << 20;
   private static final int FAILURE_MILLIS = 4_000;
 
   /**
-   * Often: writes wait for the disk and the cores while one goes on, and what has gathered in 20 s
-   * takes ten times as long as what has in 3.
+   * Checkpoints are frequent because they delay writes. A checkpoint after 20 s takes ten times as
+   * long as one after 3 s.
    */
   private static final long CHECKPOINT_MILLIS = 3_000;
 
   private SiteSettings() {}
 
-  /** Must come before any of Ignite's classes is used. */
+  /** Must be called before any Ignite class is used. */
   static void quiet() {
     System.setProperty("IGNITE_UPDATE_NOTIFIER", "false");
     System.setProperty("IGNITE_NO_ASCII", "true");
-    // Else what came from other nodes is gone if this one ends before all of it is here.
+    // Otherwise a crash during rebalancing loses the data received so far.
     System.setProperty("IGNITE_DISABLE_WAL_DURING_REBALANCING", "false");
-    // Whoever owns the process stops it.
+    // The daemon stops Ignite itself.
     System.setProperty("IGNITE_NO_SHUTDOWN_HOOK", "true");
-    // Quiet, Ignite prints to the terminal what else it logs.
+    // In quiet mode Ignite prints to the terminal instead of the log.
     System.setProperty("IGNITE_QUIET", "false");
     System.setProperty("IGNITE_DUMP_THREADS_ON_FAILURE", "false");
     System.setProperty("IGNITE_PERFORMANCE_SUGGESTIONS_DISABLED", "true");
   }
 
   /**
-   * As this node.
+   * Builds a node's configuration.
    *
-   * @param directory where its store is
-   * @param alone whether it must not find the others
-   * @param onFailure hears of what Ignite cannot go on after
+   * @param directory the store's directory
+   * @param alone whether to disable the discovery of peers
+   * @param onFailure receives fatal failures
    */
   static IgniteConfiguration of(
       SiteNode node, Path directory, boolean alone, Consumer<String> onFailure) {
@@ -79,7 +78,7 @@ final class SiteSettings {
             .setConnectorConfiguration(null)
             .setClientConnectorConfiguration(null)
             .setFailureDetectionTimeout(FAILURE_MILLIS)
-            // The owner of this process decides what follows, not Ignite.
+            // The daemon handles segmentation and failures itself.
             .setSegmentationPolicy(SegmentationPolicy.NOOP)
             .setFailureHandler(new Failures(onFailure))
             .setIncludeEventTypes(EventType.EVT_NODE_SEGMENTED)
@@ -121,7 +120,7 @@ final class SiteSettings {
             new DataRegionConfiguration()
                 .setName("jobs")
                 .setInitialSize(16 * MIB)
-                // Full, each page that is wanted costs another: then all is slow.
+                // A full region replaces pages, which is slow.
                 .setMaxSize(128 * MIB)
                 .setCheckpointPageBufferSize(16 * MIB)
                 .setPersistenceEnabled(true))
@@ -137,7 +136,7 @@ final class SiteSettings {
         .setWalArchivePath("wal/archive");
   }
 
-  /** Where the mesh says that the others are. */
+  /** Supplies the peers' addresses from the mesh. */
   private static final class Others extends TcpDiscoveryIpFinderAdapter {
     private final SiteNode node;
     private final boolean alone;
@@ -171,7 +170,7 @@ final class SiteSettings {
     public void unregisterAddresses(Collection<InetSocketAddress> addresses) {}
   }
 
-  /** Says what happened, in a line; whoever owns the node decides what follows. */
+  /** Reports a failure in one line and leaves the reaction to the caller. */
   private static final class Failures extends AbstractFailureHandler {
     private final Consumer<String> onFailure;
 

@@ -4,44 +4,44 @@ package io.rhizome.node.jobs.ignite;
 import java.util.List;
 import java.util.Locale;
 
-/** Why Ignite did not start, as far as its exceptions tell. */
+/** Classifies Ignite's start-up failures by their exception messages. */
 enum StartFailure {
-  /** The cluster's history and this store's are not one. */
-  WENT_ANOTHER_WAY,
-  /** The store cannot be read: where that stays so, it is damaged. */
+  /** The store's history has diverged from the cluster's. */
+  DIVERGED,
+  /** The store cannot be read. If that persists, it is damaged. */
   UNREADABLE,
-  /** Something else, such as a port in use or a full disk: it may go away. */
+  /** A possibly transient failure, such as a port in use or a full disk. */
   OTHER;
 
-  private static final List<String> ANOTHER_WAY =
+  private static final List<String> DIVERGENCE =
       List.of("baselinetopology", "baseline topology", "not compatible", "distributed metastorage");
   private static final String OTHER_VERSION = "different version numbers";
   private static final List<String> FULL = List.of("no space left", "quota exceeded");
-  private static final List<String> PASSES = List.of("read-only file system");
+  private static final List<String> TRANSIENT = List.of("read-only file system");
   private static final List<String> BROKEN =
       List.of("corrupt", "crc", "page store", "failed to read page", "wal record", "checkpoint");
 
   static StartFailure of(Throwable error) {
     String all = all(error);
-    if (isFull(all) || PASSES.stream().anyMatch(all::contains)) {
+    if (isFull(all) || TRANSIENT.stream().anyMatch(all::contains)) {
       return OTHER;
     }
-    if (ANOTHER_WAY.stream().anyMatch(all::contains)) {
-      return WENT_ANOTHER_WAY;
+    if (DIVERGENCE.stream().anyMatch(all::contains)) {
+      return DIVERGED;
     }
     return BROKEN.stream().anyMatch(all::contains) ? UNREADABLE : OTHER;
   }
 
-  /** Whether these words tell of a full disk. */
-  static boolean isFull(String words) {
-    String all = words.toLowerCase(Locale.ROOT);
+  /** Returns whether the message indicates a full disk. */
+  static boolean isFull(String message) {
+    String all = message.toLowerCase(Locale.ROOT);
     return FULL.stream().anyMatch(all::contains);
   }
 
-  /** The innermost message, or what it means where that is known. */
+  /** Returns the innermost message, or an explanation of a known failure. */
   static String reason(Throwable error) {
     if (all(error).contains(OTHER_VERSION)) {
-      return "the site's other nodes run another release of it; jobs go on here when all have been"
+      return "the site's other nodes run another Ignite version; jobs resume here when all are"
           + " upgraded";
     }
     String reason = error.getClass().getSimpleName();

@@ -10,7 +10,7 @@ import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a slice where its primary copy is; gives its new state, or null where it came too late.
+ * Changes a slice on its primary replica. Returns the new state, or null if the change is stale.
  */
 public final class StateChange
     implements EntryProcessor<String, byte[], byte @Nullable []>, Serializable {

@@ -13,14 +13,14 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Where a node's part of the store lies.
+ * The files of this node's store.
  *
  * <pre>
- * ignite/                what Ignite keeps
- * ignite-aside-MILLIS/   a store whose results went to another, the newest two
- * ignite-damaged-MILLIS/ a store that could not be read any more; never deleted
- * carried-MILLIS         results of a store that was given up, to be added to the next
- * probe                  written and deleted to see whether the disk can be written
+ * ignite/                Ignite's data
+ * ignite-aside-MILLIS/   a store whose results were exported; the newest two are kept
+ * ignite-damaged-MILLIS/ an unreadable store; never deleted
+ * carried-MILLIS         exported results that await import
+ * probe                  written and deleted to test the disk
  * </pre>
  */
 final class StoreFiles {
@@ -41,12 +41,12 @@ final class StoreFiles {
     return directory.resolve("ignite");
   }
 
-  /** Whether there is a store. */
+  /** Returns whether a store exists. */
   boolean isFounded() {
     return Files.isDirectory(ignite().resolve("db"));
   }
 
-  /** Why the disk cannot be written; empty where it can. */
+  /** Tries a write, and returns the reason if it fails. */
   Optional<String> probe() {
     Path file = directory.resolve(PROBE);
     try {
@@ -54,7 +54,7 @@ final class StoreFiles {
       Files.delete(file);
       return Optional.empty();
     } catch (FileSystemException e) {
-      // Its message would tell clients where this node keeps its files.
+      // The full message would reveal local paths to clients.
       return Optional.of(Objects.requireNonNullElse(e.getReason(), e.getClass().getSimpleName()));
     } catch (IOException e) {
       return Optional.of(String.valueOf(e.getMessage()));
@@ -62,12 +62,12 @@ final class StoreFiles {
   }
 
   /**
-   * Moves the store away; gives where to.
+   * Moves the store aside and returns its new path.
    *
-   * @param read whether its results were written to a file
+   * @param exported whether its results were exported
    */
-  Path setAside(long nowMillis, boolean read) throws IOException {
-    Path aside = directory.resolve((read ? ASIDE : DAMAGED) + nowMillis);
+  Path setAside(long nowMillis, boolean exported) throws IOException {
+    Path aside = directory.resolve((exported ? ASIDE : DAMAGED) + nowMillis);
     Files.move(ignite(), aside);
     List<Path> all = startingWith(ASIDE);
     for (Path old : all.subList(0, Math.max(0, all.size() - MAX_ASIDE))) {
@@ -76,12 +76,12 @@ final class StoreFiles {
     return aside;
   }
 
-  /** Where to write what is carried over. */
+  /** Returns the path for a new export. */
   Path newCarried(long nowMillis) {
     return directory.resolve(CARRIED + nowMillis);
   }
 
-  /** What is to be added to the store, oldest first. */
+  /** Returns the exports that await import, oldest first. */
   List<Path> carried() throws IOException {
     return startingWith(CARRIED);
   }

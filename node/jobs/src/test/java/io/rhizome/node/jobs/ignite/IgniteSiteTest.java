@@ -35,7 +35,7 @@ final class IgniteSiteTest {
   @TempDir Path directory;
   private @Nullable TestSite opened;
 
-  /** A site that counts a node no more once it is gone for so long. */
+  /** Creates a site that drops absent nodes from its baseline after the given time. */
   private TestSite site(Duration gone) {
     TestSite site = new TestSite(directory, gone);
     opened = site;
@@ -121,7 +121,7 @@ final class IgniteSiteTest {
   }
 
   @Test
-  void twoThatBeganApartBecomeOneWithWhatBothDid() throws Exception {
+  void twoClustersMergeAndKeepAllResults() throws Exception {
     TestSite site = site(Duration.ofSeconds(3));
     site.hide("b");
     site.start("a");
@@ -165,7 +165,7 @@ final class IgniteSiteTest {
     assertThatAStoreWasSetAsideAt("b");
   }
 
-  /** As after a power cut, when the last that was said of the cluster is on one node's disk. */
+  /** After a power failure, the last cluster metadata change may be on one disk only. */
   @Test
   void aNodeThatAloneKnowsTheClustersLastChangeComesBack() throws Exception {
     TestSite site = site(Duration.ofHours(1));
@@ -173,7 +173,7 @@ final class IgniteSiteTest {
     site.stop("b");
     site.stop("c");
     Ignition.ignite("a").cluster().tag("said-last");
-    // Ignite writes it later, and not at all where it is stopped before.
+    // Ignite writes the change asynchronously, and loses it if stopped earlier.
     Awaitility.await().ignoreExceptions().until(() -> isLogged("a", "said-last"));
     site.stop("a");
     site.start("b");
@@ -186,7 +186,7 @@ final class IgniteSiteTest {
     assertThatAStoreWasSetAsideAt("a");
   }
 
-  /** Whether a node's write-ahead log has that word. */
+  /** Returns whether a node's write-ahead log contains the text. */
   private boolean isLogged(String node, String word) throws IOException {
     try (var files = Files.walk(directory.resolve(node).resolve("ignite").resolve("wal"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -206,7 +206,7 @@ final class IgniteSiteTest {
   }
 
   @Test
-  void whatANewerReleaseStoredBreaksNoListing() throws Exception {
+  void entriesOfANewerReleaseDoNotBreakListing() throws Exception {
     TestSite site = site(Duration.ofSeconds(3));
     site.start("a");
     JobStore store = site.store("a");
@@ -244,7 +244,7 @@ final class IgniteSiteTest {
     done(site.store("a"), 0, "again");
   }
 
-  /** Starts a, b and c, which all store the job; the store as c has it. */
+  /** Starts a, b and c, which all store the job. Returns the store of c. */
   private static JobStore three(TestSite site) throws Exception {
     site.start("a");
     site.store("a").add(JOB);

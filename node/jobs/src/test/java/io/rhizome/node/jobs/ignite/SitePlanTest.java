@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.jobs.ignite.SitePeer.Group;
 import io.rhizome.node.jobs.ignite.SitePlan.Action;
+import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
 import io.rhizome.node.jobs.ignite.SitePlan.Kind;
-import io.rhizome.node.jobs.ignite.SitePlan.Ring;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
@@ -31,10 +31,10 @@ final class SitePlanTest {
     return new SitePeer(name, Optional.of(new SitePeer.Part(ANYWHERE, true, Optional.of(group))));
   }
 
-  private static Optional<Ring> ring(
+  private static Optional<ClusterStatus> status(
       boolean active, String lead, Set<String> present, Set<String> counted) {
     return Optional.of(
-        new Ring(active, false, lead, new TreeSet<>(present), new TreeSet<>(counted)));
+        new ClusterStatus(active, false, lead, new TreeSet<>(present), new TreeSet<>(counted)));
   }
 
   private static SitePlan plan(String self, boolean founded) {
@@ -51,7 +51,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void ofNewNodesTheFirstByNameFoundsAndTheOthersJoinIt() {
+  void theFirstNodeByNameFoundsTheCluster() {
     assertThat(kind(plan("a", false).next(0, List.of(idle("b")), Optional.empty())))
         .isEqualTo(Kind.START);
     SitePlan second = plan("b", false);
@@ -84,7 +84,8 @@ final class SitePlanTest {
     assertThat(kind(plan.next(0, List.of(idle("a")), Optional.empty()))).isEqualTo(Kind.START);
     assertThat(
             kind(
-                plan("b", true).next(SitePlan.HELLO_NANOS, List.of(silent("a")), Optional.empty())))
+                plan("b", true)
+                    .next(SitePlan.REPORT_WAIT_NANOS, List.of(silent("a")), Optional.empty())))
         .isEqualTo(Kind.START);
   }
 
@@ -92,22 +93,23 @@ final class SitePlanTest {
   void onlyAMajorityOfThoseThatStoreJobsActivates() {
     Set<String> three = Set.of("a", "b", "c");
     SitePlan plan = plan("a", true);
-    assertThat(kind(plan.next(0, List.of(), ring(false, "a", Set.of("a"), three))))
+    assertThat(kind(plan.next(0, List.of(), status(false, "a", Set.of("a"), three))))
         .isEqualTo(Kind.NOTHING);
-    assertThat(kind(plan.next(GONE, List.of(), ring(false, "a", Set.of("a"), three))))
+    assertThat(kind(plan.next(GONE, List.of(), status(false, "a", Set.of("a"), three))))
         .as("however long it waits")
         .isEqualTo(Kind.NOTHING);
-    assertThat(kind(plan.next(GONE, List.of(), ring(false, "a", Set.of("a", "c"), three))))
+    assertThat(kind(plan.next(GONE, List.of(), status(false, "a", Set.of("a", "c"), three))))
         .isEqualTo(Kind.ACTIVATE);
     assertThat(
-            kind(plan("c", true).next(GONE, List.of(), ring(false, "a", Set.of("a", "c"), three))))
+            kind(
+                plan("c", true).next(GONE, List.of(), status(false, "a", Set.of("a", "c"), three))))
         .as("the oldest does it")
         .isEqualTo(Kind.NOTHING);
   }
 
   @Test
   void oneOfAStoppedSiteOfTwoGoesOnAloneAfterAWhile() {
-    Optional<Ring> half = ring(false, "a", Set.of("a"), Set.of("a", "b"));
+    Optional<ClusterStatus> half = status(false, "a", Set.of("a"), Set.of("a", "b"));
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, List.of(), half))).isEqualTo(Kind.NOTHING);
     assertThat(kind(plan.next(SitePlan.ALONE_NANOS, List.of(), half))).isEqualTo(Kind.ACTIVATE);
@@ -116,11 +118,11 @@ final class SitePlanTest {
   @Test
   void countsANewcomerOnceItStayed() {
     SitePlan plan = plan("a", true);
-    assertThat(kind(plan.next(0, List.of(), ring(true, "a", Set.of("a"), Set.of("a")))))
+    assertThat(kind(plan.next(0, List.of(), status(true, "a", Set.of("a"), Set.of("a")))))
         .isEqualTo(Kind.NOTHING);
-    Optional<Ring> joined = ring(true, "a", Set.of("a", "b"), Set.of("a"));
+    Optional<ClusterStatus> joined = status(true, "a", Set.of("a", "b"), Set.of("a"));
     assertThat(kind(plan.next(SECOND, List.of(), joined))).isEqualTo(Kind.NOTHING);
-    Action counting = plan.next(SECOND + SitePlan.STAYS_NANOS, List.of(), joined);
+    Action counting = plan.next(SECOND + SitePlan.STABLE_NANOS, List.of(), joined);
     assertThat(kind(counting)).isEqualTo(Kind.COUNT);
     assertThat(counting.counted()).containsExactly("a", "b");
   }
@@ -129,13 +131,13 @@ final class SitePlanTest {
   void aSiteOfThreeCountsADeadNodeUntilItIsLongGone() {
     SitePlan plan = plan("a", true);
     Set<String> three = Set.of("a", "b", "c");
-    Optional<Ring> two = ring(true, "a", Set.of("a", "b"), three);
+    Optional<ClusterStatus> two = status(true, "a", Set.of("a", "b"), three);
     assertThat(kind(plan.next(0, List.of(), two))).isEqualTo(Kind.NOTHING);
     assertThat(kind(plan.next(GONE - 1, List.of(), two))).isEqualTo(Kind.NOTHING);
     Action counting = plan.next(GONE, List.of(), two);
     assertThat(kind(counting)).isEqualTo(Kind.COUNT);
     assertThat(counting.counted()).containsExactly("a", "b");
-    assertThat(kind(plan("a", true).next(GONE, List.of(), ring(true, "a", Set.of("a"), three))))
+    assertThat(kind(plan("a", true).next(GONE, List.of(), status(true, "a", Set.of("a"), three))))
         .as("a minority counts nobody out")
         .isEqualTo(Kind.NOTHING);
   }
@@ -143,26 +145,26 @@ final class SitePlanTest {
   @Test
   void theSurvivorOfTwoCountsItselfAloneAtOnce() {
     Action counting =
-        plan("b", true).next(0, List.of(), ring(true, "b", Set.of("b"), Set.of("a", "b")));
+        plan("b", true).next(0, List.of(), status(true, "b", Set.of("b"), Set.of("a", "b")));
     assertThat(kind(counting)).isEqualTo(Kind.COUNT);
     assertThat(counting.counted()).containsExactly("b");
   }
 
   @Test
-  void ofTwoClustersTheSmallerGivesWayOnceTheySawEachOtherForAWhile() {
+  void theSmallerClusterYieldsAfterADelay() {
     List<SitePeer> larger =
         List.of(in("b", new Group("b", 2, true)), in("c", new Group("b", 2, true)));
-    Optional<Ring> alone = ring(true, "a", Set.of("a"), Set.of("a"));
+    Optional<ClusterStatus> alone = status(true, "a", Set.of("a"), Set.of("a"));
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, larger, alone))).isEqualTo(Kind.NOTHING);
-    assertThat(kind(plan.next(SitePlan.TWO_NANOS, larger, alone))).isEqualTo(Kind.MERGE);
-    Optional<Ring> minority = ring(true, "a", Set.of("a"), Set.of("a", "b", "c"));
+    assertThat(kind(plan.next(SitePlan.MERGE_DELAY_NANOS, larger, alone))).isEqualTo(Kind.MERGE);
+    Optional<ClusterStatus> minority = status(true, "a", Set.of("a"), Set.of("a", "b", "c"));
     SitePlan other = plan("a", true);
     assertThat(kind(other.next(0, larger, minority))).isEqualTo(Kind.NOTHING);
-    assertThat(kind(other.next(SitePlan.TWO_NANOS, larger, minority)))
+    assertThat(kind(other.next(SitePlan.MERGE_DELAY_NANOS, larger, minority)))
         .as("it wrote nothing")
         .isEqualTo(Kind.RESTART);
-    Optional<Ring> pair = ring(true, "b", Set.of("b", "c"), Set.of("b", "c"));
+    Optional<ClusterStatus> pair = status(true, "b", Set.of("b", "c"), Set.of("b", "c"));
     SitePlan stays = plan("b", true);
     List<SitePeer> smaller = List.of(in("a", new Group("a", 1, true)));
     assertThat(kind(stays.next(0, smaller, pair))).isEqualTo(Kind.NOTHING);
@@ -170,9 +172,11 @@ final class SitePlanTest {
   }
 
   @Test
-  void aSegmentedNodeBeginsAnew() {
-    Ring ring =
-        new Ring(true, true, "a", new TreeSet<>(Set.of("a")), new TreeSet<>(Set.of("a", "b")));
-    assertThat(kind(plan("a", true).next(0, List.of(), Optional.of(ring)))).isEqualTo(Kind.RESTART);
+  void aSegmentedNodeRestarts() {
+    ClusterStatus status =
+        new ClusterStatus(
+            true, true, "a", new TreeSet<>(Set.of("a")), new TreeSet<>(Set.of("a", "b")));
+    assertThat(kind(plan("a", true).next(0, List.of(), Optional.of(status))))
+        .isEqualTo(Kind.RESTART);
   }
 }

@@ -12,11 +12,11 @@ final class StartFailureTest {
   @ParameterizedTest
   @CsvSource({
     "Failed to read checkpoint record from WAL, UNREADABLE",
-    "BaselineTopology of joining node is not compatible, WENT_ANOTHER_WAY",
+    "BaselineTopology of joining node is not compatible, DIVERGED",
     "checkpoint failed: No space left on device, OTHER",
     "Address already in use, OTHER"
   })
-  void isToldByTheWordsOfItsCause(String message, StartFailure kind) {
+  void classifiesByTheMessagesOfTheCauses(String message, StartFailure kind) {
     assertThat(StartFailure.of(new IgniteException("start", new IllegalStateException(message))))
         .isEqualTo(kind);
   }
@@ -27,6 +27,6 @@ final class StartFailureTest {
         new IgniteException(
             "Local node and remote node have different version numbers (node will not join, Ignite"
                 + " does not support rolling updates, so versions must be exactly the same)");
-    assertThat(StartFailure.reason(refused)).contains("when all have been upgraded");
+    assertThat(StartFailure.reason(refused)).contains("when all are upgraded");
   }
 }

@@ -41,7 +41,7 @@ final class StoreFilesTest {
   }
 
   @Test
-  void ofOneThatCannotTheReasonIsToldWithoutAPath() throws IOException {
+  void aFailedProbeReportsNoPath() throws IOException {
     Path file = Files.createFile(directory.resolve("file"));
     assertThat(new StoreFiles(file).probe()).contains("Not a directory");
   }

@@ -37,7 +37,7 @@ final class TestSite implements AutoCloseable {
     this.gone = gone;
   }
 
-  /** Starts a node, anew if it ran before. */
+  /** Starts or restarts a node. */
   void start(String name) throws IOException {
     SiteNode node = nodes.get(name);
     if (node == null) {
@@ -82,7 +82,7 @@ final class TestSite implements AutoCloseable {
     return found;
   }
 
-  /** Stops a node, as gently as Ignite does. */
+  /** Stops a node gracefully. */
   void stop(String name) {
     IgniteSite site = running.remove(name);
     if (site != null) {
@@ -90,7 +90,7 @@ final class TestSite implements AutoCloseable {
     }
   }
 
-  /** From now on the others do not hear of it, nor it of them, where they have not met yet. */
+  /** Hides a node from discovery in both directions. Existing connections stay. */
   void hide(String name) {
     hidden.add(name);
   }
@@ -99,7 +99,7 @@ final class TestSite implements AutoCloseable {
     hidden.remove(name);
   }
 
-  /** The store as that node has it, awaited. */
+  /** Waits for the node's store to open. */
   JobStore store(String name) {
     return await("the store at " + name, () -> find(name)).orElseThrow();
   }
@@ -113,7 +113,7 @@ final class TestSite implements AutoCloseable {
     }
   }
 
-  /** Waits until that node counts exactly these, and each has all that it is to have. */
+  /** Waits until the node has exactly this baseline and rebalancing is complete. */
   JobStore counting(String name, String... counted) {
     Set<String> wanted = Set.of(counted);
     JobStore store = awaitCounting(name, wanted);
