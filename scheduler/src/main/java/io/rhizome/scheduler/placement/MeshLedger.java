@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+
+/** The planner's input, indexed by site and by model. Lives for one run of the planner. */
+final class MeshLedger {
+  final List<NodeLedger> nodes = new ArrayList<>();
+  final Map<String, SortedMap<Long, VersionLedger>> models = new LinkedHashMap<>();
+  private final Map<Predicate<Map<String, String>>, Selection> selections = new LinkedHashMap<>();
+
+  /** The nodes that a selector matches, by site, and the failure domains that they cover. */
+  record Selection(Map<SiteLedger, List<NodeLedger>> bySite, FailureDomains domains) {}
+
+  MeshLedger(List<PlacementNode> living, SiteNetwork network) {
+    Map<List<String>, SiteLedger> sites = new LinkedHashMap<>();
+    Map<List<String>, Integer> domainNumbers = new LinkedHashMap<>();
+    for (PlacementNode node : living) {
+      SiteLedger site =
+          sites.computeIfAbsent(
+              List.of(node.place().region(), node.place().site()),
+              name -> new SiteLedger(node, network));
+      site.watts += node.report().resources().watts();
+      NodeLedger ledger = new NodeLedger(node, site, FailureDomains.number(node, domainNumbers));
+      nodes.add(ledger);
+      node.report()
+          .replicas()
+          .forEach(replica -> version(replica.key()).addReplica(ledger, replica));
+      node.report().demand().forEach((key, rate) -> version(key).addDemand(site, rate));
+    }
+    addExpense(sites.values(), site -> site.facts.pricePerHour());
+    addExpense(sites.values(), site -> site.place.energyWeight());
+  }
+
+  VersionLedger version(VersionKey key) {
+    return models
+        .computeIfAbsent(key.model(), model -> new TreeMap<>())
+        .computeIfAbsent(key.version(), version -> new VersionLedger(key));
+  }
+
+  Selection select(Predicate<Map<String, String>> selector) {
+    return selections.computeIfAbsent(selector, this::evaluate);
+  }
+
+  private Selection evaluate(Predicate<Map<String, String>> selector) {
+    List<NodeLedger> selected =
+        nodes.stream().filter(node -> selector.test(node.labels())).toList();
+    Map<SiteLedger, List<NodeLedger>> bySite = new LinkedHashMap<>();
+    selected.forEach(
+        node -> bySite.computeIfAbsent(node.site, site -> new ArrayList<>()).add(node));
+    return new Selection(bySite, new FailureDomains(selected));
+  }
+
+  /** Adds each site's share of the highest value. An infinite value counts as the highest. */
+  private static void addExpense(Collection<SiteLedger> sites, ToDoubleFunction<SiteLedger> value) {
+    double highest =
+        sites.stream()
+            .mapToDouble(value)
+            .filter(Double::isFinite)
+            .reduce(Double.MIN_NORMAL, Math::max);
+    sites.forEach(site -> site.expense += Math.min(1, value.applyAsDouble(site) / highest));
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import java.util.Map;
+
+/** A node during one run of the planner, with the resources that earlier moves have left. */
+final class NodeLedger {
+  final PlacementNode node;
+  final SiteLedger site;
+
+  /** The numbers of its failure domains, in the order of {@link FailureDomains}. */
+  final int[] domains;
+
+  private NodeResources resources;
+  private int copies;
+  private double crowding;
+
+  NodeLedger(PlacementNode node, SiteLedger site, int[] domains) {
+    this.node = node;
+    this.site = site;
+    this.domains = domains;
+    resources = node.report().resources();
+    setCopies(node.report().copies());
+  }
+
+  Map<String, String> labels() {
+    return node.labels();
+  }
+
+  NodeResources resources() {
+    return resources;
+  }
+
+  int copies() {
+    return copies;
+  }
+
+  /** The logarithm of the copies for each core, so that only relative differences matter. */
+  double crowding() {
+    return crowding;
+  }
+
+  double utilization() {
+    return node.report().busyCores() / resources.cores();
+  }
+
+  /** Reserves the resources for a move that adds a copy. */
+  void reserve(Move move, boolean hasFiles) {
+    NodeResources left = resources.after(move, hasFiles);
+    site.watts += left.watts() - resources.watts();
+    resources = left;
+    setCopies(copies + 1);
+  }
+
+  private void setCopies(int count) {
+    copies = count;
+    crowding = StrictMath.log((1.0 + count) / resources.cores());
+  }
+}

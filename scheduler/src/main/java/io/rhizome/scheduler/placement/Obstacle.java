@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+/** A hard limit that keeps a further copy off a node. */
+public enum Obstacle {
+  NOT_SELECTED("not selected by spec.nodes"),
+  ROUTE("excluded by a Route's residency zones, tiers or security level"),
+  DRAINING("drained or paused"),
+  HAS_COPY("has a copy already"),
+  NOT_REPORTING("unreachable or of an older release"),
+  FAILED("the last load failed"),
+  SIGNER("no trusted key signed the model"),
+  ENGINE("lacks the model's engine"),
+  DEVICE("no GPU with enough free memory"),
+  MEMORY("not enough memory"),
+  DISK("no room in the model store"),
+  POWER("the site's powerBudgetWatts would be exceeded"),
+  NO_SOURCE("no living node has the model's files"),
+  LINK_CAP("the transfer would exceed monthlyCapGb"),
+  QUOTA("ruled out by the bounds on replicas");
+
+  private final String text;
+
+  Obstacle(String text) {
+    this.text = text;
+  }
+
+  /** The explanation for operators. */
+  public String text() {
+    return text;
+  }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Place;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The reporting side of the placement protocol, which every node runs.
+ *
+ * <p>Each round the agent reports each shard to the first living node in the shard's rendezvous
+ * order, and hands the intents in the answer to {@link IntentRunner}. It keeps one state for each
+ * owner:
+ *
+ * <pre>
+ * state    event                                 next state
+ * IDLE     a round begins: sends a report        WAITING
+ * WAITING  the answer arrives within the lease   IDLE
+ * WAITING  the call fails, or the lease expires  SILENT: the next node in order takes over
+ * SILENT   a probe without shards is answered    IDLE
+ * </pre>
+ *
+ * <p>Nodes of releases without placement fail every call, so they never own a shard. Not
+ * thread-safe.
+ */
+public final class PlacementAgent {
+  private final PlacementView view;
+  private final PlacementPolicy policy;
+  private final Transport transport;
+  private final IntentRunner runner;
+  private final SortedMap<NodeId, Call> waiting = new TreeMap<>();
+  private final SortedSet<NodeId> silent = new TreeSet<>();
+  private long rounds;
+
+  /**
+   * A report on its way to an owner.
+   *
+   * @param expiresNanos the end of the lease; a later answer is ignored
+   */
+  public record Call(NodeId owner, Shards shards, NodeReport report, long expiresNanos) {}
+
+  /** Carries reports to owners, this node included. */
+  @FunctionalInterface
+  public interface Transport {
+    /**
+     * Sends a report without blocking. Later the driver calls {@link PlacementAgent#onAnswer} or
+     * {@link PlacementAgent#onFailure}, or neither if a message is lost.
+     */
+    void send(Call call);
+  }
+
+  /** An agent that has not reported yet. */
+  public PlacementAgent(
+      PlacementView view, PlacementPolicy policy, Transport transport, IntentRunner runner) {
+    this.view = view;
+    this.policy = policy;
+    this.transport = transport;
+    this.runner = runner;
+  }
+
+  /** Reports to the owners. The driver calls this once a round. */
+  public void onRound(long nowNanos) {
+    rounds++;
+    runner.onRound();
+    waiting.values().stream()
+        .filter(call -> nowNanos - call.expiresNanos() >= 0)
+        .toList()
+        .forEach(this::onFailure);
+    NodeReport report = runner.report();
+    recipients(view.membership()).forEach((owner, shards) -> send(nowNanos, owner, shards, report));
+  }
+
+  private void send(long nowNanos, NodeId owner, Shards shards, NodeReport report) {
+    if (!waiting.containsKey(owner)) {
+      NodeReport part =
+          report.only(model -> shards.has(Shards.of(model)) && policy.rule(model).isPresent());
+      long leaseNanos =
+          PlacementTiming.LEASE_ROUNDS * PlacementTiming.roundNanos(view.membership());
+      Call call = new Call(owner, shards, part, nowNanos + leaseNanos);
+      waiting.put(owner, call);
+      transport.send(call);
+    }
+  }
+
+  /** The owners with their shards, and in some rounds the silent nodes that rank before them. */
+  private SortedMap<NodeId, Shards> recipients(MembershipView membership) {
+    SortedSet<NodeId> living = new TreeSet<>();
+    membership.members().values().stream()
+        .filter(member -> member.status() == Member.Status.ALIVE)
+        .forEach(member -> living.add(member.id()));
+    silent.retainAll(living);
+    living.removeAll(silent);
+    living.add(membership.self());
+    SortedMap<NodeId, Shards> recipients = new TreeMap<>();
+    for (int shard = 0; shard < Shards.COUNT; shard++) {
+      Comparator<NodeId> order = Shards.succession(shard);
+      NodeId owner = Collections.min(living, order);
+      recipients.put(owner, recipients.getOrDefault(owner, Shards.NONE).with(shard));
+      if (rounds % PlacementTiming.PROBE_ROUNDS == 0) {
+        silent.stream()
+            .filter(node -> order.compare(node, owner) < 0)
+            .forEach(node -> recipients.putIfAbsent(node, Shards.NONE));
+      }
+    }
+    return recipients;
+  }
+
+  /** Takes an owner's answer. Ignores intents for models that this node's policy does not place. */
+  public void onAnswer(long nowNanos, Call call, List<Move> intents) {
+    if (nowNanos - call.expiresNanos() >= 0 || !waiting.remove(call.owner(), call)) {
+      return;
+    }
+    silent.remove(call.owner());
+    if (intents.isEmpty()
+        || !call.shards().equals(recipients(view.membership()).get(call.owner()))) {
+      return;
+    }
+    for (Move intent : intents) {
+      String model = intent.key().model();
+      if (call.shards().has(Shards.of(model))
+          && policy.rule(model).filter(rule -> permits(rule, intent)).isPresent()) {
+        runner.offer(intent);
+      }
+    }
+    // The owner's next plan should know which intents were declined.
+    send(nowNanos, call.owner(), call.shards(), runner.report());
+  }
+
+  /** Checks an intent again, because the owner's policy may be older than this node's. */
+  private boolean permits(PlacementRule rule, Move intent) {
+    MembershipView membership = view.membership();
+    return intent.action() == Move.Action.UNLOAD
+        || membership
+            .member(membership.self())
+            .filter(
+                self -> {
+                  Place place = view.place(self);
+                  return rule.routes().objectionToRun(place) == null
+                      && rule.nodes().test(PlacementNode.labels(self.state().labels(), place));
+                })
+            .isPresent();
+  }
+
+  /** Notes that an owner refused a report or could not be reached. */
+  public void onFailure(Call call) {
+    if (waiting.remove(call.owner(), call)) {
+      silent.add(call.owner());
+    }
+  }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Holders;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Decides which copies to add and which to unload. A pure function of its arguments.
+ *
+ * <p><b>Goals</b>, in this order: every minimum is met; the copies of the minimum share as few
+ * failure domains as possible; requests neither wait nor travel far; copies are on nodes that are
+ * idle, have the files, and are cheap.
+ *
+ * <p><b>Constraints.</b> No copy is added against an {@link Obstacle}. A copy is unloaded only if
+ * it is not pinned and the remaining ones are served, reported and meet the minimum. The last copy
+ * of a model stays.
+ *
+ * <p><b>Algorithm.</b> A local search starts from the copies that exist, so nothing moves without a
+ * reason. Its steps are those of facility location: add a copy, drop one, or at the maximum swap
+ * one. All models reach their minimum before any gets more. Each move reserves its resources, so
+ * later moves avoid that node. The last goal only chooses among nodes and never causes a move.
+ *
+ * <p><b>Example.</b> A model with a minimum and maximum of 1 is in Berlin. Ten requests a second
+ * begin to enter in Ohio, 100 ms away, which is one second of delay a second. The plan loads a copy
+ * in Ohio and defers the unload in Berlin. The first plan that sees the new copy warm unloads the
+ * old one.
+ */
+public final class PlacementPlanner {
+  private final MeshLedger mesh;
+  private final List<Move> moves = new ArrayList<>();
+  private final List<Move> deferred = new ArrayList<>();
+  private final List<PlacementPlan.Target> targets = new ArrayList<>();
+
+  /** The versions of a model that are placed, and those that are retired. */
+  private record ModelSearch(List<ReplicaSearch> placed, List<VersionLedger> retired) {}
+
+  private PlacementPlanner(MeshLedger mesh) {
+    this.mesh = mesh;
+  }
+
+  /** Plans for all models that these nodes hold and that policy has a rule for. */
+  public static PlacementPlan plan(
+      List<PlacementNode> nodes, SiteNetwork network, PlacementPolicy policy) {
+    return new PlacementPlanner(new MeshLedger(nodes, network)).run(policy);
+  }
+
+  private PlacementPlan run(PlacementPolicy policy) {
+    List<ModelSearch> searches = new ArrayList<>();
+    mesh.models.forEach(
+        (model, versions) ->
+            policy.rule(model).ifPresent(rule -> searches.add(begin(model, versions, rule))));
+    searches.forEach(this::finish);
+    return new PlacementPlan(List.copyOf(moves), List.copyOf(deferred), List.copyOf(targets));
+  }
+
+  private ModelSearch begin(
+      String model, SortedMap<Long, VersionLedger> versions, PlacementRule rule) {
+    VersionLedger unversioned = versions.remove(0L);
+    versions.values().removeIf(version -> version.replicas.isEmpty());
+    if (versions.isEmpty()) {
+      return new ModelSearch(List.of(), List.of());
+    }
+    SortedSet<Long> wanted = new TreeSet<>();
+    for (List<Long> group : rule.versions().groups()) {
+      wanted.add(current(versions, group.isEmpty() ? versions.keySet() : new TreeSet<>(group)));
+    }
+    if (unversioned != null) {
+      unversioned.demand.forEach(
+          mesh.version(new VersionKey(model, current(versions, wanted)))::addDemand);
+    }
+    List<ReplicaSearch> placed = new ArrayList<>();
+    for (long version : wanted) {
+      ReplicaSearch search =
+          new ReplicaSearch(mesh, mesh.version(new VersionKey(model, version)), rule);
+      search.reachMinimum(moves);
+      placed.add(search);
+    }
+    List<VersionLedger> unused = new ArrayList<>(versions.values());
+    unused.removeIf(version -> wanted.contains(version.key.version()) || !version.demand.isEmpty());
+    return new ModelSearch(placed, rule.versions().retireOthers() ? unused : List.of());
+  }
+
+  private void finish(ModelSearch model) {
+    for (ReplicaSearch search : model.placed()) {
+      search.improve(moves);
+      search.addUnloads(moves, deferred);
+      targets.add(search.target());
+    }
+    for (VersionLedger version : model.retired()) {
+      for (NodeLedger node : version.replicas.keySet()) {
+        if (version.isMovable(node)) {
+          boolean replaced = model.placed().stream().allMatch(search -> search.allowsUnload(node));
+          (replaced ? moves : deferred).add(version.unload(node, Move.Reason.SUPERSEDED));
+        }
+      }
+    }
+  }
+
+  /** The version of a group that routing prefers. */
+  private static long current(SortedMap<Long, VersionLedger> versions, Set<Long> group) {
+    if (group.size() == 1) {
+      return group.iterator().next();
+    }
+    return new Holders(
+            holders(versions, Replica.State::isServed),
+            holders(versions, state -> !state.isServed()))
+        .available(group)
+        .get(0);
+  }
+
+  private static SortedMap<Long, List<NodeId>> holders(
+      SortedMap<Long, VersionLedger> versions, Predicate<Replica.State> state) {
+    SortedMap<Long, List<NodeId>> holders = new TreeMap<>();
+    versions.forEach(
+        (number, version) ->
+            holders.put(
+                number,
+                version.holders(state).stream().map(node -> node.node.id()).sorted().toList()));
+    holders.values().removeIf(List::isEmpty);
+    return holders;
+  }
+}

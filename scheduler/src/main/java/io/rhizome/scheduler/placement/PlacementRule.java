@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.scheduler.RouteRules;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * The requirements of policy for one model.
+ *
+ * @param nodes selects the nodes that may hold a copy; rules that share this object share its
+ *     evaluation
+ * @param quotas bounds that hold together
+ * @param routes the residency zones, tiers and security level that its requests are bound to
+ * @param device gives the device for a node's labels
+ */
+public record PlacementRule(
+    Predicate<Map<String, String>> nodes,
+    List<Quota> quotas,
+    RouteRules routes,
+    Function<Map<String, String>, DeviceKind> device,
+    Versions versions) {
+  /** The kind of device that a copy has to run on. */
+  public enum DeviceKind {
+    ANY,
+    CPU,
+    GPU
+  }
+
+  /**
+   * The versions to place.
+   *
+   * @param groups the current version of each group is placed; an empty group stands for all
+   *     versions
+   * @param retireOthers true if copies of other versions are unloaded once nobody needs them
+   */
+  public record Versions(List<List<Long>> groups, boolean retireOthers) {
+    /** The version that answers requests that name none. */
+    public static final Versions CURRENT = new Versions(List.of(List.of()), true);
+  }
+
+  /** A rule with one quota and no other limits. */
+  public static PlacementRule of(Quota quota) {
+    return new PlacementRule(
+        quota.nodes(), List.of(quota), RouteRules.NONE, labels -> DeviceKind.ANY, Versions.CURRENT);
+  }
+
+  /** The largest minimum of the quotas. With 0, nodes may evict every copy from memory. */
+  public int minimum() {
+    int minimum = 0;
+    for (Quota quota : quotas) {
+      minimum = Math.max(minimum, quota.min());
+    }
+    return minimum;
+  }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Residency;
+import io.rhizome.scheduler.Place;
+
+/** A node's current knowledge of the mesh. No method blocks or throws. */
+public interface PlacementView extends SiteNetwork {
+  /** The members, this node included. */
+  MembershipView membership();
+
+  /** The place of a member according to policy. */
+  Place place(Member member);
+
+  /** False for a model that cannot be copied because it belongs to an attached engine. */
+  boolean hasFiles(Residency advertised);
+}

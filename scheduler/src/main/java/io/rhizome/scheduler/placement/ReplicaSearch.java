@@ -1,0 +1,344 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.scheduler.placement.Move.Reason;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The local search for the holders of one model version. {@link PlacementPlanner} describes it. */
+final class ReplicaSearch {
+  /**
+   * The delay that a further copy must save, in seconds for each second: one request a second by 50
+   * ms.
+   */
+  private static final double ADD_GAIN = 0.05;
+
+  /** The saving below which a copy is surplus, even if demand grows by {@link #HEADROOM}. */
+  private static final double KEEP_GAIN = ADD_GAIN / 4;
+
+  private static final double HEADROOM = 1.3;
+
+  /** The share of the delay that moving a copy must save. Smaller gains may be noise. */
+  private static final double MOVE_GAIN_SHARE = 0.25;
+
+  /** The mean delay of a request that weighs as much as a node cost of 1. */
+  private static final double SECONDS_PER_COST = 0.01;
+
+  /** The most copies that one plan adds for spread or demand, or removes as surplus. */
+  private static final int MAX_STEPS = 8;
+
+  private static final Comparator<Layout> SAFEST_FIRST =
+      Comparator.comparingInt(Layout::missing).thenComparingLong(layout -> -layout.spread());
+  private static final Comparator<Layout> BEST_ADDITION =
+      SAFEST_FIRST.thenComparingDouble(Layout::cost);
+
+  /** Ranks delay before node cost. Otherwise a removal could undo an addition for demand. */
+  private static final Comparator<Layout> BEST_REMOVAL =
+      SAFEST_FIRST
+          .thenComparingLong(layout -> Math.round(layout.delay() / KEEP_GAIN))
+          .thenComparingDouble(Layout::cost);
+
+  private final MeshLedger mesh;
+  private final VersionLedger version;
+  private final PlacementRule rule;
+  private final NodeFit fit;
+  private final DemandDelay demand;
+  private final int minimum;
+  private final Map<NodeLedger, Reason> leaving = new LinkedHashMap<>();
+  private List<NodeLedger> holders = new ArrayList<>();
+
+  /** A possible set of holders, reached by adding or removing the node {@code changed}. */
+  private record Layout(
+      List<NodeLedger> holders,
+      NodeLedger changed,
+      int missing,
+      long spread,
+      double delay,
+      double cost) {}
+
+  ReplicaSearch(MeshLedger mesh, VersionLedger version, PlacementRule rule) {
+    this.mesh = mesh;
+    this.version = version;
+    this.rule = rule;
+    fit = new NodeFit(version, rule);
+    demand = new DemandDelay(version);
+    minimum = Math.max(1, rule.minimum());
+    classifyCopies();
+    adopt(trimmed(holders), Reason.ABOVE_MAXIMUM);
+  }
+
+  private void classifyCopies() {
+    version.holders(Replica.State::takesMemory).forEach(node -> classify(node, true));
+    for (NodeLedger node : version.holders(state -> state == Replica.State.EVICTED)) {
+      classify(node, rule.minimum() == 0 && holders.isEmpty());
+    }
+    if (!leaving.isEmpty()) {
+      // An unload relies on reported copies only, so others cannot replace a copy that has to go.
+      holders = reported(holders);
+    }
+  }
+
+  private void classify(NodeLedger node, boolean counts) {
+    Obstacle obstacle = fit.obstacleToKeep(node);
+    if (obstacle == null && counts) {
+      holders.add(node);
+    } else if (version.isMovable(node)) {
+      Reason excluded = obstacle == Obstacle.DRAINING ? Reason.DRAINING : Reason.NOT_ALLOWED;
+      leaving.put(node, obstacle == null ? Reason.SURPLUS : excluded);
+    }
+  }
+
+  /** Adds copies until every minimum is met or no node can take one. */
+  void reachMinimum(List<Move> moves) {
+    boolean added = true;
+    while (added && missing(holders) > 0) {
+      int before = missing(holders);
+      List<Quota> unmet =
+          rule.quotas().stream().filter(quota -> quota.count(holders) < quota.min()).toList();
+      added =
+          addBest(
+              Reason.BELOW_MINIMUM,
+              node -> unmet.isEmpty() || anyCovers(unmet, node),
+              layout -> layout.missing() < before,
+              moves);
+    }
+  }
+
+  /** Adds or moves copies for a wider spread and for demand, then marks surplus copies. */
+  void improve(List<Move> moves) {
+    int steps = 0;
+    while (steps < MAX_STEPS && (widenSpread(moves) || followDemand(moves) || dropSurplus())) {
+      steps++;
+    }
+  }
+
+  private boolean widenSpread(List<Move> moves) {
+    FailureDomains covered = new FailureDomains(holders);
+    long before = covered.spread(minimum);
+    return before < mesh.select(rule.nodes()).domains().spread(minimum)
+        && holders.stream().anyMatch(version::isMovable)
+        && addBest(
+            Reason.SPREAD,
+            node -> covered.spreadWith(node, minimum) > before,
+            layout -> layout.spread() > before && layout.missing() <= missing(holders),
+            moves);
+  }
+
+  private boolean followDemand(List<Move> moves) {
+    double before = demand.of(holders, 1);
+    if (before <= ADD_GAIN) {
+      return false;
+    }
+    double moveGain = Math.max(ADD_GAIN, MOVE_GAIN_SHARE * before);
+    return addBest(
+        Reason.DEMAND,
+        node -> node.utilization() < DemandDelay.TARGET_UTILIZATION,
+        layout ->
+            before - layout.delay()
+                    > (layout.holders().size() > holders.size() ? ADD_GAIN : moveGain)
+                && isAsSafe(layout),
+        moves);
+  }
+
+  private boolean dropSurplus() {
+    if (holders.size() <= minimum) {
+      return false;
+    }
+    double now = demand.of(holders, 1);
+    double grown = demand.of(holders, HEADROOM);
+    Optional<Layout> smaller =
+        removals(holders)
+            .filter(layout -> layout.delay() - now < KEEP_GAIN && isAsSafe(layout))
+            .filter(layout -> demand.of(layout.holders(), HEADROOM) - grown < KEEP_GAIN)
+            .filter(layout -> canSpare(layout.changed(), layout.holders()))
+            .min(BEST_REMOVAL);
+    smaller.ifPresent(layout -> adopt(layout.holders(), Reason.SURPLUS));
+    return smaller.isPresent();
+  }
+
+  /** Tries the best node of each site, and takes the best layout that is an improvement. */
+  private boolean addBest(
+      Reason reason, Predicate<NodeLedger> useful, Predicate<Layout> improves, List<Move> moves) {
+    FailureDomains covered = new FailureDomains(holders);
+    // A copy moves by exceeding the maximum for a while. Only one copy does so at a time.
+    boolean maySurge = !leaving.containsValue(Reason.ABOVE_MAXIMUM);
+    List<Quota> closed =
+        rule.quotas().stream()
+            .filter(quota -> quota.max() == 0 || (!maySurge && quota.count(holders) >= quota.max()))
+            .toList();
+    Predicate<NodeLedger> open = useful.and(node -> !anyCovers(closed, node));
+    Optional<Layout> best =
+        mesh.select(rule.nodes()).bySite().values().stream()
+            .flatMap(site -> bestNode(site, open, covered).stream())
+            .map(this::addition)
+            .filter(
+                layout ->
+                    improves.test(layout)
+                        && !anyCovers(exceeded(layout.holders()), layout.changed()))
+            .min(BEST_ADDITION);
+    best.ifPresent(
+        layout -> {
+          moves.add(fit.reserve(layout.changed(), addAction(), reason));
+          leaving.remove(layout.changed());
+          adopt(layout.holders(), Reason.ABOVE_MAXIMUM);
+        });
+    return best.isPresent();
+  }
+
+  private Optional<NodeLedger> bestNode(
+      List<NodeLedger> site, Predicate<NodeLedger> useful, FailureDomains covered) {
+    NodeLedger best = null;
+    long widest = -1;
+    double cheapest = 0;
+    for (NodeLedger node : site) {
+      long spread = covered.spreadWith(node, minimum);
+      if (spread >= widest
+          && useful.test(node)
+          && fit.obstacleToAdd(node) == null
+          && !holders.contains(node)) {
+        double cost = fit.cost(node);
+        if (spread > widest || cost < cheapest) {
+          best = node;
+          widest = spread;
+          cheapest = cost;
+        }
+      }
+    }
+    return Optional.ofNullable(best);
+  }
+
+  private Move.Action addAction() {
+    return rule.minimum() == 0 && version.demand.isEmpty() ? Move.Action.STORE : Move.Action.LOAD;
+  }
+
+  private Layout addition(NodeLedger node) {
+    List<NodeLedger> more = new ArrayList<>(holders);
+    more.add(node);
+    return layout(trimmed(more), node, fit.cost(node));
+  }
+
+  private Stream<Layout> removals(List<NodeLedger> nodes) {
+    return nodes.stream()
+        .filter(version::isMovable)
+        .map(
+            node -> {
+              List<NodeLedger> fewer = new ArrayList<>(nodes);
+              fewer.remove(node);
+              return layout(fewer, node, -fit.cost(node));
+            });
+  }
+
+  /** Removes the least useful movable copies until no maximum is exceeded. */
+  private List<NodeLedger> trimmed(List<NodeLedger> nodes) {
+    List<NodeLedger> left = nodes;
+    while (true) {
+      List<Quota> exceeded = exceeded(left);
+      Optional<Layout> fewer =
+          exceeded.isEmpty()
+              ? Optional.empty()
+              : removals(left)
+                  .filter(layout -> anyCovers(exceeded, layout.changed()))
+                  .min(BEST_REMOVAL);
+      if (fewer.isEmpty()) {
+        return left;
+      }
+      left = fewer.get().holders();
+    }
+  }
+
+  private Layout layout(List<NodeLedger> nodes, NodeLedger changed, double nodeCost) {
+    double delay = demand.of(nodes, 1);
+    double cost = nodeCost + delay / Math.max(1, demand.requestsPerSecond()) / SECONDS_PER_COST;
+    return new Layout(
+        nodes, changed, missing(nodes), new FailureDomains(nodes).spread(minimum), delay, cost);
+  }
+
+  private void adopt(List<NodeLedger> next, Reason reasonToLeave) {
+    for (NodeLedger node : holders) {
+      if (!next.contains(node)) {
+        leaving.put(node, reasonToLeave);
+      }
+    }
+    holders = next;
+  }
+
+  private boolean isAsSafe(Layout layout) {
+    return layout.missing() <= missing(holders)
+        && layout.spread() >= new FailureDomains(holders).spread(minimum);
+  }
+
+  /** The shortfalls of all quotas, added up; at least 1 if there is no copy. */
+  private int missing(List<NodeLedger> nodes) {
+    int missing = 0;
+    for (Quota quota : rule.quotas()) {
+      missing += Math.max(0, quota.min() - quota.count(nodes));
+    }
+    return Math.max(missing, nodes.isEmpty() ? 1 : 0);
+  }
+
+  private List<Quota> exceeded(List<NodeLedger> nodes) {
+    List<Quota> exceeded = new ArrayList<>(rule.quotas());
+    exceeded.removeIf(quota -> quota.count(nodes) <= quota.max());
+    return exceeded;
+  }
+
+  private static boolean anyCovers(List<Quota> quotas, NodeLedger node) {
+    for (Quota quota : quotas) {
+      if (quota.covers(node)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static List<NodeLedger> reported(List<NodeLedger> nodes) {
+    return nodes.stream().filter(node -> node.node.reporting()).toList();
+  }
+
+  /** True if the reported copies among {@code rest} meet every minimum that the node counts for. */
+  private boolean canSpare(NodeLedger node, List<NodeLedger> rest) {
+    List<NodeLedger> certain = reported(rest);
+    return certain.size() >= minimum
+        && rule.quotas().stream()
+            .noneMatch(quota -> quota.covers(node) && quota.count(certain) < quota.min());
+  }
+
+  /** True if all planned copies are served, and they suffice without a copy on this node. */
+  boolean allowsUnload(NodeLedger node) {
+    return holders.stream().allMatch(holder -> version.has(holder, Replica.State::isServed))
+        && canSpare(node, holders);
+  }
+
+  /** Sorts the unloads into those that are safe now and those that have to wait. */
+  void addUnloads(List<Move> moves, List<Move> deferred) {
+    leaving.forEach(
+        (node, reason) ->
+            (allowsUnload(node) ? moves : deferred).add(version.unload(node, reason)));
+  }
+
+  PlacementPlan.Target target() {
+    Map<Obstacle, Integer> obstacles = new TreeMap<>();
+    int missing = Math.max(0, minimum - holders.size());
+    for (Quota quota : rule.quotas()) {
+      missing = Math.max(missing, quota.min() - quota.count(holders));
+    }
+    if (missing > 0) {
+      mesh.nodes.forEach(
+          node ->
+              obstacles.merge(
+                  Objects.requireNonNullElse(fit.obstacleToAdd(node), Obstacle.QUOTA),
+                  1,
+                  Integer::sum));
+    }
+    return new PlacementPlan.Target(
+        version.key, holders.size(), missing, demand.requestsPerSecond(), obstacles);
+  }
+}

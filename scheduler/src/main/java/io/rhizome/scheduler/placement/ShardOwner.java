@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The deciding side of the placement protocol. A node owns a shard while nodes report that shard to
+ * it.
+ *
+ * <pre>
+ * state       event                                      next state
+ * IDLE        a report arrives                           COLLECTING
+ * COLLECTING  all have reported, or the takeover ends    PLANNING
+ * PLANNING    a round passes: plans, and offers intents  PLANNING
+ * any         the last report expires                    IDLE
+ * </pre>
+ *
+ * <p>All state is soft: a successor rebuilds it from one round of reports. A shard has several
+ * owners during a partition. That is safe because a node reports a shard to one owner at a time,
+ * and an owner unloads only if the copies that are reported to it meet the minimum.
+ *
+ * <p>Not thread-safe.
+ */
+public final class ShardOwner {
+  /** The most intents of one shard in one answer. */
+  private static final int MAX_INTENTS = 8;
+
+  /**
+   * The number of rounds in which a model's intents may be declined before they become
+   * unconditional.
+   */
+  private static final int MAX_CONFLICTS = 12;
+
+  private final PlacementView view;
+  private final PlacementPolicy policy;
+  private final SortedMap<Integer, Shard> shards = new TreeMap<>();
+  private long roundNanos;
+
+  private record Lease(NodeReport report, long renewedNanos) {}
+
+  /** The n-th unload of a version for a reason. Its node may differ from plan to plan. */
+  private record Unload(VersionKey key, Move.Reason reason, int ordinal) {}
+
+  /** An owner without shards. */
+  public ShardOwner(PlacementView view, PlacementPolicy policy) {
+    this.view = view;
+    this.policy = policy;
+  }
+
+  /** Takes a node's report and returns its intents. An intent that is lost is planned again. */
+  public List<Move> onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
+    List<Move> intents = new ArrayList<>();
+    for (int number = 0; number < Shards.COUNT; number++) {
+      if (reported.has(number)) {
+        intents.addAll(shards.computeIfAbsent(number, Shard::new).onReport(nowNanos, from, report));
+      }
+    }
+    return intents;
+  }
+
+  /** Plans for the owned shards. The driver calls this once a round. */
+  public void onRound(long nowNanos) {
+    roundNanos = PlacementTiming.roundNanos(view.membership());
+    shards
+        .values()
+        .forEach(
+            shard ->
+                shard
+                    .leases
+                    .values()
+                    .removeIf(
+                        lease ->
+                            nowNanos - lease.renewedNanos()
+                                > PlacementTiming.LEASE_ROUNDS * roundNanos));
+    shards.values().removeIf(shard -> shard.leases.isEmpty());
+    shards.values().forEach(shard -> shard.plan(nowNanos));
+  }
+
+  private final class Shard {
+    private final int number;
+    private final Map<NodeId, Lease> leases = new LinkedHashMap<>();
+    private final Map<NodeId, List<Move>> offers = new LinkedHashMap<>();
+    private final Map<VersionKey, Integer> attempts = new LinkedHashMap<>();
+    private Map<Unload, Integer> unloadRounds = new LinkedHashMap<>();
+    private long rounds;
+    private long plannedNanos;
+
+    Shard(int number) {
+      this.number = number;
+    }
+
+    List<Move> onReport(long nowNanos, NodeId from, NodeReport report) {
+      List<Move> offered = offers.remove(from);
+      List<Move> intents =
+          offered == null || nowNanos - plannedNanos > 2 * roundNanos ? List.of() : offered;
+      // Intents count as begun until the node's next report tells their outcome.
+      NodeReport expected = report;
+      for (Move intent : intents) {
+        expected = expected.during(intent);
+      }
+      leases.put(from, new Lease(expected, nowNanos));
+      for (Replica replica : report.replicas()) {
+        if (replica.state() == Replica.State.LOADING) {
+          attempts.remove(replica.key());
+        }
+      }
+      return intents;
+    }
+
+    void plan(long nowNanos) {
+      offers.clear();
+      plannedNanos = nowNanos;
+      Map<NodeId, NodeReport> reports = new LinkedHashMap<>();
+      leases.forEach((node, lease) -> reports.put(node, lease.report()));
+      List<PlacementNode> nodes =
+          PlacementNode.of(view, reports, model -> Shards.of(model) == number);
+      if (++rounds <= PlacementTiming.TAKEOVER_ROUNDS
+          && (nodes.size() == 1 || !nodes.stream().allMatch(PlacementNode::reporting))) {
+        return;
+      }
+      List<Move> moves = PlacementPlanner.plan(nodes, view, policy).moves();
+      offerUnloads(moves.stream().filter(move -> move.action() == Move.Action.UNLOAD).toList());
+      offerAdditions(moves.stream().filter(move -> move.action() != Move.Action.UNLOAD).toList());
+    }
+
+    private void offerAdditions(List<Move> additions) {
+      Set<VersionKey> offered = new TreeSet<>();
+      for (Move move : additions) {
+        boolean starved = attempts.getOrDefault(move.key(), 0) >= MAX_CONFLICTS;
+        if (offer(starved ? move.unconditional() : move)) {
+          offered.add(move.key());
+        }
+      }
+      offered.forEach(key -> attempts.merge(key, 1, Integer::sum));
+      if (rounds % PlacementTiming.SURPLUS_ROUNDS == 0) {
+        attempts.clear();
+      }
+    }
+
+    private void offerUnloads(List<Move> unloads) {
+      Map<Unload, Integer> agreed = new LinkedHashMap<>();
+      Map<VersionKey, Integer> ordinals = new LinkedHashMap<>();
+      for (Move move : unloads) {
+        Unload unload =
+            new Unload(move.key(), move.reason(), ordinals.merge(move.key(), 1, Integer::sum));
+        int age = unloadRounds.getOrDefault(unload, 0) + 1;
+        boolean optional =
+            move.reason() == Move.Reason.SURPLUS || move.reason() == Move.Reason.SUPERSEDED;
+        agreed.put(unload, age);
+        if (age > (optional ? PlacementTiming.SURPLUS_ROUNDS : PlacementTiming.UNLOAD_ROUNDS)) {
+          offer(move);
+        }
+      }
+      unloadRounds = agreed;
+    }
+
+    private boolean offer(Move move) {
+      List<Move> intents = offers.computeIfAbsent(move.node(), node -> new ArrayList<>());
+      return intents.size() < MAX_INTENTS && intents.add(move);
+    }
+  }
+}

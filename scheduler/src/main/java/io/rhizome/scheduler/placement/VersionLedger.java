@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** The copies of one model version and the demand for it, collected from all reports. */
+final class VersionLedger {
+  final VersionKey key;
+  final Map<NodeLedger, Replica> replicas = new LinkedHashMap<>();
+
+  /** Requests a second, by the site where they enter. */
+  final Map<SiteLedger, Double> demand = new LinkedHashMap<>();
+
+  private ModelProfile profile = ModelProfile.UNKNOWN;
+
+  VersionLedger(VersionKey key) {
+    this.key = key;
+  }
+
+  void addReplica(NodeLedger node, Replica replica) {
+    replicas.put(node, replica);
+    ModelProfile reported = replica.profile();
+    if (!reported.engine().isEmpty() && reported.memoryBytes() >= profile.memoryBytes()) {
+      profile = reported;
+    }
+  }
+
+  void addDemand(SiteLedger site, double rate) {
+    demand.merge(site, rate, Double::sum);
+  }
+
+  /** The reported profile that needs the most memory. */
+  ModelProfile profile() {
+    return profile;
+  }
+
+  /** True if the node has a copy in such a state. */
+  boolean has(NodeLedger node, Predicate<Replica.State> state) {
+    Replica replica = replicas.get(node);
+    return replica != null && state.test(replica.state());
+  }
+
+  boolean hasFailed(NodeLedger node) {
+    Replica replica = replicas.get(node);
+    return replica != null && !replica.failure().isEmpty();
+  }
+
+  List<NodeLedger> holders(Predicate<Replica.State> state) {
+    List<NodeLedger> holders = new ArrayList<>();
+    replicas.forEach(
+        (node, replica) -> {
+          if (state.test(replica.state())) {
+            holders.add(node);
+          }
+        });
+    return holders;
+  }
+
+  /** True if the node has a copy that placement may unload. */
+  boolean isMovable(NodeLedger node) {
+    Replica replica = replicas.get(node);
+    return replica != null && !replica.pinned() && replica.state().isServed();
+  }
+
+  Move unload(NodeLedger node, Move.Reason reason) {
+    return new Move(Move.Action.UNLOAD, key, node.node.id(), reason, profile, false, node.copies());
+  }
+}

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Decides which nodes hold a model.
+ *
+ * <p>Start with {@link io.rhizome.scheduler.placement.PlacementPlanner}, the pure decision. {@link
+ * io.rhizome.scheduler.placement.PlacementAgent} and {@link
+ * io.rhizome.scheduler.placement.ShardOwner} are the two sides of the protocol that carries it out.
+ * {@link io.rhizome.scheduler.placement.CacheEviction} makes room on a single node.
+ *
+ * <p>Depends on the scheduler and on gossip's value types. Has no threads, clocks or IO.
+ */
+@NullMarked
+package io.rhizome.scheduler.placement;
+
+import org.jspecify.annotations.NullMarked;
