@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.placement;
+
+import static io.rhizome.simulator.placement.FailureExperiments.MINIMUM;
+import static io.rhizome.simulator.placement.FailureExperiments.MODELS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.simulator.experiment.Reading;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PlacementSimulationTest {
+  private static double value(List<Reading> readings, String name) {
+    return readings.stream()
+        .filter(reading -> reading.name().equals(name))
+        .findFirst()
+        .orElseThrow()
+        .value();
+  }
+
+  @Test
+  void independentOwnersFormNoHerdAndASeedRepeats() {
+    List<Reading> readings = DemandExperiments.herd(1);
+    assertThat(value(readings, "herd_ratio")).isLessThanOrEqualTo(1.5);
+    assertThat(DemandExperiments.herd(1)).isEqualTo(readings);
+  }
+
+  @Test
+  void restoresTheMinimumUnderChurn() {
+    List<Reading> readings = FailureExperiments.churn(1, Duration.ofMinutes(2));
+    assertThat(value(readings, "without_copy")).isZero();
+    assertThat(value(readings, "restore_s")).isBetween(1.0, 20.0);
+  }
+
+  @Test
+  void othersActIfOwnersGossipButDoNotAnswer() {
+    SimPlacementMesh mesh = FailureExperiments.placed(1, "eu");
+    mesh.nodes().subList(0, 10).forEach(SimPlacementNode::hang);
+    mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, 4, 4);
+    assertThat(mesh.secondsUntilCopies(MODELS, 4)).isLessThan(40);
+  }
+
+  @Test
+  void competingOwnersNeverUnloadBelowTheMinimum() {
+    SimPlacementMesh mesh = FailureExperiments.placed(1, "eu", "us");
+    mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, MINIMUM, MINIMUM);
+    for (int cut = 0; cut < 12; cut++) {
+      List<String> hosts = new ArrayList<>(FailureExperiments.hosts(mesh.nodes()));
+      Collections.shuffle(hosts, mesh.random);
+      // In every second cut two nodes still reach both sides, so gossip sees no partition.
+      mesh.simulation
+          .network()
+          .partition(hosts.subList(0, 9), hosts.subList(9 + 2 * (cut % 2), 20));
+      runAndCheck(mesh);
+      mesh.simulation.network().heal();
+      runAndCheck(mesh);
+    }
+    assertThat(mesh.moves()).isGreaterThan(2 * MINIMUM * MODELS.size());
+    assertThat(mesh.secondsUntilCopies(MODELS, MINIMUM)).isLessThan(300);
+  }
+
+  private static void runAndCheck(SimPlacementMesh mesh) {
+    boolean fellShort =
+        mesh.simulation.runUntil(
+            Duration.ofSeconds(1 + mesh.random.nextInt(30)),
+            () ->
+                MODELS.stream()
+                    .anyMatch(model -> SimPlacementMesh.copies(model, mesh.nodes()) < MINIMUM));
+    assertThat(fellShort).isFalse();
+  }
+
+  @Test
+  void enforcesTheLimitsOfStoreAndPolicy() {
+    SimPlacementMesh mesh = new SimPlacementMesh(1, 1, "eu");
+    assertThatThrownBy(() -> mesh.nodes().get(0).models.store(SimPlacementMesh.modelNames(257)))
+        .hasMessageContaining("at most 256");
+    assertThatThrownBy(
+            () ->
+                SimPlacementMesh.modelNames(10_000)
+                    .forEach(model -> mesh.policy.apply(model, 1, 1)))
+        .hasMessageContaining("at most 10000");
+  }
+}
