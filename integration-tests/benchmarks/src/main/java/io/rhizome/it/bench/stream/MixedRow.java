@@ -55,7 +55,7 @@ final class MixedRow implements StreamRow {
             .formatted(SLOTS, STEP_MILLIS, PREFILL_MILLIS),
         "as long. Poisson arrivals at %.0f%% of their capacity, at all nodes in turn; answers of 1 to many"
             .formatted(LOAD * 100),
-        "tokens, %d on average, exponential. %d rounds of %d s each way, the same requests in both."
+        "tokens, %d on average, exponential. %d rounds of %d s each way, the same arrivals and lengths in both."
             .formatted(MEAN_TOKENS, rounds(scale), seconds(scale)),
         "mixed_ratio: mean time to first token over that by a client that sends each request to the"
             + " engine where",
@@ -68,7 +68,13 @@ final class MixedRow implements StreamRow {
    *
    * @param nanos when, from the start
    */
-  private record Arrival(long nanos, ChatRequest request) {}
+  private record Arrival(long nanos, ChatRequest request) {
+    /** Returns the same work with a prompt that the engines have not cached. */
+    Arrival withOtherPrompt() {
+      return new Arrival(
+          nanos, new ChatRequest(MODEL, request.number() ^ 1, PROMPT_TOKENS, request.tokens()));
+    }
+  }
 
   private static List<Arrival> arrivals(long seed, int seconds) {
     Random random = new Random(seed);
@@ -127,7 +133,7 @@ final class MixedRow implements StreamRow {
       }
       List<Arrival> arrivals = arrivals(scale.seed() + i, seconds(scale));
       double direct = millis(arrivals, (j, request) -> router.send(mesh.client(), request));
-      double routed = millis(arrivals, meshed);
+      double routed = millis(arrivals.stream().map(Arrival::withOtherPrompt).toList(), meshed);
       System.out.printf("  round %d: %.0f ms, omniscient %.0f ms%n", i, routed, direct);
       ours += routed / rounds(scale);
       best += direct / rounds(scale);
