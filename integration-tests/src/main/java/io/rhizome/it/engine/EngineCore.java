@@ -136,7 +136,7 @@ final class EngineCore {
     }
     boolean stream = request.path("stream").asBoolean(path.startsWith("/api/"));
     Generation generation = new Generation(channel, request, stream, format, profile.tokenChars());
-    // Ollama leaves out the beginning of a prompt that is too long, and tells nobody.
+    // Ollama silently truncates a prompt that is too long.
     if (profile.kind() != EngineProfile.Kind.OLLAMA
         && generation.totalTokens() > profile.contextTokens()) {
       Replies.error(

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The routes by which engines tell of their health, models and load. */
+/** The status endpoints of engines: health, models and load. */
 final class EngineInfo {
   private static final long CREATED = 1_760_000_000L;
 

@@ -14,12 +14,14 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Looks at an engine again and again, sends it requests, and learns from both. Any thread. */
+/**
+ * Probes an engine periodically, sends it requests, and tracks its health and speed. Thread-safe.
+ */
 final class AttachedEngine {
-  /** Requests beyond are refused: an engine that has so many answers none of them soon. */
+  /** The limit of concurrent requests. Further requests are rejected as overloaded. */
   private static final int MAX_RUNNING = 512;
 
-  /** The time that an engine is taken to need for a model that is not in its memory. */
+  /** The assumed time for an engine to load a model. */
   private static final long LOAD_NANOS = 10_000_000_000L;
 
   final EngineSettings settings;
@@ -49,15 +51,15 @@ final class AttachedEngine {
   }
 
   /**
-   * Looks at the engine if that is due.
+   * Probes the engine if a probe is due.
    *
-   * @param onChange run if it found something new
-   * @param servedElsewhere whether another engine serves a model, by its name in the mesh: then
-   *     requests do not wait for an engine that hangs
+   * @param onChange runs if the report changed
+   * @param servedElsewhere tests whether another engine serves a mesh name; if so, requests do not
+   *     wait for an engine that hangs
    */
   void tick(Runnable onChange, Predicate<String> servedElsewhere) {
     synchronized (this) {
-      if (!health.startLook(clock.getAsLong())) {
+      if (!health.startProbe(clock.getAsLong())) {
         return;
       }
     }
@@ -66,7 +68,7 @@ final class AttachedEngine {
             .inspect()
             .thenAccept(
                 found -> {
-                  if (learn(found)) {
+                  if (applyReport(found)) {
                     onChange.run();
                   }
                   if (known.report().state() == EngineState.SILENT) {
@@ -75,12 +77,12 @@ final class AttachedEngine {
                 });
   }
 
-  /** Looks at the engine now. Blocks for seconds at most. */
-  void look() {
-    learn(inspector.inspect().join());
+  /** Probes the engine now. Blocks for a few seconds at most. */
+  void probe() {
+    applyReport(inspector.inspect().join());
   }
 
-  private synchronized boolean learn(EngineReport found) {
+  private synchronized boolean applyReport(EngineReport found) {
     health.onReport(clock.getAsLong(), found, running);
     EngineReport report = health.report();
     if (report.equals(known.report())) {
@@ -111,7 +113,7 @@ final class AttachedEngine {
     return known;
   }
 
-  /** The number of requests that it has from this node. */
+  /** The number of this node's requests at the engine. */
   synchronized int running() {
     return running;
   }
@@ -148,7 +150,7 @@ final class AttachedEngine {
     return call;
   }
 
-  /** Learns from the answer to one request, and passes it on. */
+  /** Measures the response to one request and forwards it. */
   private final class Run implements EngineReply {
     private final EngineModel model;
     private final EngineReply reply;
@@ -166,7 +168,7 @@ final class AttachedEngine {
       this.sentNanos = sentNanos;
     }
 
-    /** Leaves the request to another engine. */
+    /** Fails the attempt, so that another engine gets the request. */
     void giveUp() {
       givenUp = true;
       call.cancel();
@@ -209,7 +211,7 @@ final class AttachedEngine {
         waiting.remove(this);
         end();
         if (failure.kind() != EngineFailure.Kind.CANCELLED) {
-          health.lookSoon(clock.getAsLong());
+          health.probeSoon(clock.getAsLong());
         }
       }
       reply.onFailed(

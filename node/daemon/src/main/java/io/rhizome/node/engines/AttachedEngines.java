@@ -6,7 +6,7 @@ import io.rhizome.scheduler.Load;
 import java.util.List;
 import java.util.Set;
 
-/** The engines of this node as the request path sees them. Any thread; does not block. */
+/** The engines of this node as the request path sees them. Thread-safe; does not block. */
 public interface AttachedEngines {
   /** A node without engines. */
   AttachedEngines NONE =

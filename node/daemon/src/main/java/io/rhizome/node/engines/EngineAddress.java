@@ -7,11 +7,11 @@ import java.net.URISyntaxException;
 import java.util.Locale;
 
 /**
- * The base URL of an engine, in one spelling for each engine.
+ * The normalized base URL of an engine.
  *
- * @param secure whether it speaks TLS
+ * @param secure whether the engine uses TLS
  * @param host a name or an address, in lower case; IPv6 without brackets
- * @param path in front of the paths of its API; empty for most, else begins with a slash
+ * @param path the prefix of the API's paths; empty, or starting with a slash
  */
 record EngineAddress(boolean secure, String host, int port, String path) {
   private static final int HTTP_PORT = 80;
@@ -58,8 +58,8 @@ record EngineAddress(boolean secure, String host, int port, String path) {
   }
 
   /**
-   * The URL by which all nodes know the engine: an address of this machine only becomes that of the
-   * machine.
+   * Returns the URL that identifies the engine across nodes: {@code machine} replaces a loopback
+   * host.
    */
   String seenFrom(String machine) {
     return new EngineAddress(secure, isOfThisMachine() ? machine : host, port, path).toString();
@@ -69,7 +69,7 @@ record EngineAddress(boolean secure, String host, int port, String path) {
     return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
   }
 
-  /** The URL in its one spelling. */
+  /** The normalized URL. */
   @Override
   public String toString() {
     String shown = host.contains(":") ? "[" + host + "]" : host;

@@ -22,7 +22,8 @@ final class EngineAttempts implements EngineCall {
   private final EngineRequest request;
   private final EngineReply reply;
   private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> log.error("a request met a defect", error));
+      new SynchronizationContext(
+          (thread, error) -> log.error("unexpected error in an engine attempt", error));
 
   private EngineCall current = EngineCall.NONE;
   private int allowed;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-/** A request that an engine answers. Any thread; does not block. */
+/** A request that an engine answers. Thread-safe; does not block. */
 public interface EngineCall {
   /** The call of a request that has ended already. */
   EngineCall NONE =

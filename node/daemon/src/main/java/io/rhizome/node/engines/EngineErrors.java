@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells errors that another engine may spare the client from those that are the client's own, which
- * it gets as they are.
+ * Separates errors that are worth a retry at another engine from client errors, which are forwarded
+ * unchanged.
  */
 final class EngineErrors {
   private static final int MAX_EXCERPT = 300;

@@ -2,15 +2,15 @@
 package io.rhizome.node.engines;
 
 /**
- * The reason why an engine did not answer, or not to the end.
+ * The reason why an engine gave no complete response.
  *
- * @param message for people; names the engine
- * @param retryNanos when another try may succeed, if the engine has no room; else 0
+ * @param message a readable description that names the engine
+ * @param retryNanos the suggested retry delay of an overloaded engine, or 0
  */
 public record EngineFailure(Kind kind, String message, long retryNanos) {
   /** The stage that a request had reached. */
   public enum Kind {
-    /** The engine has no room now. */
+    /** The engine is at capacity. */
     OVERLOADED,
     /** The request did not reach an engine that can take it: another node may try. */
     REFUSED,

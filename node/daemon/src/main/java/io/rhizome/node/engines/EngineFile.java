@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * The engines that operators attached while the node ran, as JSON. Only the node's user may read
- * the file, for it has the engines' keys. Blocks on disk.
+ * Stores the engines that operators attached, as JSON. Only the node's user may read the file,
+ * because it contains API keys. Blocks on disk.
  */
 final class EngineFile {
   private static final JsonMapper JSON =

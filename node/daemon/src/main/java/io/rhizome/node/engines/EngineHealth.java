@@ -2,56 +2,56 @@
 package io.rhizome.node.engines;
 
 /**
- * Decides when to look at an engine, and what its answers and its silence mean. A state machine in
- * the time that it is given; not thread-safe.
+ * A state machine that schedules the probes of an engine and interprets their results. Not
+ * thread-safe.
  *
  * <table>
- *   <caption>Transitions</caption>
- *   <tr><th>event</th><th>new state</th></tr>
- *   <tr><td>a look finds another state than silence</td><td>the one found</td></tr>
- *   <tr><td>silence for {@code MAX_BUSY_NANOS}, or while no request runs</td><td>SILENT</td></tr>
- *   <tr><td>shorter silence while requests run</td>
- *       <td>BUSY, for some engines answer nothing else while they compute</td></tr>
+ * <caption>Transitions</caption>
+ * <tr><th>event</th><th>new state</th></tr>
+ * <tr><td>a probe ends without a timeout</td><td>the state that it found</td></tr>
+ * <tr><td>timeouts for {@code MAX_BUSY_NANOS}, or while no request runs</td><td>SILENT</td></tr>
+ * <tr><td>earlier timeouts while requests run</td>
+ * <td>BUSY: some engines answer no probes while they compute</td></tr>
  * </table>
  */
 final class EngineHealth {
   static final long PERIOD_NANOS = 2_000_000_000L;
   static final long MAX_BUSY_NANOS = 20_000_000_000L;
 
-  /** An engine that served a moment ago may be restarting: looks come more often for a minute. */
+  /** The probe interval in the first minute of an outage, when the engine may be restarting. */
   static final long RESTART_PERIOD_NANOS = 250_000_000L;
 
   private static final long RESTART_NANOS = 60_000_000_000L;
 
-  private EngineReport report = EngineReport.notReady(EngineState.UNKNOWN, "not looked at yet");
-  private long nextLookNanos;
+  private EngineReport report = EngineReport.notReady(EngineState.UNKNOWN, "not probed yet");
+  private long nextProbeNanos;
   private long aliveNanos;
   private long servedNanos;
   private boolean served;
-  private boolean looking;
+  private boolean probing;
 
   EngineHealth(long nowNanos) {
-    nextLookNanos = nowNanos;
+    nextProbeNanos = nowNanos;
     aliveNanos = nowNanos;
   }
 
-  /** Returns whether to look at the engine now; {@link #onReport} is told what that finds. */
-  boolean startLook(long nowNanos) {
-    if (looking || nowNanos - nextLookNanos < 0) {
+  /** Returns whether to start a probe now. The caller passes its result to {@link #onReport}. */
+  boolean startProbe(long nowNanos) {
+    if (probing || nowNanos - nextProbeNanos < 0) {
       return false;
     }
-    looking = true;
-    nextLookNanos = nowNanos + PERIOD_NANOS;
+    probing = true;
+    nextProbeNanos = nowNanos + PERIOD_NANOS;
     return true;
   }
 
   /**
-   * A look ended.
+   * Handles the result of a probe.
    *
-   * @param running how many requests the engine has
+   * @param running the number of requests at the engine
    */
   void onReport(long nowNanos, EngineReport found, int running) {
-    looking = false;
+    probing = false;
     if (found.state() != EngineState.SILENT) {
       aliveNanos = nowNanos;
     }
@@ -61,7 +61,7 @@ final class EngineHealth {
       served = true;
       servedNanos = nowNanos;
     } else if (served && nowNanos - servedNanos < RESTART_NANOS) {
-      nextLookNanos = Math.min(nextLookNanos, nowNanos + RESTART_PERIOD_NANOS);
+      nextProbeNanos = Math.min(nextProbeNanos, nowNanos + RESTART_PERIOD_NANOS);
     }
   }
 
@@ -74,9 +74,9 @@ final class EngineHealth {
     aliveNanos = nowNanos;
   }
 
-  /** A request failed: the engine may have changed. */
-  void lookSoon(long nowNanos) {
-    nextLookNanos = nowNanos;
+  /** Schedules a probe at once, because a request failed. */
+  void probeSoon(long nowNanos) {
+    nextProbeNanos = nowNanos;
   }
 
   /** The latest report on the engine. */

@@ -24,7 +24,7 @@ import java.util.concurrent.Executor;
 
 /**
  * The HTTP connections to engines. Requests have no time limit here: an engine may load a model for
- * minutes before its first byte. Any thread; does not block.
+ * minutes before its first byte. Thread-safe; does not block.
  */
 final class EngineHttp implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -35,7 +35,7 @@ final class EngineHttp implements AutoCloseable {
    */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A look at an engine takes at most this long. */
+  /** The timeout of one probe request. */
   private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(4);
 
   private static final int MAX_PAGE_BYTES = 4 << 20;
@@ -73,7 +73,7 @@ final class EngineHttp implements AutoCloseable {
     return stream;
   }
 
-  /** The pages of an engine, which it has at once. */
+  /** Returns a client for the status endpoints of an engine. */
   EngineInspector.Pages pages(EngineAddress engine, String key) {
     return new EngineInspector.Pages() {
       @Override

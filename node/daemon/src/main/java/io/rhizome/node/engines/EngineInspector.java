@@ -15,19 +15,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.StreamSupport;
 
 /**
- * Finds out what an engine is and which models it serves. {@code /v1/models} tells most; one more
- * page, which depends on the kind of engine, tells how much a request may have. Any thread; does
- * not block.
+ * Detects the kind of an engine and the models that it serves. {@code /v1/models} lists the models;
+ * a second endpoint, specific to the kind, gives their limits. Thread-safe; does not block.
  */
 final class EngineInspector {
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** Gateways list hundreds of models; the records of a node in gossip have room for so many. */
+  /** The most models of engines that a node advertises. Gateways may list more. */
   static final int MAX_MODELS = 200;
 
   private static final int MAX_NAME_LENGTH = 256;
 
-  /** The number of models whose abilities one look asks for. */
+  /** The most models whose capabilities one probe queries. */
   private static final int MAX_ASKED = 8;
 
   private static final String NO_ENGINE =
@@ -37,14 +36,14 @@ final class EngineInspector {
   private final Pages pages;
   private final Map<String, Abilities> abilities = new ConcurrentHashMap<>();
 
-  /** The pages of one engine. Their futures never fail. */
+  /** The status endpoints of one engine. The futures never fail. */
   interface Pages {
     CompletableFuture<EnginePage> get(String path);
 
     CompletableFuture<EnginePage> post(String path, String json);
   }
 
-  /** The abilities of a model, as Ollama tells them. */
+  /** The capabilities that Ollama reports for a model. */
   private record Abilities(boolean images, boolean tools) {
     static final Abilities UNKNOWN = new Abilities(true, true);
   }
@@ -53,7 +52,7 @@ final class EngineInspector {
     this.pages = pages;
   }
 
-  /** Looks at the engine. The future never fails. */
+  /** Probes the engine. The future never fails. */
   CompletableFuture<EngineReport> inspect() {
     return pages.get("/v1/models").thenCompose(this::inspect);
   }
@@ -125,7 +124,7 @@ final class EngineInspector {
     return EngineReport.ready(EngineKind.LLAMA_CPP, models);
   }
 
-  /** Asks Ollama what its models can do: a few of those that are new, the others next time. */
+  /** Queries Ollama for the capabilities of a few new models. Later probes query the rest. */
   private CompletableFuture<Void> askAbilities(JsonNode list) {
     List<String> names = usable(list).stream().map(model -> model.path("id").asText()).toList();
     abilities.keySet().retainAll(names);

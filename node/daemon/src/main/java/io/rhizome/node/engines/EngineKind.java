@@ -3,7 +3,7 @@ package io.rhizome.node.engines;
 
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of engines, which tell different things of their models. */
+/** The kinds of engines. Each describes its models differently. */
 public enum EngineKind {
   /** Ollama. */
   OLLAMA("Ollama", null),
@@ -38,7 +38,7 @@ public enum EngineKind {
     return OPENAI;
   }
 
-  /** The name for people. */
+  /** The display name. */
   @Override
   public String toString() {
     return shownName;

@@ -2,11 +2,11 @@
 package io.rhizome.node.engines;
 
 /**
- * A page that was asked of an engine.
+ * The response of an engine's status endpoint.
  *
- * @param state {@link EngineState#READY} if it answered, else why there is no answer
- * @param status of the answer; 0 if there is none
- * @param body of the answer; without one, the reason for people
+ * @param state {@link EngineState#READY} if the engine answered, otherwise the kind of failure
+ * @param status the HTTP status, or 0 without a response
+ * @param body the response body, or a description of the failure
  */
 record EnginePage(EngineState state, int status, String body) {
   private static final int OK = 200;

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one look at an engine.
+ * The result of one probe.
  *
- * @param kind null if it is not known
- * @param models those that it serves; none unless it is ready or busy
- * @param problem why it is not ready, for people; else empty
+ * @param kind null if unknown
+ * @param models the served models; empty unless the engine is ready or busy
+ * @param problem the reason why the engine is not ready, or empty
  */
 record EngineReport(
     EngineState state, @Nullable EngineKind kind, List<EngineModel> models, String problem) {

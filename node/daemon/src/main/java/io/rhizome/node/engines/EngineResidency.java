@@ -9,9 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * The models of engines as nodes advertise them: like stored models, but in place of a manifest's
- * digest stands one of the engine's address and its name for the model, which begins with a mark.
- * Two nodes with the same engine so advertise the same.
+ * Encodes the models of engines as gossip advertisements. The manifest digest is replaced by a
+ * marker and a digest of the engine's address and model name, so two nodes that attach one engine
+ * advertise the same value.
  */
 public final class EngineResidency {
   /** All models of engines have this version: engines do not count theirs. */

@@ -3,9 +3,9 @@ package io.rhizome.node.engines;
 
 /** The health of an engine. Only a ready one gets requests, and a busy one if no other can. */
 public enum EngineState {
-  /** The engine was not looked at yet. */
+  /** The engine has not been probed yet. */
   UNKNOWN,
-  /** The engine answers and tells its models. */
+  /** The engine answers and lists its models. */
   READY,
   /** The engine has requests and answers nothing else: it computes, or it hangs. */
   BUSY,

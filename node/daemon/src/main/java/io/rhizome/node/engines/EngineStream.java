@@ -25,10 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answer of an engine to one request. Tells of the head only when the first bytes of the body
- * are here: some engines send the head at once and begin to work then, and until the first byte
- * another engine may answer in place of this one. An error is read whole, for it may mean that
- * another engine can answer.
+ * The response of an engine to one request. The head is held back until the first body bytes
+ * arrive: some engines send it before they start to work, and until then the request can still be
+ * retried. An error response is read completely, to decide whether to retry.
  *
  * <p>The state changes in the {@link SynchronizationContext} only.
  */
@@ -36,7 +35,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
   private static final Logger log = LoggerFactory.getLogger(EngineStream.class);
   private static final int FIRST_ERROR_STATUS = 400;
 
-  /** Longer errors are passed on without a look at them. */
+  /** Longer error responses are forwarded without inspection. */
   private static final int MAX_ERROR_BYTES = 64 << 10;
 
   private final String engine;
@@ -53,10 +52,10 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
   private boolean complete;
   private boolean ended;
 
-  /** Chunks that the caller allows and has not got. */
+  /** The caller's outstanding demand, in chunks. */
   private long allowed;
 
-  /** Objects that the source was asked for and has not given. */
+  /** The demand outstanding at the source, in objects. */
   private long asked;
 
   EngineStream(String engine, HttpResponse response, EngineReply reply) {
@@ -70,7 +69,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
     context.execute(
         () -> {
           allowed += count;
-          pass();
+          forwardChunks();
         });
   }
 
@@ -84,7 +83,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
     context.execute(
         () -> {
           source = subscription;
-          ask();
+          prefetch();
         });
   }
 
@@ -98,7 +97,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
           } else if (object instanceof HttpData data && !data.isEmpty()) {
             onBytes(data.array());
           }
-          pass();
+          forwardChunks();
         });
   }
 
@@ -116,7 +115,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
           if (!headPassed && found != null && isError(found)) {
             onWholeError(found);
           }
-          pass();
+          forwardChunks();
         });
   }
 
@@ -147,8 +146,8 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
     }
   }
 
-  /** Passes on what may be passed on, and asks for more. */
-  private void pass() {
+  /** Forwards buffered chunks as far as demand allows, then requests more. */
+  private void forwardChunks() {
     if (ended) {
       return;
     }
@@ -161,15 +160,15 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
       reply.onChunk(chunks.remove());
     }
     if (!complete) {
-      ask();
+      prefetch();
     } else if (chunks.isEmpty()) {
       ended = true;
       reply.onCompleted();
     }
   }
 
-  /** Keeps one chunk in stock beyond those that the caller waits for. */
-  private void ask() {
+  /** Prefetches one chunk beyond the caller's demand. */
+  private void prefetch() {
     long missing = allowed + 1 - asked - chunks.size();
     if (source != null && missing > 0) {
       asked += missing;
@@ -189,7 +188,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
   }
 
   private void onDefect(Throwable error) {
-    log.error("the answer of {} met a defect", engine, error);
+    log.error("unexpected error in the response of {}", engine, error);
     context.execute(() -> fail(Kind.BROKEN, "internal error"));
   }
 
@@ -223,7 +222,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
   private void end() {
     ended = true;
     chunks.clear();
-    // Closes the connection, for HTTP/1 cannot do without the rest of an answer.
+    // Closes the connection: HTTP/1 has no other way to cancel a response.
     response.abort();
   }
 }

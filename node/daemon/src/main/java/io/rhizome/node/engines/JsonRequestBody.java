@@ -45,12 +45,12 @@ public final class JsonRequestBody {
   private record Model(String name, int start, int end) {}
 
   /**
-   * The field by which a client asks a stream to tell its number of tokens.
+   * The field {@code stream_options.include_usage}, and the edit that sets it.
    *
-   * @param wanted whether the client asks for it
-   * @param start of the bytes to replace so that the engine tells it
-   * @param end of these bytes, exclusive
-   * @param text in their place
+   * @param wanted whether the client set it
+   * @param start the offset of the bytes to replace
+   * @param end their end, exclusive
+   * @param text the replacement
    */
   private record Usage(boolean wanted, int start, int end, String text) {}
 
@@ -133,7 +133,7 @@ public final class JsonRequestBody {
       return new Usage(false, start(parser), end(parser), "{" + USAGE_MEMBER + "}");
     }
     if (value != JsonToken.START_OBJECT) {
-      // The engine says what it expects.
+      // The engine reports the malformed value.
       return new Usage(false, 0, 0, "");
     }
     int first = end(parser);
@@ -176,7 +176,7 @@ public final class JsonRequestBody {
     return stream == null ? unlessSaid : stream;
   }
 
-  /** Returns whether the client wants its stream to tell the number of tokens. */
+  /** Returns whether the client asked for a usage event. */
   public boolean wantsUsage() {
     return usage.wanted();
   }

@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The engines attached to this node. Looks after each of them, tells the mesh what they serve, and
- * gives each request to the one that answers soonest.
+ * The engines attached to this node. Probes them, advertises their models, and sends each request
+ * to the engine that answers soonest.
  */
 public final class LocalEngines implements AttachedEngines, AutoCloseable {
   private final EngineHttp http;
@@ -40,15 +40,15 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   private volatile boolean yielding;
 
   /**
-   * The parts of the node that its engines need.
+   * The dependencies on the rest of the node.
    *
    * @param loops drive the connections
-   * @param blocking looks up the names of hosts
-   * @param membership who is there and advertises what
+   * @param blocking resolves host names
+   * @param membership the members and their advertisements
    * @param machine the address of this machine, as other nodes know it
-   * @param advertise told which models the mesh is to know of, whenever that changes
-   * @param gpus those of this machine
-   * @param clock nanoseconds
+   * @param advertise receives the models to advertise, whenever they change
+   * @param gpus the GPUs of this machine
+   * @param clock monotonic nanoseconds
    */
   public record Ports(
       EventLoopGroup loops,
@@ -89,18 +89,17 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   }
 
   /**
-   * Attaches an engine for good, or replaces what was said of it. Blocks while it looks at the
-   * engine.
+   * Attaches an engine durably, or replaces its settings. Blocks while it probes the engine.
    *
-   * @param names the engine's names of models by the names that they are to have in the mesh
-   * @param site the place of the engine; empty for that of the node
-   * @param key its API key; empty for none
+   * @param names maps mesh names to the engine's model names
+   * @param site the site of the engine; empty for the node's site
+   * @param key the engine's API key; empty for none
    */
   public EngineStatus attach(String url, Map<String, String> names, String site, String key)
       throws EngineException, IOException {
     EngineAddress address = parse(url);
     AttachedEngine engine = newEngine(new EngineSettings(address, new TreeMap<>(names), site, key));
-    engine.look();
+    engine.probe();
     EngineReport report = engine.known().report();
     if (report.state() != EngineState.READY && report.state() != EngineState.LOADING) {
       String remedy =
@@ -195,7 +194,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
         models);
   }
 
-  /** Looks after the engines; to be called a few times a second. */
+  /** Starts due probes and updates the advertisement. Call it a few times a second. */
   public void tick() {
     for (AttachedEngine engine : engines) {
       engine.tick(this::advertise, model -> isServedBesides(engine, model));

@@ -22,40 +22,40 @@ class EngineHealthTest {
 
   @Test
   void looksEveryTwoSecondsAndNeverTwiceAtOnce() {
-    assertThat(health.startLook(0)).isTrue();
-    assertThat(health.startLook(5 * SECOND)).isFalse();
+    assertThat(health.startProbe(0)).isTrue();
+    assertThat(health.startProbe(5 * SECOND)).isFalse();
 
     health.onReport(5 * SECOND, READY, 0);
 
-    assertThat(health.startLook(5 * SECOND)).isTrue();
+    assertThat(health.startProbe(5 * SECOND)).isTrue();
     health.onReport(5 * SECOND, READY, 0);
-    assertThat(health.startLook(6 * SECOND)).isFalse();
-    assertThat(health.startLook(7 * SECOND)).isTrue();
+    assertThat(health.startProbe(6 * SECOND)).isFalse();
+    assertThat(health.startProbe(7 * SECOND)).isTrue();
   }
 
   @Test
   void looksAtOnceAfterARequestFailed() {
-    health.startLook(0);
+    health.startProbe(0);
     health.onReport(0, READY, 0);
 
-    health.lookSoon(SECOND);
+    health.probeSoon(SECOND);
 
-    assertThat(health.startLook(SECOND)).isTrue();
+    assertThat(health.startProbe(SECOND)).isTrue();
   }
 
   @Test
   void looksOftenForAMinuteAfterAnEngineVanished() {
     EngineReport gone = EngineReport.notReady(EngineState.UNREACHABLE, "nothing listens there");
-    health.startLook(0);
+    health.startProbe(0);
     health.onReport(0, READY, 0);
-    health.startLook(2 * SECOND);
+    health.startProbe(2 * SECOND);
     health.onReport(2 * SECOND, gone, 0);
 
-    assertThat(health.startLook(2 * SECOND + SECOND / 4)).isTrue();
+    assertThat(health.startProbe(2 * SECOND + SECOND / 4)).isTrue();
     health.onReport(61 * SECOND, gone, 0);
-    assertThat(health.startLook(61 * SECOND)).isTrue();
+    assertThat(health.startProbe(61 * SECOND)).isTrue();
     health.onReport(61 * SECOND, gone, 0);
-    assertThat(health.startLook(62 * SECOND)).isFalse();
+    assertThat(health.startProbe(62 * SECOND)).isFalse();
   }
 
   @Test

@@ -16,14 +16,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** Requests that are sent at a steady rate, whatever becomes of those before. */
+/** Sends requests at a steady rate, in an open loop. */
 final class PacedRequests {
   private final PublicPortClient node;
   private final Duration deadline;
   private final AtomicInteger answered = new AtomicInteger();
   private final AtomicInteger unexplained = new AtomicInteger();
 
-  /** Sends nothing yet. */
   PacedRequests(PublicPortClient node, Duration deadline) {
     this.node = node;
     this.deadline = deadline;
@@ -48,7 +47,7 @@ final class PacedRequests {
     return answered.get();
   }
 
-  /** The number of requests that failed without a word on when to try again. */
+  /** The number of requests that failed without a retry hint. */
   int unexplained() {
     return unexplained.get();
   }

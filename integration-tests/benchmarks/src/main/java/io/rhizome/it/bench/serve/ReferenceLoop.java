@@ -50,10 +50,10 @@ final class ReferenceLoop implements AutoCloseable {
   }
 
   /**
-   * Findings of a while of calls.
+   * The result of one measurement window.
    *
-   * @param rowsPerSecond of all threads together
-   * @param cpuMillis processor time that the threads took for a row
+   * @param rowsPerSecond the throughput of all threads
+   * @param cpuMillis the CPU time per row
    */
   record Speed(double rowsPerSecond, double cpuMillis) {}
 

@@ -75,7 +75,7 @@ final class SpeedComparison {
     }
   }
 
-  /** Has the node's code compiled by a model so small that this takes seconds, not minutes. */
+  /** Warms up the node's JIT with a small model, which takes seconds instead of minutes. */
   private void warmUp(int most) throws IOException, InterruptedException {
     byte[] small = mesh.pushDigits().toByteArray();
     new JitActivity(List.of(mesh.node().pid()))

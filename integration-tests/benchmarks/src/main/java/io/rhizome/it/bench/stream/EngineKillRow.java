@@ -53,21 +53,21 @@ final class EngineKillRow implements StreamRow {
         EngineProcess second = new EngineProcess(settings)) {
       mesh.attach(1, first, MODEL);
       mesh.attach(2, second, MODEL);
-      Tally tally = new Tally();
+      Outcomes outcomes = new Outcomes();
       ChatRequest request = new ChatRequest(MODEL, 0, PROMPT_TOKENS, TOKENS);
       try (ChatLoop load =
           new ChatLoop(mesh.client(), mesh.port(EngineMesh.ENTRY), CLIENTS, request)) {
         for (int i = 0; i < kills(scale); i++) {
           awaitBothFull(first, second);
-          kill(i % 2 == 0 ? first : second, load, tally);
+          kill(i % 2 == 0 ? first : second, load, outcomes);
         }
         int stuck = load.drain(END_LIMIT);
-        tally.take(load.ended());
-        tally.silent += stuck;
+        outcomes.addEnded(load.ended());
+        outcomes.silent += stuck;
       }
       mesh.detach(1, first);
       mesh.detach(2, second);
-      return tally.readings();
+      return outcomes.readings();
     }
   }
 
@@ -78,19 +78,19 @@ final class EngineKillRow implements StreamRow {
         .until(() -> first.counters().running() == SLOTS && second.counters().running() == SLOTS);
   }
 
-  private static void kill(EngineProcess engine, ChatLoop load, Tally tally)
+  private static void kill(EngineProcess engine, ChatLoop load, Outcomes outcomes)
       throws IOException, InterruptedException {
-    tally.take(load.ended());
-    tally.waiting += engine.counters().waiting();
-    tally.killedNanos = System.nanoTime();
+    outcomes.addEnded(load.ended());
+    outcomes.waiting += engine.counters().waiting();
+    outcomes.killedNanos = System.nanoTime();
     engine.kill();
     engine.restart();
-    long left = tally.killedNanos + LEAST_PAUSE.toNanos() - System.nanoTime();
+    long left = outcomes.killedNanos + LEAST_PAUSE.toNanos() - System.nanoTime();
     TimeUnit.NANOSECONDS.sleep(left);
   }
 
   /** Counts of how requests ended. */
-  private static final class Tally {
+  private static final class Outcomes {
     private int taken;
     private long killedNanos;
     private int waiting;
@@ -104,7 +104,7 @@ final class EngineKillRow implements StreamRow {
      *
      * @param ended all that ended so far
      */
-    void take(List<Chat> ended) {
+    void addEnded(List<Chat> ended) {
       for (Chat chat : ended.subList(taken, ended.size())) {
         if (chat.ending() == Chat.Ending.SILENT) {
           silent++;

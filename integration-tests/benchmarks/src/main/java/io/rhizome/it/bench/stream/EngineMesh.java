@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
 
-/** Three nodes, and the engines that rows attach to them. For one thread. */
+/** Three nodes, and the engines that rows attach to them. Not thread-safe. */
 final class EngineMesh implements MeshRow.Mesh {
   static final int NODES = 3;
 

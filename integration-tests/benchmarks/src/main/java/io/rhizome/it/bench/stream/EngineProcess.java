@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A {@link MockEngine} in a process of its own, always at the same port. For one thread. */
+/** A {@link MockEngine} in a process of its own, always at the same port. Not thread-safe. */
 final class EngineProcess implements AutoCloseable {
   private static final List<String> JVM_FLAGS =
       List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");

@@ -8,7 +8,7 @@ import java.util.PriorityQueue;
 
 /**
  * Finds the engine whose first token would come first. Knows the speed of each engine, and all
- * requests with the lengths of their answers, as they all pass through it. For one thread.
+ * requests with the lengths of their answers, as they all pass through it. Not thread-safe.
  */
 final class OmniscientRouter {
   /** An answer on its way. */
@@ -25,14 +25,16 @@ final class OmniscientRouter {
   private final double stepMillis;
   private final List<Engine> engines = new ArrayList<>();
 
-  /** A router for engines of so many slots; a fast one takes so long for a prefill and a step. */
+  /**
+   * Creates a router for engines with {@code slots} slots. The times are those of a fast engine.
+   */
   OmniscientRouter(int slots, double prefillMillis, double stepMillis) {
     this.slots = slots;
     this.prefillMillis = prefillMillis;
     this.stepMillis = stepMillis;
   }
 
-  /** Adds an engine that takes so many times as long. */
+  /** Adds an engine that takes {@code slowness} times as long as a fast one. */
   void add(int port, double slowness) {
     engines.add(new Engine(port, slowness, new ArrayList<>()));
   }

@@ -2,8 +2,8 @@
 package io.rhizome.node.api.openai;
 
 /**
- * Measures one answer on its way to the client: its tokens, and when they came. An engine that does
- * not tell the number of tokens, or not yet, is taken to send each token as a chunk.
+ * Measures the token counts and timing of one response. If the engine reports no usage, each chunk
+ * counts as one token.
  */
 public final class AnswerMeter {
   private static final int BYTES_PER_TOKEN = 4;
@@ -15,7 +15,6 @@ public final class AnswerMeter {
   private long lastNanos;
   private int chunks;
 
-  /** A meter of the answer to a request of that size that began then. */
   public AnswerMeter(long requestBytes, long startNanos) {
     this.requestBytes = requestBytes;
     this.startNanos = startNanos;

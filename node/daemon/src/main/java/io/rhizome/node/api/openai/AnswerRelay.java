@@ -29,7 +29,7 @@ public final class AnswerRelay {
   private static final String SERVER_SENT_EVENTS = "text/event-stream";
   private static final String JSON_LINES = "application/x-ndjson";
 
-  /** An engine that fails says so in its last event. */
+  /** An engine reports a failure in its last event. */
   private static final String ERROR_MARK = "\"error\"";
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -46,15 +46,15 @@ public final class AnswerRelay {
   private enum State {
     /** The client has no status yet. */
     WAITING,
-    /** The client was promised a stream, so that it goes on waiting. */
+    /** The client has received status 200 and keep-alive lines, but the engine has not answered. */
     PROMISED,
-    /** A stream of events passes. */
+    /** The relay forwards an event stream. */
     EVENTS,
-    /** A body passes whose form does not matter. */
+    /** The relay forwards an opaque body. */
     BODY,
     /** The engine answers with an error, which becomes the only event of the promised stream. */
     REFUSED,
-    /** The client has all that it gets. */
+    /** The response is complete. */
     ENDED
   }
 
@@ -74,9 +74,9 @@ public final class AnswerRelay {
   }
 
   /**
-   * A relay of one answer.
+   * Creates the relay of one response.
    *
-   * @param withoutUsage whether to leave out the event that tells the number of tokens
+   * @param withoutUsage whether to drop the usage event
    */
   public AnswerRelay(ApiRoute route, boolean withoutUsage, Client client) {
     this.route = route;
@@ -89,7 +89,7 @@ public final class AnswerRelay {
     return state == State.WAITING || state == State.PROMISED;
   }
 
-  /** Sends a sign of life to a client that waits for a stream. */
+  /** Sends a keep-alive line to a client that waits for a stream. */
   public void keepAlive() {
     if (state == State.WAITING) {
       state = State.PROMISED;
@@ -100,7 +100,7 @@ public final class AnswerRelay {
     }
   }
 
-  /** The engine began to answer. */
+  /** Handles the engine's status and headers. */
   public void begin(int status, Map<String, String> headers) {
     String type = headers.getOrDefault(CONTENT_TYPE, "").toLowerCase(Locale.ROOT);
     boolean lines = type.startsWith(JSON_LINES);
@@ -119,7 +119,7 @@ public final class AnswerRelay {
     }
   }
 
-  /** The next bytes of the engine's answer. */
+  /** Handles the next bytes of the engine's response. */
   public void add(byte[] bytes) {
     switch (state) {
       case EVENTS -> send(events.split(bytes));
@@ -141,7 +141,9 @@ public final class AnswerRelay {
     client.send(bytes);
   }
 
-  /** The engine's answer ended. A stream that lacks its last event was broken off. */
+  /**
+   * Handles the end of the engine's response. A stream without its final event counts as failed.
+   */
   public void end() {
     switch (state) {
       case EVENTS -> {

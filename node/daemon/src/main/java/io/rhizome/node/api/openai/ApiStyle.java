@@ -87,17 +87,17 @@ public enum ApiStyle {
     return streamType;
   }
 
-  /** The bytes that clients ignore, sent so that nobody closes the connection. */
+  /** Keep-alive bytes, which clients ignore and which keep proxies from closing the connection. */
   byte[] waiting() {
     return waiting.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The body of an answer that tells of an error. */
+  /** The body of an error response. */
   public byte[] errorBody(ServingError error) {
     return error(error.message(), error.code()).toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The headers of that answer, by their names in lower case. */
+  /** The headers of an error response, by lower-case name. */
   public Map<String, String> errorHeaders(ServingError error) {
     SortedMap<String, String> headers = new TreeMap<>(Map.of("content-type", "application/json"));
     if (error.code().retryLater()) {

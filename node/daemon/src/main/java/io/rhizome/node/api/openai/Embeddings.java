@@ -29,7 +29,7 @@ import java.util.List;
  * @param base64 whether vectors are wanted as the base64 of their little-endian floats
  */
 public record Embeddings(String model, List<String> texts, boolean base64) {
-  /** An estimate, for only the node that runs the model counts the tokens of a text. */
+  /** An estimate: only the node that runs the model knows the token count of a text. */
   private static final int CHARACTERS_PER_TOKEN = 4;
 
   private static final ObjectMapper JSON = new ObjectMapper();

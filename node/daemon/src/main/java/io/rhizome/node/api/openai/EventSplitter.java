@@ -9,11 +9,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Cuts a stream into whole events, so that a client gets no part of an event if the engine dies. An
- * event ends with an empty line, or with its line where each line is one.
+ * Splits a stream into whole events, so that a client gets no partial event if the engine dies. A
+ * server-sent event ends with an empty line; in JSON Lines, each line is an event.
  */
 final class EventSplitter {
-  /** The most that is held back of one event; the parts of a longer one pass as they come. */
+  /** The most bytes of one event that are buffered. A longer event is forwarded in parts. */
   static final int MAX_HELD_BYTES = 64 << 10;
 
   /** Enough bytes to recognise the end of an event whose other bytes have passed. */
@@ -30,10 +30,10 @@ final class EventSplitter {
   private boolean inEvent;
 
   /**
-   * A splitter of one stream.
+   * Creates the splitter of one stream.
    *
    * @param eventPerLine whether each line is an event
-   * @param withoutUsage whether to leave out the event that only tells the number of tokens
+   * @param withoutUsage whether to drop the usage event
    */
   EventSplitter(boolean eventPerLine, boolean withoutUsage) {
     this.eventPerLine = eventPerLine;
@@ -112,7 +112,7 @@ final class EventSplitter {
     return others.toByteArray();
   }
 
-  /** Returns whether an event of a chat or completion tells nothing but the number of tokens. */
+  /** Returns whether an event of a chat or completion contains only usage. */
   private static boolean isUsage(String event) {
     if (!event.startsWith(DATA) || !event.contains(USAGE)) {
       return false;

@@ -6,10 +6,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the numbers of tokens that an engine tells in its answer, whatever the form of that. They
- * are the JSON members of certain names; within a text the quotes around such a name are escaped.
+ * Reads the token counts in an engine's response, for all supported APIs. Matches JSON members by
+ * name; generated text cannot match, because its quotes are escaped.
  *
- * <p>A stream may tell a number several times while it grows; the largest counts.
+ * <p>If a stream reports a count several times, the largest value is used.
  */
 final class TokenReader {
   private static final Pattern NUMBER =
@@ -40,12 +40,12 @@ final class TokenReader {
     carried = text.substring(Math.max(0, text.length() - MAX_CARRIED));
   }
 
-  /** The tokens of the request; -1 if the engine did not tell. */
+  /** The input tokens, or -1 if the engine reported none. */
   int input() {
     return input;
   }
 
-  /** The tokens of the answer; -1 if the engine did not tell. */
+  /** The output tokens, or -1 if the engine reported none. */
   int output() {
     return output;
   }

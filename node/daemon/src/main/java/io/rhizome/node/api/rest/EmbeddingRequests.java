@@ -40,10 +40,10 @@ final class EmbeddingRequests {
    * Starts answering a request for a model that no engine has; see {@link
    * io.rhizome.node.serving.Serving#stream}.
    */
-  EngineCall embed(InboundStream arrival, StreamReply reply) throws MalformedException {
-    Embeddings embeddings = Embeddings.read(arrival.message().body());
+  EngineCall embed(InboundStream inbound, StreamReply reply) throws MalformedException {
+    Embeddings embeddings = Embeddings.read(inbound.message().body());
     Run run = new Run(embeddings, reply);
-    Target target = new Target(arrival.request().model(), arrival.request().version());
+    Target target = new Target(inbound.request().model(), inbound.request().version());
     var unused =
         parts
             .served()
@@ -53,7 +53,7 @@ final class EmbeddingRequests {
                   if (failure != null) {
                     reply.fail(parts.errors().errorOf(failure));
                   } else {
-                    run.start(arrival, model);
+                    run.start(inbound, model);
                   }
                 });
     return run;
@@ -70,7 +70,7 @@ final class EmbeddingRequests {
       this.reply = reply;
     }
 
-    void start(InboundStream arrival, ModelMetadataResponse model) {
+    void start(InboundStream inbound, ModelMetadataResponse model) {
       if (!Embeddings.isOffered(model)) {
         String why =
             "model '%s' makes no embeddings; ask it at /v2/models/%s/infer"
@@ -81,26 +81,26 @@ final class EmbeddingRequests {
       ModelInferRequest message =
           embeddings
               .request(model)
-              .setModelName(arrival.request().model())
+              .setModelName(inbound.request().model())
               .setModelVersion(
-                  arrival.request().version() == 0
+                  inbound.request().version() == 0
                       ? ""
-                      : Long.toString(arrival.request().version()))
+                      : Long.toString(inbound.request().version()))
               .build();
-      keep(
+      setRunning(
           parts
               .serving()
               .serve(
                   new InboundRequest(
                       message.toByteArray(),
-                      arrival.request(),
+                      inbound.request(),
                       System.nanoTime() + parts.defaultTimeoutNanos(),
-                      arrival.timers(),
-                      arrival.caller()),
+                      inbound.timers(),
+                      inbound.caller()),
                   this));
     }
 
-    private synchronized void keep(Cancellable started) {
+    private synchronized void setRunning(Cancellable started) {
       running = started;
       if (cancelled) {
         started.cancel();
@@ -126,7 +126,9 @@ final class EmbeddingRequests {
         parts.blocking().execute(() -> write(message, hold));
       } catch (IOException | RefusedException | RejectedExecutionException e) {
         hold.release();
-        reply.fail(new ServingError(ErrorCode.OVERLOADED, "no room for the answer now"));
+        reply.fail(
+            new ServingError(
+                ErrorCode.OVERLOADED, "the node has no memory for the response; retry later"));
       }
     }
 

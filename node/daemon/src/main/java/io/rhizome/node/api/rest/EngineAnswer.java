@@ -59,11 +59,11 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   /** Proxies close connections on which nothing came for a minute, some after half of that. */
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** The headers that clients and engines tell each other. */
+  /** The headers that are forwarded between clients and engines. */
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
 
-  /** The starts of the names of further such headers. */
+  /** Prefixes of further forwarded headers. */
   private static final List<String> PASSED_FAMILIES =
       List.of("openai-", "anthropic-", "x-ratelimit-", "rhizome-");
 
@@ -107,7 +107,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     return out;
   }
 
-  /** The body is here, or will never be. */
+  /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     context.execute(
         () -> {
@@ -152,7 +152,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     permit = parts.access().admit(RestGuard.caller(ctx));
     model = target.model();
     meter = new AnswerMeter(bytes.length, System.nanoTime());
-    // The engine may take its time; serving ends the request if nothing moves for long.
+    // A stream has no total time limit, only the idle timeout of the serving layer.
     ctx.clearRequestTimeout();
     relay = new AnswerRelay(route, addsUsage, this);
     if (streamed) {
@@ -197,7 +197,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     return PASSED.contains(header) || PASSED_FAMILIES.stream().anyMatch(header::startsWith);
   }
 
-  /** Gives a waiting client a sign of life, again and again until the answer begins. */
+  /** Sends keep-alive lines until the response begins. */
   private void keepAlive() {
     timer =
         timers.schedule(
@@ -273,7 +273,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     out.close(ClosedStreamException.get());
   }
 
-  /** The client has its answer, or went away. */
+  /** Releases the request after the response ended or the client disconnected. */
   private void close() {
     if (!ended) {
       ended = true;
@@ -302,7 +302,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   }
 
   private void onDefect(Throwable error) {
-    log.error("a request for an engine met a defect", error);
+    log.error("unexpected error in a request for an engine", error);
     context.execute(() -> relay.fail(new ServingError(ErrorCode.INTERNAL, "internal error")));
   }
 }

@@ -24,16 +24,17 @@ final class EngineEndpoint implements HttpService {
   }
 
   /** Starts serving a request: by an engine, unless nodes run the model themselves. */
-  EngineCall start(InboundStream arrival, StreamReply reply) throws MalformedException {
-    String model = arrival.request().model();
+  EngineCall start(InboundStream inbound, StreamReply reply) throws MalformedException {
+    String model = inbound.request().model();
     if (!parts.served().isStored(model)) {
-      return parts.serving().stream(arrival, reply);
+      return parts.serving().stream(inbound, reply);
     }
-    if (!arrival.message().path().startsWith("/v1/embeddings")) {
+    if (!inbound.message().path().startsWith("/v1/embeddings")) {
       throw new MalformedException(
-          "model '%s' is no language model; ask it at /v2/models/%s/infer".formatted(model, model));
+          "model '%s' is not a language model; call it at /v2/models/%s/infer"
+              .formatted(model, model));
     }
-    return embeddings.embed(arrival, reply);
+    return embeddings.embed(inbound, reply);
   }
 
   @Override

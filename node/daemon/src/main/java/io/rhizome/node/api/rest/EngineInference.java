@@ -60,7 +60,7 @@ final class EngineInference implements StreamReply {
     return response;
   }
 
-  /** The body is here, or will never be. */
+  /** Starts the request once its body is read, or fails it. */
   void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
     if (body == null) {
       fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));

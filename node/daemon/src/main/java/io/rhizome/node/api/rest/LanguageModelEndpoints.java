@@ -24,7 +24,7 @@ final class LanguageModelEndpoints {
   /** The release of Ollama whose API this is; clients refuse ones that are too old for them. */
   private static final String OLLAMA_VERSION = "{\"version\":\"0.13.0\"}";
 
-  /** The time at which each model was made, for no node knows the real one. */
+  /** A placeholder for the creation time of models, which nodes do not know. */
   private static final String UNKNOWN_TIME = "1970-01-01T00:00:00Z";
 
   private static final ObjectMapper JSON = new ObjectMapper();
