@@ -37,6 +37,6 @@ public record EngineRequest(String method, String path, Map<String, String> head
     }
     return body.length == 0
         ? this
-        : new EngineRequest(method, path, headers, JsonRequestBody.read(body).withModel(name));
+        : new EngineRequest(method, path, headers, RequestBody.read(headers, body).withModel(name));
   }
 }

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Engines differ in which of two fields of one name they use, and some ignore the case of names.
  * A body that gives a field of nodes twice is refused, so that nodes and engines read the same.
  */
-public final class JsonRequestBody {
+public final class JsonRequestBody implements RequestBody {
   /** Makes parsers for texts of any length, such as the images in a prompt. */
   public static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
-              StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build())
+              StreamReadConstraints.builder().maxNameLength(1024).maxStringLength(Integer.MAX_VALUE).build())
           .build();
 
   private static final String MODEL = "model";
@@ -162,18 +162,12 @@ public final class JsonRequestBody {
     return (int) parser.currentLocation().getByteOffset();
   }
 
-  /** The model that the body names. */
-  public Optional<String> model() {
+  @Override public Optional<String> model() {
     return Optional.ofNullable(model).map(Model::name);
   }
 
-  /**
-   * Returns whether the client wants the answer in pieces.
-   *
-   * @param unlessSaid holds if the body has no field {@code stream}
-   */
-  public boolean isStreamed(boolean unlessSaid) {
-    return stream == null ? unlessSaid : stream;
+  @Override public boolean isStreamed(boolean byDefault) {
+    return stream == null ? byDefault : stream;
   }
 
   /** Returns whether the client asked for a usage event. */
@@ -181,8 +175,7 @@ public final class JsonRequestBody {
     return usage.wanted();
   }
 
-  /** The body with another name for its model. */
-  public byte[] withModel(String name) {
+  @Override public byte[] withModel(String name) {
     if (model == null) {
       throw new IllegalStateException("the body names no model to replace");
     }

@@ -22,7 +22,7 @@ import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.JsonRequestBody;
-import io.rhizome.node.engines.ModelNaming;
+import io.rhizome.node.engines.ModelNaming; import io.rhizome.node.engines.RequestBody;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.Timers;
@@ -135,26 +135,25 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     if (path.startsWith("/v1/") && !ApiRoute.isForEngines(path)) {
       throw new MalformedException("engines get no requests for " + Excerpt.of(path));
     }
-    JsonRequestBody body = JsonRequestBody.read(bytes);
+    Map<String, String> passed = passed(headers); RequestBody body = RequestBody.read(passed, bytes);
     Target target = target(body);
     boolean streamed = body.isStreamed(route.streamedByDefault());
-    boolean addsUsage = streamed && route.offersUsage() && !body.wantsUsage();
+    byte[] withUsage = streamed && route.offersUsage() && body instanceof JsonRequestBody json && !json.wantsUsage() ? json.withUsage() : null;
     EngineRequest message =
         new EngineRequest(
             headers.method().name(),
             ctx.query() == null ? path : path + "?" + ctx.query(),
-            passed(headers),
-            addsUsage ? body.withUsage() : bytes);
+            passed, withUsage == null ? bytes : withUsage);
     Request request =
         RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, message.body().length, RestGuard.caller(ctx));
     parts.access().requireTokens(RestGuard.caller(ctx));
     permit = parts.access().admit(RestGuard.caller(ctx));
     model = target.model();
-    meter = new AnswerMeter(bytes.length, System.nanoTime());
+    meter = new AnswerMeter(body instanceof JsonRequestBody ? bytes.length : 0, System.nanoTime());
     // A stream has no total time limit, only the idle timeout of the serving layer.
     ctx.clearRequestTimeout();
-    relay = new AnswerRelay(route, addsUsage, this);
+    relay = new AnswerRelay(route, withUsage != null, this);
     if (streamed) {
       keepAlive();
     }
@@ -165,7 +164,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     call.request(WINDOW);
   }
 
-  private Target target(JsonRequestBody body) throws MalformedException, RefusedException {
+  private Target target(RequestBody body) throws MalformedException, RefusedException {
     String asked =
         body.model()
             .filter(model -> !model.isBlank())
