@@ -34,6 +34,11 @@ final class CrowdedRow implements ServeRow {
     return "crowded";
   }
 
+  @Override
+  public Object kind(Scale scale) {
+    return name();
+  }
+
   private static int places(Scale scale) {
     return scale.of(20, 4);
   }

@@ -13,7 +13,7 @@ import java.util.List;
 final class MemoryRow implements ServeRow {
   private static final int FIRST = 100_000;
   private static final int CLIENTS = 16;
-  private static final int CONNECTIONS = 2;
+
   private static final Duration WINDOW = Duration.ofSeconds(2);
 
   @Override
@@ -35,17 +35,16 @@ final class MemoryRow implements ServeRow {
 
   @Override
   public Readings run(ServeMesh mesh, Scale scale) throws IOException, InterruptedException {
-    byte[] request = mesh.pushDigits().toByteArray();
-    try (LoadClient client = new LoadClient(mesh.node().apiPort(), CONNECTIONS)) {
-      send(client, request, FIRST);
-      double first = ProcessCounters.residentMb(mesh.node().pid());
-      send(client, request, requests(scale) - FIRST);
-      double last = ProcessCounters.residentMb(mesh.node().pid());
-      return new Readings()
-          .with("first_rss_mb", first)
-          .with("last_rss_mb", last)
-          .with("growth", last / first);
-    }
+    byte[] request = mesh.digitsRequest().toByteArray();
+    LoadClient client = mesh.load();
+    send(client, request, FIRST);
+    double first = ProcessCounters.residentMb(mesh.node().pid());
+    send(client, request, requests(scale) - FIRST);
+    double last = ProcessCounters.residentMb(mesh.node().pid());
+    return new Readings()
+        .with("first_rss_mb", first)
+        .with("last_rss_mb", last)
+        .with("growth", last / first);
   }
 
   private static void send(LoadClient client, byte[] request, int count)

@@ -76,7 +76,12 @@ final class MinilmRow implements ServeRow {
     Path model = mesh.modelFile();
     double cosine = leastCosine(mesh);
     Readings readings = new Readings().with("cosine", cosine);
-    SpeedComparison.run(mesh, request(), model, scale).values().forEach(readings::with);
+    try (ReferenceLoop reference = new ReferenceLoop(model)) {
+      SpeedComparison speed = new SpeedComparison(mesh, reference, request(), scale);
+      speed.warmUp();
+      speed.measureBatchShare(readings);
+      speed.measureCpu(readings);
+    }
     return readings;
   }
 

@@ -34,7 +34,14 @@ final class Resnet50Row implements ServeRow {
     Path file = mesh.directory().resolve("resnet50.onnx");
     RandomModels.writeResnet50(file);
     mesh.operate("model", "push", file.toString(), "--name", name());
-    return SpeedComparison.run(mesh, request(), file, scale);
+    Readings readings = new Readings();
+    try (ReferenceLoop reference = new ReferenceLoop(file)) {
+      SpeedComparison speed = new SpeedComparison(mesh, reference, request(), scale);
+      speed.warmUp();
+      speed.measureBatchGain(readings);
+      speed.measureCpu(readings);
+    }
+    return readings;
   }
 
   private ModelInferRequest request() {

@@ -10,7 +10,7 @@ import java.util.List;
 /** The cost of serving models, compared with ONNX Runtime alone. */
 public final class ServeBench extends MeshBenchmark<ServeMesh> {
   private static final List<ServeRow> ROWS =
-      List.of(new MinilmRow(), new Resnet50Row(), new CrowdedRow(), new MemoryRow());
+      List.of(new MemoryRow(), new MinilmRow(), new Resnet50Row(), new CrowdedRow());
 
   /** A benchmark at that scale. */
   public ServeBench(Scale scale) {

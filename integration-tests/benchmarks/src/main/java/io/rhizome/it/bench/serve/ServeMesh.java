@@ -7,6 +7,7 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
+import io.rhizome.it.bench.LoadClient;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListModelsRequest;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -25,10 +27,13 @@ final class ServeMesh implements MeshRow.Mesh {
 
   private final LocalMesh mesh;
   private final Optional<MemoryLimit> limit;
+  private final LoadClient load;
+  private boolean hasDigits;
 
   private ServeMesh(LocalMesh mesh, Optional<MemoryLimit> limit) {
     this.mesh = mesh;
     this.limit = limit;
+    this.load = new LoadClient(mesh.node(1).apiPort(), Runtime.getRuntime().availableProcessors());
   }
 
   /** Starts the node; within a limit of memory, if there is one, which is closed with the mesh. */
@@ -51,6 +56,11 @@ final class ServeMesh implements MeshRow.Mesh {
     return mesh.node(1);
   }
 
+  /** The load generator. Rows share it, as new connections make the JIT compile again. */
+  LoadClient load() {
+    return load;
+  }
+
   PublicPortClient client() {
     return mesh.client(1);
   }
@@ -65,9 +75,13 @@ final class ServeMesh implements MeshRow.Mesh {
     mesh.operate(1, words);
   }
 
-  /** Pushes the small model of digits, and returns a request for it. */
-  ModelInferRequest pushDigits() throws IOException, InterruptedException {
-    mesh.pushDigits(1);
+  /** Returns a request for the ONNX model of digits, which the first call pushes. */
+  ModelInferRequest digitsRequest() throws IOException, InterruptedException {
+    if (!hasDigits) {
+      Path file = Checkout.find().root().resolve("deploy/models/digits.onnx");
+      operate("model", "push", file.toString(), "--name", "digits");
+      hasDigits = true;
+    }
     return Digits.read(Checkout.find().digitsTest()).rawRequest(0);
   }
 
@@ -83,12 +97,12 @@ final class ServeMesh implements MeshRow.Mesh {
             .count();
   }
 
-  /** The only ONNX file that the node has. */
+  /** The largest ONNX file of the node. */
   Path modelFile() throws IOException {
     try (Stream<Path> files = Files.walk(node().directory())) {
       return files
           .filter(file -> file.toString().endsWith(".onnx"))
-          .findFirst()
+          .max(Comparator.comparingLong(file -> file.toFile().length()))
           .orElseThrow(() -> new IOException("the node has no ONNX file"));
     }
   }
@@ -100,6 +114,7 @@ final class ServeMesh implements MeshRow.Mesh {
 
   @Override
   public void close() {
+    load.close();
     mesh.close();
     limit.ifPresent(MemoryLimit::close);
   }

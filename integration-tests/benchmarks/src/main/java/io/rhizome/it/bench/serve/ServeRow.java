@@ -7,11 +7,11 @@ import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.Optional;
 
-/** A row of {@link ServeBench}, on a node of its own. */
+/** A row of {@link ServeBench}. Rows without a memory limit share one node. */
 interface ServeRow extends MeshRow<ServeMesh> {
   @Override
   default Object kind(Scale scale) {
-    return name();
+    return ServeMesh.class;
   }
 
   @Override

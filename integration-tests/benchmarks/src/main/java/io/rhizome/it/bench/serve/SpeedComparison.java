@@ -2,129 +2,144 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.bench.JitActivity;
-import io.rhizome.it.bench.LoadClient;
-import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /**
- * Compares a node with a {@link ReferenceLoop} on the same model and request: in each round, all
- * ways are measured one after the other.
+ * Compares a node with a {@link ReferenceLoop} on the same model and request. The two alternate in
+ * short turns, because the speed of a shared machine drifts by more than the measured difference.
  */
 final class SpeedComparison {
   private static final int CORES = Runtime.getRuntime().availableProcessors();
   private static final int CLIENTS = 16;
-  private static final List<Integer> BATCHES = List.of(2, 4, 8, 16);
-  private static final Duration WARM_UP = Duration.ofSeconds(2);
-  private static final Duration LEAD_IN = Duration.ofMillis(500);
+  private static final int MAX_WARM_UPS = 30;
+  private static final List<Integer> BATCHES = List.of(1, 2, 4, 8, 16);
+  private static final Duration CPU_TURN = Duration.ofMillis(300);
+  private static final Duration WINDOW = Duration.ofMillis(1500);
+  private static final Duration LEAD_IN = Duration.ofMillis(300);
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final ServeMesh mesh;
   private final ReferenceLoop reference;
   private final ModelInferRequest request;
-  private final Duration window;
-  private final Map<String, double[]> rounds = new TreeMap<>();
+  private final Scale scale;
 
-  private SpeedComparison(
-      ServeMesh mesh, ReferenceLoop reference, ModelInferRequest request, Duration window) {
+  /**
+   * Prepares a comparison.
+   *
+   * @param request one row of the model's own tensors
+   */
+  SpeedComparison(ServeMesh mesh, ReferenceLoop reference, ModelInferRequest request, Scale scale) {
     this.mesh = mesh;
     this.reference = reference;
     this.request = request;
-    this.window = window;
+    this.scale = scale;
   }
 
-  /** The method of the comparison, in a few lines. */
+  /** Describes the method. */
   static List<String> method(Scale scale) {
     return List.of(
-        "%d rounds of %d s windows, each of these in turn, medians; the reference loop runs in this"
-            .formatted(rounds(scale), window(scale).toSeconds()),
-        "process, with a node's session options; cpu_ratio: CPU of the node's process for a"
-            + " request,",
-        "its compilers aside, with one client, over that of a row in the loop; node_..._per_s:"
-            + " requests a second with a client",
-        "for each core and with " + CLIENTS + "; reference_..._per_s: rows a second, one thread a",
-        "core, alone and in the best of the batch sizes " + BATCHES);
+        "The reference loop runs in this process, with a node's session options.",
+        "cpu_ratio: CPU of the node's process per request (one client, JIT threads excluded) over",
+        "that of a call in the loop; means of %d alternating turns of %d ms."
+            .formatted(cpuTurns(scale), CPU_TURN.toMillis()),
+        "Throughput: means of %d alternating windows of %d ms."
+            .formatted(rounds(scale), WINDOW.toMillis()),
+        "batch_gain_share: the node with %d clients over the loop on all cores, with the best of"
+            .formatted(CLIENTS),
+        "the batch sizes " + BATCHES + ". batch_gain: the same clients over one client per core.");
+  }
+
+  private static int cpuTurns(Scale scale) {
+    return scale.of(60, 20);
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(7, 3);
-  }
-
-  private static Duration window(Scale scale) {
-    return scale.seconds(4, 2);
+    return scale.of(12, 5);
   }
 
   /**
-   * Measures.
-   *
-   * @param request with one row of the model's own tensors
-   * @param model the file that the node runs
+   * Warms up the JIT with a small model, which takes seconds instead of minutes, then with this
+   * one.
    */
-  static Readings run(ServeMesh mesh, ModelInferRequest request, Path model, Scale scale)
-      throws IOException, InterruptedException {
-    try (ReferenceLoop reference = new ReferenceLoop(model)) {
-      return new SpeedComparison(mesh, reference, request, window(scale))
-          .run(scale.of(10, 4), rounds(scale));
+  void warmUp() throws IOException, InterruptedException {
+    for (ModelInferRequest warming : List.of(mesh.digitsRequest(), request)) {
+      new JitActivity(List.of(mesh.node().pid()))
+          .awaitDone(
+              MAX_WARM_UPS,
+              number ->
+                  "warm-up %d, %.0f requests/s".formatted(number, throughput(warming, CLIENTS)));
     }
   }
 
-  /** Warms up the node's JIT with a small model, which takes seconds instead of minutes. */
-  private void warmUp(int most) throws IOException, InterruptedException {
-    byte[] small = mesh.pushDigits().toByteArray();
-    new JitActivity(List.of(mesh.node().pid()))
-        .awaitDone(
-            most,
-            number -> {
-              double perSecond = load(small, CLIENTS, WARM_UP).perSecond();
-              return "warm-up %d, %.0f requests/s".formatted(number, perSecond);
-            });
+  /** Adds the CPU time per request to {@code readings}. */
+  void measureCpu(Readings readings) throws IOException, InterruptedException {
+    int turns = cpuTurns(scale);
+    double referenceMillis = 0;
+    double nodeMillis = 0;
+    for (int i = 0; i < turns; i++) {
+      referenceMillis += reference.run(request, 1, 1, CPU_TURN).cpuMillis() / turns;
+      nodeMillis += nodeCpuMillis() / turns;
+    }
+    readings
+        .with("reference_cpu_ms", referenceMillis)
+        .with("node_cpu_ms", nodeMillis)
+        .with("cpu_ratio", nodeMillis / referenceMillis);
   }
 
-  private Readings run(int warmUps, int count) throws IOException, InterruptedException {
-    warmUp(warmUps);
-    byte[] encoded = request.toByteArray();
+  /** Measures whole requests. The first one refills the CPU caches, as in the reference loop. */
+  private double nodeCpuMillis() throws IOException {
+    mesh.load().call(request, CALL_LIMIT);
+    double before = nodeCpuSeconds();
+    long end = System.nanoTime() + CPU_TURN.toNanos();
+    int calls = 0;
+    do {
+      mesh.load().call(request, CALL_LIMIT);
+      calls++;
+    } while (System.nanoTime() - end < 0);
+    return 1e3 * (nodeCpuSeconds() - before) / calls;
+  }
+
+  /** Adds the node's throughput, compared with the loop at its best batch size. */
+  void measureBatchShare(Readings readings) throws IOException, InterruptedException {
     int batch = bestBatch();
-    for (int i = 0; i < count; i++) {
-      double referenceCpu = reference.run(request, 1, 1, window).cpuMillis();
-      LoadClient.Window alone = load(encoded, 1, window);
-      double nodeCpu = 1e3 * alone.counted() / alone.latencies().count();
-      keep("reference_cpu_ms", i, count, referenceCpu);
-      keep("node_cpu_ms", i, count, nodeCpu);
-      keep("cpu_ratio", i, count, nodeCpu / referenceCpu);
-      double single = reference.run(request, 1, CORES, window).rowsPerSecond();
-      double best = reference.run(request, batch, CORES, window).rowsPerSecond();
-      double few = load(encoded, CORES, window).perSecond();
-      LoadClient.Window waiting = load(encoded, CLIENTS, window);
-      double many = waiting.perSecond();
-      keep("reference_alone_per_s", i, count, single);
-      keep("reference_batches_per_s", i, count, best);
-      keep("node_many_cpu_ms", i, count, 1e3 * waiting.counted() / waiting.latencies().count());
-      keep("node_few_per_s", i, count, few);
-      keep("node_many_per_s", i, count, many);
-      keep("batch_gain", i, count, many / few);
-      keep("batch_gain_share", i, count, many / best);
+    double loop = 0;
+    double node = 0;
+    for (int i = 0; i < rounds(scale); i++) {
+      loop += reference.run(request, batch, CORES, WINDOW).rowsPerSecond() / rounds(scale);
+      node += throughput(request, CLIENTS) / rounds(scale);
     }
-    Readings readings = new Readings().with("reference_batch", batch);
-    rounds.forEach((name, values) -> readings.with(name, Median.of(values)));
-    return readings;
+    readings
+        .with("reference_batch", batch)
+        .with("reference_batches_per_s", loop)
+        .with("node_many_per_s", node)
+        .with("batch_gain_share", node / loop);
   }
 
-  private void keep(String name, int round, int count, double value) {
-    rounds.computeIfAbsent(name, first -> new double[count])[round] = value;
+  /** Adds the node's throughput with a queue, compared with that without one. */
+  void measureBatchGain(Readings readings) throws IOException, InterruptedException {
+    double few = 0;
+    double many = 0;
+    for (int i = 0; i < rounds(scale); i++) {
+      few += throughput(request, CORES) / rounds(scale);
+      many += throughput(request, CLIENTS) / rounds(scale);
+    }
+    readings
+        .with("node_few_per_s", few)
+        .with("node_many_per_s", many)
+        .with("batch_gain", many / few);
   }
 
   private int bestBatch() throws IOException, InterruptedException {
     int best = 1;
     double most = 0;
     for (int batch : BATCHES) {
-      double perSecond = reference.run(request, batch, CORES, window).rowsPerSecond();
+      double perSecond = reference.run(request, batch, CORES, WINDOW).rowsPerSecond();
       if (perSecond > most) {
         most = perSecond;
         best = batch;
@@ -133,11 +148,9 @@ final class SpeedComparison {
     return best;
   }
 
-  private LoadClient.Window load(byte[] encoded, int clients, Duration time)
+  private double throughput(ModelInferRequest sent, int clients)
       throws IOException, InterruptedException {
-    try (LoadClient client = new LoadClient(mesh.node().apiPort(), Math.min(CORES, clients))) {
-      return client.run(encoded, 1, clients, LEAD_IN, time, this::nodeCpuSeconds);
-    }
+    return mesh.load().run(sent.toByteArray(), 1, clients, LEAD_IN, WINDOW, () -> 0).perSecond();
   }
 
   /** The node's processor time without that of its compilers, which have less and less to do. */
