@@ -121,7 +121,10 @@ final class AttachedEngine {
   /** The load for a model that it serves. */
   synchronized Load load(EngineModel model) {
     EnginePace pace = paces.get(model.ownName());
-    Load load = pace == null ? new Load(running, 1, 0, 0) : pace.load(running);
+    Load load =
+        pace == null
+            ? new Load(running, 1, 0, 0)
+            : pace.load(clock.getAsLong(), running, waiting.size());
     return model.loaded()
         ? load
         : new Load(
@@ -155,6 +158,7 @@ final class AttachedEngine {
     private final EngineModel model;
     private final EngineReply reply;
     private final int number;
+    private final int prefillsAhead = waiting.size();
     private final long sentNanos;
     private volatile EngineCall call = EngineCall.NONE;
     private volatile boolean givenUp;
@@ -183,7 +187,7 @@ final class AttachedEngine {
         if (model.loaded() && status < 400) {
           begunNanos = now;
           pace = paces.computeIfAbsent(model.ownName(), name -> new EnginePace());
-          pace.onBegin(number, now - sentNanos);
+          pace.onBegin(number, prefillsAhead, now - sentNanos);
         }
       }
       reply.onHead(status, headers);
@@ -224,7 +228,7 @@ final class AttachedEngine {
     private void end() {
       running--;
       if (pace != null) {
-        pace.onEnd(clock.getAsLong() - begunNanos);
+        pace.onEnd(begunNanos, clock.getAsLong());
       }
     }
   }

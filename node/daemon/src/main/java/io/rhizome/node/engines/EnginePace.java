@@ -4,20 +4,27 @@ package io.rhizome.node.engines;
 import io.rhizome.scheduler.Load;
 
 /**
- * Learns how soon an engine begins to answer. It gives some answers at once, as many as were ever
- * seen, and lets further requests wait until one of those ends. Not thread-safe.
+ * Estimates an engine's time to first token for one model. Not thread-safe.
+ *
+ * <p>The engine is assumed to prefill one request at a time, and to have as many slots as it was
+ * ever seen to use. A new request waits for the prefills ahead of it, and for a slot if none is
+ * free.
  */
 final class EnginePace {
-  /** The time until an answer begins, of requests that did not wait for others. */
-  private final Mean beginning = new Mean();
+  /** The estimate of an idle engine decays, so that one long prompt does not exclude it forever. */
+  private static final double HALF_LIFE_NANOS = 300e9;
 
-  /** The time that an answer takes from its beginning to its end. */
+  /** The time to first token of requests that did not queue. */
+  private final Mean firstToken = new Mean();
+
+  /** The time from the first token to the last. */
   private final Mean answer = new Mean();
 
   private int answering;
-  private int mostAnswering = 1;
+  private int slots = 1;
+  private long endedNanos;
 
-  /** A mean in which about the last 20 values count. */
+  /** A moving average of about the last 20 values. */
   private static final class Mean {
     private static final double MEMORY = 0.95;
     private double weight;
@@ -30,29 +37,37 @@ final class EnginePace {
   }
 
   /**
-   * An engine began to answer a request.
+   * Records the first token of a request.
    *
-   * @param running how many requests it had with this one when it got it, at least 1
-   * @param waitedNanos how long the request waited since
+   * @param running the requests at the engine when this one was sent, itself included
+   * @param prefillsAhead how many of the others had no token yet
+   * @param waitedNanos the time to first token
    */
-  void onBegin(int running, long waitedNanos) {
+  void onBegin(int running, int prefillsAhead, long waitedNanos) {
     answering++;
-    mostAnswering = Math.max(mostAnswering, answering);
-    if (running <= mostAnswering) {
-      beginning.add((double) waitedNanos);
+    slots = Math.max(slots, answering);
+    if (running <= slots && prefillsAhead == 0) {
+      firstToken.add((double) waitedNanos);
     }
   }
 
-  /** An answer that had begun ended, well or badly, after that time. */
-  void onEnd(long answeredNanos) {
+  /**
+   * Records the end of a response, complete or not, whose first token came at {@code begunNanos}.
+   */
+  void onEnd(long begunNanos, long nowNanos) {
     answering--;
-    answer.add((double) answeredNanos);
+    answer.add((double) (nowNanos - begunNanos));
+    endedNanos = nowNanos;
   }
 
-  /** The load that an engine with so many requests has. */
-  Load load(int running) {
-    int ahead = Math.max(0, running - mostAnswering + 1);
-    double queue = ahead * answer.value / mostAnswering;
-    return new Load(running, mostAnswering, (long) queue, (long) beginning.value);
+  /**
+   * Returns the load of the engine with {@code running} requests, of which {@code prefills} have no
+   * token yet.
+   */
+  Load load(long nowNanos, int running, int prefills) {
+    double idleNanos = running == 0 ? Math.max(0, nowNanos - endedNanos) : 0;
+    double service = firstToken.value * Math.pow(0.5, idleNanos / HALF_LIFE_NANOS);
+    double slotWait = Math.max(0, running - slots + 1) * answer.value / slots;
+    return new Load(running, slots, (long) (prefills * service + slotWait), (long) service);
   }
 }

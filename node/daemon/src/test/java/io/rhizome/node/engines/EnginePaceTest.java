@@ -16,53 +16,66 @@ class EnginePaceTest {
   /** Requests that come together, of which each begins after a second and takes four more. */
   private void answer(int together) {
     for (int i = 1; i <= together; i++) {
-      pace.onBegin(i, SECOND);
+      pace.onBegin(i, 0, SECOND);
     }
     for (int i = 1; i <= together; i++) {
-      pace.onEnd(4 * SECOND);
+      pace.onEnd(0, 4 * SECOND);
     }
   }
 
   @Test
   void takesAnUnknownEngineForAFastOne() {
-    assertThat(pace.load(0)).isEqualTo(new Load(0, 1, 0, 0));
+    assertThat(pace.load(0, 0, 0)).isEqualTo(new Load(0, 1, 0, 0));
   }
 
   @Test
   void assumesThatAnEngineAnswersOneAfterTheOtherUntilItShowsMore() {
     answer(1);
 
-    assertThat(pace.load(0)).isEqualTo(new Load(0, 1, 0, SECOND));
-    assertThat(pace.load(2)).isEqualTo(new Load(2, 1, 8 * SECOND, SECOND));
+    assertThat(pace.load(0, 0, 0)).isEqualTo(new Load(0, 1, 0, SECOND));
+    assertThat(pace.load(0, 2, 0)).isEqualTo(new Load(2, 1, 8 * SECOND, SECOND));
   }
 
   @Test
   void learnsHowManyAnswersAnEngineGivesAtOnce() {
     answer(16);
 
-    assertThat(pace.load(15)).isEqualTo(new Load(15, 16, 0, SECOND));
-    assertThat(pace.load(19)).isEqualTo(new Load(19, 16, SECOND, SECOND));
+    assertThat(pace.load(0, 15, 0)).isEqualTo(new Load(15, 16, 0, SECOND));
+    assertThat(pace.load(0, 19, 0)).isEqualTo(new Load(19, 16, SECOND, SECOND));
   }
 
   @Test
   void doesNotTakeTheTimeInWhichARequestWaitsForOthersForTheEnginesOwn() {
     answer(2);
     for (int i = 0; i < 50; i++) {
-      pace.onBegin(9, 30 * SECOND);
-      pace.onEnd(4 * SECOND);
+      pace.onBegin(9, 0, 30 * SECOND);
+      pace.onEnd(0, 4 * SECOND);
     }
 
-    assertThat(pace.load(0).serviceNanos()).isEqualTo(SECOND);
+    assertThat(pace.load(0, 0, 0).serviceNanos()).isEqualTo(SECOND);
   }
 
   @Test
   void forgetsHowFastAnEngineWas() {
     answer(1);
     for (int i = 0; i < 100; i++) {
-      pace.onBegin(1, 3 * SECOND);
-      pace.onEnd(SECOND);
+      pace.onBegin(1, 0, 3 * SECOND);
+      pace.onEnd(0, SECOND);
     }
 
-    assertThat(pace.load(0).serviceNanos()).isCloseTo(3 * SECOND, ROUGHLY);
+    assertThat(pace.load(0, 0, 0).serviceNanos()).isCloseTo(3 * SECOND, ROUGHLY);
+  }
+
+  @Test
+  void addsThePrefillsAheadToTheQueueAndNotToTheServiceTime() {
+    answer(8);
+    pace.onBegin(4, 3, 4 * SECOND);
+    assertThat(pace.load(0, 4, 3)).isEqualTo(new Load(4, 8, 3 * SECOND, SECOND));
+  }
+
+  @Test
+  void halvesTheEstimateOfAnEngineThatIsIdleForFiveMinutes() {
+    answer(1);
+    assertThat(pace.load(304 * SECOND, 0, 0).serviceNanos()).isEqualTo(SECOND / 2);
   }
 }
