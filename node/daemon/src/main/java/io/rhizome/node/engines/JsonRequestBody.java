@@ -27,7 +27,10 @@ public final class JsonRequestBody implements RequestBody {
   public static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
-              StreamReadConstraints.builder().maxNameLength(1024).maxStringLength(Integer.MAX_VALUE).build())
+              StreamReadConstraints.builder()
+                  .maxNameLength(1024)
+                  .maxStringLength(Integer.MAX_VALUE)
+                  .build())
           .build();
 
   private static final String MODEL = "model";
@@ -162,11 +165,13 @@ public final class JsonRequestBody implements RequestBody {
     return (int) parser.currentLocation().getByteOffset();
   }
 
-  @Override public Optional<String> model() {
+  @Override
+  public Optional<String> model() {
     return Optional.ofNullable(model).map(Model::name);
   }
 
-  @Override public boolean isStreamed(boolean byDefault) {
+  @Override
+  public boolean isStreamed(boolean byDefault) {
     return stream == null ? byDefault : stream;
   }
 
@@ -175,7 +180,8 @@ public final class JsonRequestBody implements RequestBody {
     return usage.wanted();
   }
 
-  @Override public byte[] withModel(String name) {
+  @Override
+  public byte[] withModel(String name) {
     if (model == null) {
       throw new IllegalStateException("the body names no model to replace");
     }

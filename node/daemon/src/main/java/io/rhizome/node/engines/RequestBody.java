@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
 import io.rhizome.node.protocol.MalformedException;
@@ -6,11 +7,16 @@ import java.util.Optional;
 
 /** The body of a request for an engine. An edit leaves all other bytes as the client wrote them. */
 public sealed interface RequestBody permits JsonRequestBody, FormRequestBody {
-  /** Reads a multipart form if the content type says so, and JSON otherwise.
-   * @param headers the request's headers, by lower-case name */
+  /**
+   * Reads a multipart form if the content type says so, and JSON otherwise.
+   *
+   * @param headers the request's headers, by lower-case name
+   */
   static RequestBody read(Map<String, String> headers, byte[] bytes) throws MalformedException {
     String type = headers.getOrDefault("content-type", "");
-    return FormRequestBody.isForm(type) ? FormRequestBody.read(type, bytes) : JsonRequestBody.read(bytes);
+    return FormRequestBody.isForm(type)
+        ? FormRequestBody.read(type, bytes)
+        : JsonRequestBody.read(bytes);
   }
 
   /** The model that the body names. */

@@ -18,36 +18,53 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
   /** Words of English have about four and a half characters a token, other texts fewer. */
   private static final int MAX_CHARACTERS_PER_TOKEN = 6;
 
-/** Deeper values are ignored, which bounds the work per value. */ private static final int MAX_DEPTH = 10;
+  /** Deeper values are ignored, which bounds the work per value. */
+  private static final int MAX_DEPTH = 10;
 
-/** The JSON pointers of images in Ollama's API. */ private static final Pattern IMAGE_DATA = Pattern.compile("(/messages/\\d+)?/images/\\d+");
+  /** The JSON pointers of images in Ollama's API. */
+  private static final Pattern IMAGE_DATA = Pattern.compile("(/messages/\\d+)?/images/\\d+");
 
-/** The types of message parts in OpenAI's and Anthropic's APIs. */ private static final Pattern PART_TYPE = Pattern.compile("/(messages|input)/\\d+(/content/\\d+)+/type");
+  /** The types of message parts in OpenAI's and Anthropic's APIs. */
+  private static final Pattern PART_TYPE =
+      Pattern.compile("/(messages|input)/\\d+(/content/\\d+)+/type");
 
-/** Texts of a batch, each of which has the whole context to itself. */ private static final Pattern SEPARATE_TEXT = Pattern.compile("/(input|prompt|documents|texts)/\\d+(/text)?");
+  /** Texts of a batch, each of which has the whole context to itself. */
+  private static final Pattern SEPARATE_TEXT =
+      Pattern.compile("/(input|prompt|documents|texts)/\\d+(/text)?");
 
   private static final Set<String> IMAGE_TYPES = Set.of("image", "image_url", "input_image");
 
   /** Fields whose text is data, not a part of the prompt. */
-  private static final Pattern DATA = Pattern.compile(".*/(url|image_url|images/\\d+|data|file_data)");
+  private static final Pattern DATA =
+      Pattern.compile(".*/(url|image_url|images/\\d+|data|file_data)");
 
   /** Reads what the JSON body of a request needs; a body that cannot be read needs nothing. */
   static RequestNeeds of(byte[] body) {
-    long characters = 0; long longest = 0;
+    long characters = 0;
+    long longest = 0;
     boolean images = false;
     boolean tools = false;
     boolean ownContext = false;
     try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
-for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
-if (token == JsonToken.FIELD_NAME) { ownContext |= parser.currentName().equals("num_ctx"); }
-else if (token == JsonToken.VALUE_STRING) {
-if (parser.getParsingContext().getNestingDepth() > MAX_DEPTH) { continue; }
-String path = parser.getParsingContext().pathAsPointer().toString();
-tools |= path.startsWith("/tools/");
-images |= IMAGE_DATA.matcher(path).matches() || (PART_TYPE.matcher(path).matches() && IMAGE_TYPES.contains(parser.getText()));
-if (SEPARATE_TEXT.matcher(path).matches()) { longest = Math.max(longest, parser.getTextLength()); }
-else if (!DATA.matcher(path).matches()) { characters += parser.getTextLength(); }
-}}
+      for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        if (token == JsonToken.FIELD_NAME) {
+          ownContext |= parser.currentName().equals("num_ctx");
+        } else if (token == JsonToken.VALUE_STRING) {
+          if (parser.getParsingContext().getNestingDepth() > MAX_DEPTH) {
+            continue;
+          }
+          String path = parser.getParsingContext().pathAsPointer().toString();
+          tools |= path.startsWith("/tools/");
+          images |=
+              IMAGE_DATA.matcher(path).matches()
+                  || (PART_TYPE.matcher(path).matches() && IMAGE_TYPES.contains(parser.getText()));
+          if (SEPARATE_TEXT.matcher(path).matches()) {
+            longest = Math.max(longest, parser.getTextLength());
+          } else if (!DATA.matcher(path).matches()) {
+            characters += parser.getTextLength();
+          }
+        }
+      }
     } catch (IOException e) {
       // The engine says what it expects.
     }

@@ -48,10 +48,17 @@ class RequestNeedsTest {
     assertThat(objection("{\"tools\":[{\"type\":\"function\"}]}")).isEqualTo("it cannot use tools");
   }
 
-@Test void findsImagesAndToolsOnlyWhereTheApisHaveThem() {
-assertThat(objection("{\"messages\":[{\"images\":[]},{\"images\":null}]}")).isEmpty();
-assertThat(objection("{\"format\":{\"images\":{\"type\":\"image\"},\"tools\":[\"saw\"]}}")).isEmpty(); }
+  @Test
+  void findsImagesAndToolsOnlyWhereTheApisHaveThem() {
+    assertThat(objection("{\"messages\":[{\"images\":[]},{\"images\":null}]}")).isEmpty();
+    assertThat(objection("{\"format\":{\"images\":{\"type\":\"image\"},\"tools\":[\"saw\"]}}"))
+        .isEmpty();
+  }
 
-@Test void measuresEachTextOfABatchByItself() { String text = "\"" + "word ".repeat(100) + "\"";
-assertThat(objection("{\"input\":[" + text + "," + text + "," + text + "]}")).isEmpty();
-assertThat(objection("{\"input\":[\"" + "word ".repeat(200) + "\"]}")).contains("100 tokens"); }}
+  @Test
+  void measuresEachTextOfABatchByItself() {
+    String text = "\"" + "word ".repeat(100) + "\"";
+    assertThat(objection("{\"input\":[" + text + "," + text + "," + text + "]}")).isEmpty();
+    assertThat(objection("{\"input\":[\"" + "word ".repeat(200) + "\"]}")).contains("100 tokens");
+  }
+}

@@ -22,7 +22,8 @@ import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.JsonRequestBody;
-import io.rhizome.node.engines.ModelNaming; import io.rhizome.node.engines.RequestBody;
+import io.rhizome.node.engines.ModelNaming;
+import io.rhizome.node.engines.RequestBody;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.Timers;
@@ -135,15 +136,23 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     if (path.startsWith("/v1/") && !ApiRoute.isForEngines(path)) {
       throw new MalformedException("engines get no requests for " + Excerpt.of(path));
     }
-    Map<String, String> passed = passed(headers); RequestBody body = RequestBody.read(passed, bytes);
+    Map<String, String> passed = passed(headers);
+    RequestBody body = RequestBody.read(passed, bytes);
     Target target = target(body);
     boolean streamed = body.isStreamed(route.streamedByDefault());
-    byte[] withUsage = streamed && route.offersUsage() && body instanceof JsonRequestBody json && !json.wantsUsage() ? json.withUsage() : null;
+    byte[] withUsage =
+        streamed
+                && route.offersUsage()
+                && body instanceof JsonRequestBody json
+                && !json.wantsUsage()
+            ? json.withUsage()
+            : null;
     EngineRequest message =
         new EngineRequest(
             headers.method().name(),
             ctx.query() == null ? path : path + "?" + ctx.query(),
-            passed, withUsage == null ? bytes : withUsage);
+            passed,
+            withUsage == null ? bytes : withUsage);
     Request request =
         RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, message.body().length, RestGuard.caller(ctx));

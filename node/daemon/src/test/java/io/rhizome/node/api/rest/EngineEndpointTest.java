@@ -108,7 +108,21 @@ class EngineEndpointTest {
     assertThat(call.cancelled.await(10, TimeUnit.SECONDS)).isTrue();
   }
 
-  @Test void passesAFormThatNamesAModel() throws Exception { String form = "--b\r\nContent-Disposition: form-data; name=model\r\n\r\nllama3.2-3b\r\n--b--\r\n"; var unused = node.begin(node.to("/v1/audio/transcriptions").header("content-type", "multipart/form-data; boundary=b").POST(BodyPublishers.ofString(form)).build()); assertThat(node.engines.next().body()).isEqualTo(form); } @Test void cancelsAnInferenceRequestWhoseClientLeavesBeforeTheAnswer() throws Exception {
+  @Test
+  void passesAFormThatNamesAModel() throws Exception {
+    String form =
+        "--b\r\nContent-Disposition: form-data; name=model\r\n\r\nllama3.2-3b\r\n--b--\r\n";
+    var unused =
+        node.begin(
+            node.to("/v1/audio/transcriptions")
+                .header("content-type", "multipart/form-data; boundary=b")
+                .POST(BodyPublishers.ofString(form))
+                .build());
+    assertThat(node.engines.next().body()).isEqualTo(form);
+  }
+
+  @Test
+  void cancelsAnInferenceRequestWhoseClientLeavesBeforeTheAnswer() throws Exception {
     var answer = post(INFER, "{}");
     ScriptedEngines.Call call = node.engines.next();
 
