@@ -86,7 +86,7 @@ final class AntiEntropy {
 
   /** Replies to a summary with digests of some of the ranges that differ. */
   void onSummary(long now, Message.Summary theirs, PacketPacker packer) {
-    if (!admits(now)) {
+    if (!tryAcceptExchange(now)) {
       return;
     }
     List<Integer> ours = hashes(theirs.hashes().size());
@@ -130,14 +130,14 @@ final class AntiEntropy {
   }
 
   private List<Integer> hashes(int ranges) {
-    int[] sums = table.inUse().sums().of(ranges);
+    int[] sums = table.usable().sums().of(ranges);
     sums[RangeSums.rangeOf(self.prefix(), ranges)] +=
-        RangeSums.hash(self.prefix(), own.incarnation(), own.said());
+        RangeSums.hash(self.prefix(), own.incarnation(), own.published());
     return Arrays.stream(sums).boxed().toList();
   }
 
   /** Counts an incoming exchange; false if it exceeds the rate limit. */
-  boolean admits(long now) {
+  boolean tryAcceptExchange(long now) {
     if (now - answersSinceNanos >= ANSWERS_NANOS) {
       answersSinceNanos = now;
       answers = 0;
@@ -189,7 +189,7 @@ final class AntiEntropy {
     if (peer == null && pull.owner() != self.prefix()) {
       return;
     }
-    OwnerRecords records = peer == null ? own.said() : peer.records;
+    OwnerRecords records = peer == null ? own.published() : peer.records;
     SignedRecord leave = peer == null ? null : peer.leave();
     SignedRecord alive = peer == null ? own.alive() : peer.alive();
     if (leave != null) {
@@ -199,7 +199,7 @@ final class AntiEntropy {
     }
     Suspicion suspicion = peer == null ? null : peer.suspicion;
     if (peer != null && suspicion != null && peer.incarnation() == pull.incarnation()) {
-      suspicion.accusations().forEach(known -> packer.add(new Message.Accuse(known)));
+      suspicion.messages().forEach(known -> packer.add(new Message.Suspect(known)));
     }
     Set<Integer> held = new TreeSet<>();
     if (alive.epoch() == (int) (pull.incarnation() >>> 32)) {
@@ -301,7 +301,7 @@ final class AntiEntropy {
     if (peer != null) {
       return entry(peer);
     }
-    long tombstone = table.buriedAt(prefix);
+    long tombstone = table.tombstoneIncarnation(prefix);
     return tombstone < 0 ? null : new Entry(prefix, tombstone, Status.DEAD, 0);
   }
 
@@ -310,7 +310,7 @@ final class AntiEntropy {
   }
 
   private Entry ownEntry() {
-    return new Entry(self.prefix(), own.incarnation(), Status.ALIVE, own.said().hash());
+    return new Entry(self.prefix(), own.incarnation(), Status.ALIVE, own.published().hash());
   }
 
   /** The result of comparing two entries of one owner. */

@@ -45,7 +45,9 @@ final class BroadcastQueue {
    * interpret the suspicion.
    */
   void add(SuspectMessage accusation) {
-    add(new Topic(accusation.target(), null, accusation.accuser()), new Message.Accuse(accusation));
+    add(
+        new Topic(accusation.target(), null, accusation.accuser()),
+        new Message.Suspect(accusation));
     sources
         .computeIfAbsent(accusation.target(), target -> new ArrayList<>())
         .add(accusation.accuser());
@@ -55,14 +57,14 @@ final class BroadcastQueue {
   void add(SignedRecord record) {
     RecordKey key = record.key();
     if (key.equals(RecordKey.ALIVE) || key.equals(RecordKey.LEAVE)) {
-      endAccusations(record.owner());
+      removeSuspicions(record.owner());
       remove(new Topic(record.owner(), RecordKey.ALIVE, null));
     }
     add(new Topic(record.owner(), key, null), new Message.Statement(record));
   }
 
   /** Removes all queued suspect messages about a member. */
-  void endAccusations(NodeId suspect) {
+  void removeSuspicions(NodeId suspect) {
     List<NodeId> known = sources.remove(suspect);
     if (known != null) {
       known.forEach(accuser -> remove(new Topic(suspect, null, accuser)));
@@ -75,7 +77,7 @@ final class BroadcastQueue {
    * @param room bytes left in the packet
    * @param limit the number of transmissions after which an update is dropped
    */
-  List<Message> take(int room, int limit) {
+  List<Message> pollMessages(int room, int limit) {
     List<Message> taken = new ArrayList<>();
     List<Item> sent = new ArrayList<>();
     int left = room;

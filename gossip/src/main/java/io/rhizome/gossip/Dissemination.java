@@ -30,7 +30,7 @@ final class Dissemination {
   private static final int MAX_EAGER_JOINS = 8;
 
   private final BroadcastQueue pushed = new BroadcastQueue(QUEUE_CAPACITY);
-  private final LazyPush announced = new LazyPush();
+  private final LazyPush lazyPush = new LazyPush();
 
   void add(SuspectMessage accusation) {
     pushed.add(accusation);
@@ -41,8 +41,8 @@ final class Dissemination {
    *
    * @param replaced the superseded record, which is no longer spread; null if none
    */
-  void say(SignedRecord record, @Nullable SignedRecord replaced) {
-    enqueue(record, replaced, announced::add);
+  void spreadOwn(SignedRecord record, @Nullable SignedRecord replaced) {
+    enqueue(record, replaced, lazyPush::add);
   }
 
   /**
@@ -50,17 +50,17 @@ final class Dissemination {
    *
    * @param replaced the superseded record, which is no longer spread; null if none
    */
-  void pass(SignedRecord record, @Nullable SignedRecord replaced) {
-    enqueue(record, replaced, announced::learn);
+  void spreadReceived(SignedRecord record, @Nullable SignedRecord replaced) {
+    enqueue(record, replaced, lazyPush::addReceived);
   }
 
   private void enqueue(
       SignedRecord record, @Nullable SignedRecord replaced, Consumer<SignedRecord> announce) {
     if (replaced != null) {
-      announced.end(replaced);
+      lazyPush.supersede(replaced);
     }
     if (record.key().equals(RecordKey.ALIVE)) {
-      pushed.endAccusations(record.owner());
+      pushed.removeSuspicions(record.owner());
     }
     if (isUrgent(record)) {
       pushed.add(record);
@@ -84,19 +84,19 @@ final class Dissemination {
    * @param limit the number of transmissions after which an update is dropped
    */
   void push(PacketPacker packer, int limit) {
-    pushed.take(packer.room(), limit).forEach(packer::add);
+    pushed.pollMessages(packer.room(), limit).forEach(packer::add);
   }
 
   /** Fills the packet with record ids and counts them as announced. */
   void announce(PacketPacker packer) {
-    List<Integer> ids = announced.announce((packer.room() - Message.Have.HEADER_BYTES) / 4);
+    List<Integer> ids = lazyPush.announce((packer.room() - Message.Have.HEADER_BYTES) / 4);
     if (!ids.isEmpty()) {
       packer.add(new Message.Have(ids));
     }
   }
 
-  LazyPush announced() {
-    return announced;
+  LazyPush lazyPush() {
+    return lazyPush;
   }
 
   /** True if eager updates are queued. */

@@ -60,20 +60,21 @@ final class FailureDetector {
   }
 
   /** Worsens the local health score by {@code evidence}. */
-  void worse(int evidence) {
-    health.worse(evidence);
+  void degradeHealth(int evidence) {
+    health.degrade(evidence);
   }
 
-  boolean isUnheard(long now) {
-    return probes.isUnheard(now);
+  boolean isIsolated(long now) {
+    return probes.isIsolated(now);
   }
 
   void onTick(long now, SwimOutput out) {
     for (RelayedProbes.Relay relay : relayed.unanswered(now)) {
-      sender.send(PacketSender.back(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
+      sender.send(
+          PacketSender.replyTo(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
     }
     probes.onTick(now, new ProbeActions(now, out));
-    if (relaySelector.isKeepDue(now)) {
+    if (relaySelector.isKeepAliveDue(now)) {
       for (NodeId relay : relaySelector.relays()) {
         Peer peer = table.get(relay);
         if (peer != null) {
@@ -95,12 +96,12 @@ final class FailureDetector {
   }
 
   /** Periodically pings a random dead member, without waiting for an ack. */
-  void knockOnDead(long now, SwimOutput out) {
+  void pingDeadMember(long now, SwimOutput out) {
     if (now - nextDeadPingNanos < 0) {
       return;
     }
     // Many simultaneous deaths suggest a partition.
-    boolean many = table.all().size() - table.inUse().size() > table.usableCount() / FEW_DEAD;
+    boolean many = table.all().size() - table.usable().size() > table.usableCount() / FEW_DEAD;
     nextDeadPingNanos =
         now + (many ? config.probeIntervalNanos() : config.deadProbeIntervalNanos());
     Peer dead = table.sampleDead(random);
@@ -117,7 +118,7 @@ final class FailureDetector {
       relaySelector.onPing();
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
-    Message objection = table.objection(from.id());
+    Message objection = table.correctionFor(from.id());
     if (objection != null) {
       answers.add(objection);
     } else if (table.get(from.id()) == null) {
@@ -144,7 +145,7 @@ final class FailureDetector {
     RelayedProbes.Relay relay = relayed.end(now, from.id(), ack.nonce());
     if (relay != null) {
       sender.send(
-          PacketSender.back(relay.asker(), out),
+          PacketSender.replyTo(relay.asker(), out),
           List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
     }
   }
@@ -176,9 +177,9 @@ final class FailureDetector {
     }
   }
 
-  void onAccusation(long now, SuspectMessage accusation, SwimOutput out) {
+  void onSuspectMessage(long now, SuspectMessage accusation, SwimOutput out) {
     Peer peer = table.get(accusation.target());
-    if (table.onAccusation(now, accusation, out)
+    if (table.onSuspectMessage(now, accusation, out)
         && peer != null
         && !peer.link.answeredSince(now - config.probeIntervalNanos())
         && random.nextInt(table.usableCount()) < VERIFIERS) {
@@ -190,7 +191,7 @@ final class FailureDetector {
   private List<Message> ping(Peer target, long nonce) {
     List<Message> messages = new ArrayList<>();
     messages.add(new Message.Ping(nonce, target.id));
-    Message objection = table.objection(target.id);
+    Message objection = table.correctionFor(target.id);
     if (objection != null) {
       messages.add(objection);
     }
@@ -264,7 +265,7 @@ final class FailureDetector {
     public void relayed(Probe probe) {
       NodeId helper = probe.relayedBy();
       if (helper != null) {
-        health.better();
+        health.improve();
         table.links().onRelayed(now, probe, helper, out);
       }
     }
@@ -272,7 +273,7 @@ final class FailureDetector {
     @Override
     public void failed(Probe probe, boolean heard) {
       silent(probe);
-      table.accuse(now, probe.peer, heard, out);
+      table.suspectMember(now, probe.peer, heard, out);
     }
   }
 }

@@ -46,13 +46,13 @@ final class GossipSchedule {
   }
 
   /** Makes the next eager push due immediately. */
-  void hurry(long now) {
+  void pushNow(long now) {
     nextGossipNanos = Math.min(nextGossipNanos, now);
   }
 
   /** Makes a push and an announcement with full fan-out due, after a local record changed. */
-  void say(long now) {
-    hurry(now);
+  void announceNow(long now) {
+    pushNow(now);
     nextAnnounceNanos = Math.min(nextAnnounceNanos, now);
     announceTo = config.gossipFanout();
   }
@@ -62,8 +62,8 @@ final class GossipSchedule {
    * exchanges add members, or a member that cannot be admitted would be pulled endlessly.
    */
   void syncSoon(long now) {
-    if (table.inUse().lives() != churnAtLastCatchUp) {
-      churnAtLastCatchUp = table.inUse().lives();
+    if (table.usable().churn() != churnAtLastCatchUp) {
+      churnAtLastCatchUp = table.usable().churn();
       nextSyncNanos = Math.min(nextSyncNanos, now + config.gossipIntervalNanos());
     }
   }
@@ -86,7 +86,9 @@ final class GossipSchedule {
         push(now, config.gossipFanout(), out);
       }
     }
-    if (!leaving && dissemination.announced().isPressing() && now - nextAnnounceNanos >= 0) {
+    if (!leaving
+        && dissemination.lazyPush().needsDedicatedPacket()
+        && now - nextAnnounceNanos >= 0) {
       nextAnnounceNanos = now + config.announceIntervalNanos();
       for (Peer peer : sender.partners(now, random, announceTo, other -> true)) {
         sender.send(sender.to(now, peer, out), List.of());
@@ -103,7 +105,9 @@ final class GossipSchedule {
     if (dissemination.isUrgent()) {
       next = Math.min(next, nextGossipNanos);
     }
-    return dissemination.announced().isPressing() ? Math.min(next, nextAnnounceNanos) : next;
+    return dissemination.lazyPush().needsDedicatedPacket()
+        ? Math.min(next, nextAnnounceNanos)
+        : next;
   }
 
   /** Pushes eager updates to the given number of random members. */
@@ -114,8 +118,8 @@ final class GossipSchedule {
   }
 
   private void checkChurn(long now) {
-    if ((table.inUse().lives() - churnAtLastSync) * CHURN_DIVISOR >= table.usableCount()) {
-      churnAtLastSync = table.inUse().lives();
+    if ((table.usable().churn() - churnAtLastSync) * CHURN_DIVISOR >= table.usableCount()) {
+      churnAtLastSync = table.usable().churn();
       if (now - quickUntilNanos >= 0) {
         long soon = now + random.nextLong(config.probeIntervalNanos());
         nextSyncNanos = Math.min(nextSyncNanos, soon);
@@ -125,7 +129,7 @@ final class GossipSchedule {
   }
 
   private void sync(long now, SwimOutput out) {
-    churnAtLastSync = table.inUse().lives();
+    churnAtLastSync = table.usable().churn();
     boolean quick = now - quickUntilNanos < 0;
     nextSyncNanos =
         now + (quick ? config.probeIntervalNanos() : config.syncNanos(table.usableCount()));

@@ -84,7 +84,7 @@ final class LazyPush {
    * Stores another member's record, and announces it if it was wanted. A record from anti-entropy
    * is not announced, because only this node had missed it.
    */
-  void learn(SignedRecord record) {
+  void addReceived(SignedRecord record) {
     if (wanted.containsKey(record.id())) {
       add(record);
     } else {
@@ -95,7 +95,7 @@ final class LazyPush {
   }
 
   /** Treats a record received directly from its owner as wanted, so that it gets announced. */
-  void onFirstHand(long now, SignedRecord record) {
+  void onReceivedFromOwner(long now, SignedRecord record) {
     if (!entries.containsKey(record.id())) {
       await(record.id(), now);
     }
@@ -123,7 +123,7 @@ final class LazyPush {
   }
 
   /** Stops announcing a superseded record. */
-  void end(SignedRecord record) {
+  void supersede(SignedRecord record) {
     Entry item = entries.get(record.id());
     if (item != null && record.equals(item.record)) {
       stopAnnouncing(item);
@@ -142,7 +142,7 @@ final class LazyPush {
    * True if ids should be sent in dedicated packets: either so few are pending that this is cheap,
    * or more than a probe packet can carry.
    */
-  boolean isPressing() {
+  boolean needsDedicatedPacket() {
     return hot > 0 && (hot <= FEW || hot > Message.Have.MAX_RECORDS);
   }
 

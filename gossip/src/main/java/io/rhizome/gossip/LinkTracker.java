@@ -40,7 +40,7 @@ final class LinkTracker {
 
   /** Records another member's suspicion, unless an ack arrived within the last probe interval. */
   void onSuspected(long now, Peer peer, SwimOutput out) {
-    peer.link.onAccused(now, probeIntervalNanos);
+    peer.link.onSuspected(now, probeIntervalNanos);
     publishReachability(peer, out);
   }
 
@@ -73,7 +73,7 @@ final class LinkTracker {
       peer.shownReachability = current;
       usable.onReachability(peer);
       changes++;
-      out.happened(new SwimEvent.ReachabilityChanged(peer.id, current));
+      out.onEvent(new SwimEvent.ReachabilityChanged(peer.id, current));
     }
   }
 }

@@ -22,17 +22,17 @@ final class LocalHealth {
   }
 
   /** Lowers the score by one. */
-  void better() {
+  void improve() {
     score = Math.max(0, score - 1);
   }
 
   /** Raises the score by {@code evidence}. */
-  void worse(int evidence) {
+  void degrade(int evidence) {
     score = Math.min(worst, score + evidence);
   }
 
   /** Scales a time-out or interval by the current multiplier. */
-  long stretched(long nanos) {
+  long scale(long nanos) {
     return nanos * (score + 1);
   }
 }

@@ -50,7 +50,7 @@ final class MemberTable {
   private final Dissemination dissemination;
   private final MutableSwimCounters counters;
   private final PeerIndex peers = new PeerIndex();
-  private final UsableMembers inUse = new UsableMembers();
+  private final UsableMembers usable = new UsableMembers();
   private final LinkTracker links;
   private final Set<Peer> watched = new LinkedHashSet<>();
   private final MemberTombstones tombstones = new MemberTombstones();
@@ -73,7 +73,7 @@ final class MemberTable {
     this.verifier = verifier;
     this.dissemination = dissemination;
     this.counters = counters;
-    this.links = new LinkTracker(inUse, config.probeIntervalNanos());
+    this.links = new LinkTracker(usable, config.probeIntervalNanos());
   }
 
   @Nullable Peer get(NodeId id) {
@@ -92,8 +92,8 @@ final class MemberTable {
   }
 
   /** The alive and suspect members. */
-  UsableMembers inUse() {
-    return inUse;
+  UsableMembers usable() {
+    return usable;
   }
 
   /** The reachability and round-trip times of the members. */
@@ -103,7 +103,7 @@ final class MemberTable {
 
   /** The number of usable members, including this node. */
   int usableCount() {
-    return inUse.size() + 1;
+    return usable.size() + 1;
   }
 
   /** Returns a random dead member, or null if there is none. */
@@ -123,15 +123,15 @@ final class MemberTable {
   }
 
   /** Returns the incarnation in a member's tombstone, or -1 if it has none. */
-  long buriedAt(long prefix) {
+  long tombstoneIncarnation(long prefix) {
     return tombstones.incarnation(prefix);
   }
 
   /** Returns the challenge or leave record that a member needs to refute, or null. */
-  @Nullable Message objection(NodeId id) {
+  @Nullable Message correctionFor(NodeId id) {
     Peer peer = get(id);
     if (peer == null) {
-      long incarnation = buriedAt(id.prefix());
+      long incarnation = tombstoneIncarnation(id.prefix());
       return incarnation < 0 ? null : new Message.Challenge(id, incarnation);
     }
     SignedRecord leave = peer.leave();
@@ -146,10 +146,10 @@ final class MemberTable {
    * open challenge. For an older one it is the owner's latest record, if the owner is unusable or
    * has a later boot epoch. Only such a signed record can make a node raise a lost boot epoch.
    */
-  private @Nullable Message objection(SignedRecord stale, @Nullable Peer peer) {
-    SignedRecord last = peer == null ? tombstones.get(stale.owner()) : peer.lastWord();
+  private @Nullable Message correctionFor(SignedRecord stale, @Nullable Peer peer) {
+    SignedRecord last = peer == null ? tombstones.get(stale.owner()) : peer.latestRecord();
     if (last == null || stale.version() == last.version()) {
-      return objection(stale.owner());
+      return correctionFor(stale.owner());
     }
     boolean unusable = peer == null || !peer.status.usable();
     return unusable || stale.epoch() < last.epoch() ? new Message.Statement(last) : null;
@@ -162,9 +162,9 @@ final class MemberTable {
    */
   @Nullable Message onAlive(long now, SignedRecord record, SwimOutput out) {
     Peer peer = get(record.owner());
-    long known = peer == null ? buriedAt(record.owner().prefix()) : peer.incarnation();
+    long known = peer == null ? tombstoneIncarnation(record.owner().prefix()) : peer.incarnation();
     if (record.version() <= known) {
-      return objection(record, peer);
+      return correctionFor(record, peer);
     }
     if (!verifier.isGenuine(record)) {
       return null;
@@ -196,9 +196,9 @@ final class MemberTable {
     tombstones.remove(record.owner());
     Peer peer = new Peer(record, contact, now);
     peers.add(peer);
-    inUse.add(peer);
+    usable.add(peer);
     spread(record, null);
-    out.happened(new SwimEvent.Joined(record.owner(), contact.mesh()));
+    out.onEvent(new SwimEvent.Joined(record.owner(), contact.mesh()));
   }
 
   private void renew(long now, Peer peer, SignedRecord record, Contact contact, SwimOutput out) {
@@ -207,25 +207,25 @@ final class MemberTable {
     if (restarted) {
       peer.records = new OwnerRecords();
       links.resetRoundTrip(peer);
-      inUse.countLife();
+      usable.countRestart();
     } else {
       peer.refutedNanos = now;
     }
     SignedRecord replaced = peer.alive();
-    peer.saidAlive(record, contact);
+    peer.setAlive(record, contact);
     peer.suspicion = null;
     peer.lastSuspectedNanos = now;
     if (!before.usable() || restarted) {
       setStatus(now, peer, Status.ALIVE);
     }
-    inUse.onSaid(peer);
+    usable.onRecordsChanged(peer);
     updateWatched(peer);
     spread(record, replaced);
     links.onRefuted(peer, out);
     if (before == Status.SUSPECT && restarted) {
-      out.happened(new SwimEvent.Cleared(peer.id));
+      out.onEvent(new SwimEvent.Cleared(peer.id));
     } else if (!before.usable()) {
-      out.happened(new SwimEvent.Joined(peer.id, contact.mesh()));
+      out.onEvent(new SwimEvent.Joined(peer.id, contact.mesh()));
     }
   }
 
@@ -238,12 +238,12 @@ final class MemberTable {
     if (!verifier.isGenuine(record)) {
       return;
     }
-    peer.saidLeave(record);
+    peer.setLeave(record);
     peer.suspicion = null;
     setStatus(now, peer, Status.LEFT);
     updateWatched(peer);
     spread(record, peer.alive());
-    out.happened(new SwimEvent.Departed(peer.id));
+    out.onEvent(new SwimEvent.Departed(peer.id));
   }
 
   /**
@@ -251,7 +251,7 @@ final class MemberTable {
    *
    * @return true if the message opened a new suspicion
    */
-  boolean onAccusation(long now, SuspectMessage accusation, SwimOutput out) {
+  boolean onSuspectMessage(long now, SuspectMessage accusation, SwimOutput out) {
     Peer peer = get(accusation.target());
     if (peer == null || !peer.status.usable() || peer.incarnation() != accusation.incarnation()) {
       return false;
@@ -265,7 +265,7 @@ final class MemberTable {
       return false;
     }
     Peer accuser = get(accusation.accuser());
-    if (before == null && !unconfirmed.believes(accusation.accuser(), usableCount())) {
+    if (before == null && !unconfirmed.isBelowLimit(accusation.accuser(), usableCount())) {
       counters.accusationsDoubted++;
     } else if (accuser != null && !unconfirmed.discredits(accuser, usableCount())) {
       links.onSuspected(now, peer, out);
@@ -281,7 +281,7 @@ final class MemberTable {
    *
    * @param spread true to gossip the suspicion
    */
-  void accuse(long now, Peer peer, boolean spread, SwimOutput out) {
+  void suspectMember(long now, Peer peer, boolean spread, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (!peer.status.usable()
         || (suspicion != null && !suspicion.isWanted(self))
@@ -302,11 +302,11 @@ final class MemberTable {
       peer.suspicion = suspicion;
     }
     suspicion.add(accusation);
-    if (suspicion.accusers() >= requiredSources(now, peer)) {
+    if (suspicion.sourceCount() >= requiredSources(now, peer)) {
       peer.lastSuspectedNanos = now;
       if (peer.status == Status.ALIVE) {
         setStatus(now, peer, Status.SUSPECT);
-        out.happened(new SwimEvent.Suspected(peer.id, accusation.accuser()));
+        out.onEvent(new SwimEvent.Suspected(peer.id, accusation.accuser()));
       }
     }
     updateWatched(peer);
@@ -315,7 +315,7 @@ final class MemberTable {
   /** Two sources are required, unless only the suspect has recently sent packets to this node. */
   private int requiredSources(long now, Peer suspect) {
     long since = now - config.suspicionNanos(usableCount());
-    return usableCount() > 2 && recentSenders.heardSince(since, suspect.id) ? 2 : 1;
+    return usableCount() > 2 && recentSenders.receivedSince(since, suspect.id) ? 2 : 1;
   }
 
   /**
@@ -338,7 +338,7 @@ final class MemberTable {
       } else if (now - peer.lastSuspectedNanos >= CALM_NANOS) {
         if (peer.status == Status.SUSPECT) {
           setStatus(now, peer, Status.ALIVE);
-          out.happened(new SwimEvent.Cleared(peer.id));
+          out.onEvent(new SwimEvent.Cleared(peer.id));
         }
         updateWatched(peer);
       }
@@ -348,20 +348,20 @@ final class MemberTable {
 
   private void advanceSuspicion(
       long now, Peer peer, Suspicion suspicion, Consumer<Peer> challenge, SwimOutput out) {
-    suspicion.heard(peer.link.answeredNanos());
-    if (suspicion.isOver(now)) {
-      if (suspicion.accusers() >= requiredSources(now, peer)) {
+    suspicion.restartAt(peer.link.answeredNanos());
+    if (suspicion.isExpired(now)) {
+      if (suspicion.sourceCount() >= requiredSources(now, peer)) {
         setStatus(now, peer, Status.DEAD);
         updateWatched(peer);
         counters.membersDied++;
-        out.happened(new SwimEvent.Died(peer.id));
+        out.onEvent(new SwimEvent.Died(peer.id));
       } else {
         peer.suspicion = null;
         links.onRefuted(peer, out);
         updateWatched(peer);
       }
-    } else if (suspicion.isCallDue(now)) {
-      suspicion.called();
+    } else if (suspicion.isChallengeDue(now)) {
+      suspicion.onChallenged();
       challenge.accept(peer);
     }
   }
@@ -386,10 +386,10 @@ final class MemberTable {
   }
 
   /** Records an authenticated packet if its sender is a member. */
-  void onHeard(long now, PacketSource from) {
+  void onPacket(long now, PacketSource from) {
     Peer peer = get(from.id());
     if (peer != null) {
-      recentSenders.onHeard(now, peer.id);
+      recentSenders.onPacket(now, peer.id);
       if (from.link() == PacketSource.Link.STREAM) {
         peer.link.onStreamSeen(now);
       }
@@ -409,7 +409,7 @@ final class MemberTable {
       counters.recordsRejected++;
       return;
     }
-    inUse.onSaid(peer);
+    usable.onRecordsChanged(peer);
     spread(record, replaced);
   }
 
@@ -418,9 +418,9 @@ final class MemberTable {
       peer.status = to;
       peer.sinceNanos = now;
       if (to.usable()) {
-        inUse.add(peer);
+        usable.add(peer);
       } else {
-        inUse.remove(peer);
+        usable.remove(peer);
       }
     }
     changes++;
@@ -439,7 +439,7 @@ final class MemberTable {
   }
 
   private void spread(SignedRecord record, @Nullable SignedRecord replaced) {
-    dissemination.pass(record, replaced);
+    dissemination.spreadReceived(record, replaced);
     changes++;
   }
 
@@ -458,9 +458,9 @@ final class MemberTable {
 
   private void forget(Peer peer) {
     peers.remove(peer);
-    inUse.remove(peer);
+    usable.remove(peer);
     updateWatched(peer);
-    tombstones.add(peer.lastWord());
+    tombstones.add(peer.latestRecord());
     changes++;
   }
 }

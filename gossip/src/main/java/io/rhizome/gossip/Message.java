@@ -72,7 +72,7 @@ public sealed interface Message {
   }
 
   /** Reports that a member failed a probe. */
-  record Accuse(SuspectMessage accusation) implements Message {
+  record Suspect(SuspectMessage accusation) implements Message {
     @Override
     public int bytes() {
       return 1

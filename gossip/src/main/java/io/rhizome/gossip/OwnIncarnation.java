@@ -53,16 +53,16 @@ final class OwnIncarnation {
   }
 
   /** Refutes all suspicions of the current incarnation. */
-  void outlive(long nowNanos, SwimOutput out) {
+  void refuteSuspicions(long nowNanos, SwimOutput out) {
     lastRefutedNanos = nowNanos;
-    announcer.announce(nowNanos, List.of(own.outlive(own.incarnation())));
-    out.happened(new SwimEvent.Refuted(own.incarnation()));
+    announcer.announce(nowNanos, List.of(own.raiseIncarnation(own.incarnation())));
+    out.onEvent(new SwimEvent.Refuted(own.incarnation()));
   }
 
   /** Refutes suspicions pre-emptively while no member answers this node. */
-  void outliveUnheard(long nowNanos, SwimOutput out) {
+  void refutePreemptively(long nowNanos, SwimOutput out) {
     if (nowNanos - lastRefutedNanos >= PREEMPTIVE_INTERVAL_NANOS) {
-      outlive(nowNanos, out);
+      refuteSuspicions(nowNanos, out);
     }
   }
 
@@ -71,7 +71,7 @@ final class OwnIncarnation {
    *
    * @return true if the epoch was raised
    */
-  boolean outrank(long nowNanos, SignedRecord record, SwimOutput out) {
+  boolean raiseEpochIfForeign(long nowNanos, SignedRecord record, SwimOutput out) {
     if (nowNanos - lastRaisedNanos < EPOCH_PAUSE_NANOS
         || !own.isForeign(record)
         || !verifier.isGenuine(record)) {
@@ -80,7 +80,7 @@ final class OwnIncarnation {
     lastRaisedNanos = nowNanos;
     timesRaised++;
     announcer.announce(nowNanos, own.startEpochAbove(record.epoch()));
-    out.happened(new SwimEvent.EpochRaised(own.epoch(), timesRaised));
+    out.onEvent(new SwimEvent.EpochRaised(own.epoch(), timesRaised));
     return true;
   }
 }

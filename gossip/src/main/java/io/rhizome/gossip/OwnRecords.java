@@ -31,7 +31,7 @@ final class OwnRecords {
   private final RecordAuthority authority;
   private final NavigableMap<RecordKey, Residency> held = new TreeMap<>();
   private final NavigableSet<RecordKey> tombstones = new TreeSet<>();
-  private OwnerRecords said = new OwnerRecords();
+  private OwnerRecords published = new OwnerRecords();
   private NodeState state;
   private List<NodeId> relays = List.of();
   private SignedRecord alive;
@@ -119,13 +119,13 @@ final class OwnRecords {
   }
 
   /** Signs an alive record with the given relays. */
-  SignedRecord reachedThrough(List<NodeId> others) {
+  SignedRecord publishRelays(List<NodeId> others) {
     relays = List.copyOf(others);
-    return outlive(incarnation);
+    return raiseIncarnation(incarnation);
   }
 
   /** Signs an alive record with an incarnation above the suspected one. */
-  SignedRecord outlive(long suspected) {
+  SignedRecord raiseIncarnation(long suspected) {
     incarnation = Math.max(incarnation, suspected) + 1;
     alive = signAlive();
     return alive;
@@ -134,13 +134,13 @@ final class OwnRecords {
   /** Returns this node's entry for the membership view. */
   Member member(boolean left, Coordinate coordinate) {
     Member.Status status = left ? Member.Status.LEFT : Member.Status.ALIVE;
-    NodeState shown = said.state(contact());
+    NodeState shown = published.state(contact());
     return new Member(self, status, incarnation, shown, 0, Reachability.DIRECT, coordinate);
   }
 
   /** The labels and model records published in this boot epoch. */
-  OwnerRecords said() {
-    return said;
+  OwnerRecords published() {
+    return published;
   }
 
   /**
@@ -158,9 +158,9 @@ final class OwnRecords {
               || (record.version() == incarnation && !record.equals(alive));
       case LEAVE -> true;
       case LABELS, MODEL -> {
-        SignedRecord mine = said.ofVersion(record.version());
+        SignedRecord mine = published.ofVersion(record.version());
         boolean neverPublished =
-            mine == null && !said.has(record.key()) && record.version() >= floor;
+            mine == null && !published.has(record.key()) && record.version() >= floor;
         yield record.version() > lastVersion
             || (mine != null && !mine.equals(record))
             || (neverPublished && record.value().size() > 0);
@@ -175,7 +175,7 @@ final class OwnRecords {
     floor = incarnation;
     nextFloor = incarnation;
     tombstones.clear();
-    said = new OwnerRecords();
+    published = new OwnerRecords();
     alive = signAlive();
     List<SignedRecord> records = new ArrayList<>();
     records.add(alive);

@@ -25,7 +25,7 @@ final class OwnerRecords {
   private @Nullable NodeState state;
 
   /** True if the record is newer than the stored one and not below the floor. */
-  boolean isNews(SignedRecord record) {
+  boolean isNewer(SignedRecord record) {
     int at = find(record.key());
     return record.version() >= floor && (at < 0 || records[at].version() < record.version());
   }

@@ -37,7 +37,7 @@ final class PacketSender {
   }
 
   /** Returns a sink for replies to a packet. */
-  static PacketSink back(PacketSource from, SwimOutput out) {
+  static PacketSink replyTo(PacketSource from, SwimOutput out) {
     return from.link() == PacketSource.Link.STREAM
         ? packet -> out.stream(from.id(), from.address(), packet)
         : packet -> out.send(from.address(), packet);
@@ -62,7 +62,7 @@ final class PacketSender {
   List<Peer> partners(long now, Random random, int count, Predicate<Peer> fits) {
     List<Peer> near =
         table
-            .inUse()
+            .usable()
             .sample(
                 random,
                 count,
@@ -71,7 +71,7 @@ final class PacketSender {
                         && peer.shownReachability.equals(Reachability.DIRECT)
                         && isOpen(now, peer));
     return near.isEmpty()
-        ? table.inUse().sample(random, count, peer -> fits.test(peer) && isOpen(now, peer))
+        ? table.usable().sample(random, count, peer -> fits.test(peer) && isOpen(now, peer))
         : near;
   }
 

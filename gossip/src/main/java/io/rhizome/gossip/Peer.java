@@ -34,7 +34,7 @@ final class Peer {
   Reachability shownReachability = Reachability.DIRECT;
 
   /** The index in {@link UsableMembers}; -1 if the member is not usable. */
-  int place = -1;
+  int usableIndex = -1;
 
   /** The member's contribution to {@link RangeSums}. */
   int summed;
@@ -43,7 +43,7 @@ final class Peer {
   @Nullable Suspicion suspicion;
 
   /** The only suspicion source, as counted by {@link UnconfirmedSuspicions}. */
-  @Nullable NodeId loneAccuser;
+  @Nullable NodeId soleSource;
 
   /** The time of the last confirmed suspicion. The member stays suspect for a while after it. */
   long lastSuspectedNanos;
@@ -79,7 +79,7 @@ final class Peer {
   }
 
   /** Stores an alive record with a higher incarnation. */
-  void saidAlive(SignedRecord record, Contact newContact) {
+  void setAlive(SignedRecord record, Contact newContact) {
     alive = record;
     leave = null;
     incarnation = record.version();
@@ -87,13 +87,13 @@ final class Peer {
   }
 
   /** Stores a leave record. */
-  void saidLeave(SignedRecord record) {
+  void setLeave(SignedRecord record) {
     leave = record;
     incarnation = Math.max(incarnation, record.version());
   }
 
   /** The latest alive or leave record. */
-  SignedRecord lastWord() {
+  SignedRecord latestRecord() {
     SignedRecord leaveRecord = leave;
     return leaveRecord == null || leaveRecord.version() < alive.version() ? alive : leaveRecord;
   }

@@ -41,7 +41,7 @@ final class PeerLink {
   }
 
   /** Records another member's suspicion, unless a recent direct ack contradicts it. */
-  void onAccused(long now, long freshNanos) {
+  void onSuspected(long now, long freshNanos) {
     if (now - answeredNanos > freshNanos) {
       suspectedNanos = now;
     }

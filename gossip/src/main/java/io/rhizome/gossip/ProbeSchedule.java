@@ -72,12 +72,12 @@ final class ProbeSchedule {
   /** Starts and advances the probes that are due. */
   void onTick(long now, Steps steps) {
     if (now - nextRoundNanos >= 0) {
-      nextRoundNanos = now + health.stretched(config.probeIntervalNanos());
+      nextRoundNanos = now + health.scale(config.probeIntervalNanos());
       Peer next = choose();
       if (next != null) {
         start(now, next);
       }
-      Peer unreached = table.inUse().nextUnreached();
+      Peer unreached = table.usable().nextUnreached();
       if (unreached != null) {
         start(now, unreached);
       }
@@ -103,7 +103,7 @@ final class ProbeSchedule {
           return;
         }
         case FAILED -> {
-          health.worse(probe.missing());
+          health.degrade(probe.missing());
           boolean heard = lastReplyNanos - probe.startedNanos >= 0;
           probesWithoutReply = heard ? 0 : probesWithoutReply + 1;
           end(probe);
@@ -120,8 +120,8 @@ final class ProbeSchedule {
         || active.values().stream().anyMatch(probe -> probe.peer == peer)) {
       return;
     }
-    long timeout = health.stretched(timeoutNanos(peer.rttNanos));
-    long length = health.stretched(config.probeIntervalNanos());
+    long timeout = health.scale(timeoutNanos(peer.rttNanos));
+    long length = health.scale(config.probeIntervalNanos());
     Probe probe = new Probe(peer, random.nextLong(), now, timeout, length);
     active.put(probe.nonce, probe);
   }
@@ -147,7 +147,7 @@ final class ProbeSchedule {
   void onNack(long now, NodeId from, long nonce) {
     Probe probe = active.get(Probe.of(nonce));
     if (probe != null && probe.onNack(from)) {
-      health.better();
+      health.improve();
       lastReplyNanos = now;
     }
   }
@@ -162,7 +162,7 @@ final class ProbeSchedule {
   void onAnswered(long now, Probe probe) {
     recordReply(now);
     if (active.containsKey(probe.nonce)) {
-      health.better();
+      health.improve();
       end(probe);
     }
   }
@@ -173,7 +173,7 @@ final class ProbeSchedule {
   }
 
   /** True if no member has replied recently, which suggests that this node is isolated. */
-  boolean isUnheard(long now) {
+  boolean isIsolated(long now) {
     return probesWithoutReply >= 2 && now - lastReplyNanos >= 3 * config.probeIntervalNanos();
   }
 
@@ -195,7 +195,7 @@ final class ProbeSchedule {
 
   private @Nullable Peer choose() {
     if (order.isEmpty()) {
-      table.inUse().forEach(peer -> order.add(peer.id));
+      table.usable().forEach(peer -> order.add(peer.id));
       Collections.shuffle(order, random);
     }
     while (!order.isEmpty()) {

@@ -11,7 +11,7 @@ final class RangeSums {
 
   /** Recomputes a member's contribution. */
   void update(Peer peer) {
-    int now = peer.place < 0 ? 0 : hash(peer.prefix, peer.incarnation(), peer.records);
+    int now = peer.usableIndex < 0 ? 0 : hash(peer.prefix, peer.incarnation(), peer.records);
     sums[rangeOf(peer.prefix, sums.length)] += now - peer.summed;
     peer.summed = now;
   }

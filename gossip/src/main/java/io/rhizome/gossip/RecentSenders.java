@@ -10,7 +10,7 @@ final class RecentSenders {
   private long lastNanos;
   private long otherNanos;
 
-  void onHeard(long now, NodeId from) {
+  void onPacket(long now, NodeId from) {
     NodeId before = last;
     if (before == null || !before.equals(from)) {
       other = before;
@@ -21,7 +21,7 @@ final class RecentSenders {
   }
 
   /** True if a member other than {@code exceptFor} sent a packet since the given time. */
-  boolean heardSince(long nanos, NodeId exceptFor) {
+  boolean receivedSince(long nanos, NodeId exceptFor) {
     return (last != null && !last.equals(exceptFor) && lastNanos >= nanos)
         || (other != null && !other.equals(exceptFor) && otherNanos >= nanos);
   }

@@ -32,7 +32,7 @@ final class RecordVerifier {
    * validly signed.
    */
   boolean accepts(SignedRecord record, OwnerRecords held) {
-    if (!held.isNews(record)) {
+    if (!held.isNewer(record)) {
       return false;
     }
     if (!held.has(record.key()) && held.size() >= MAX_RECORDS_PER_OWNER) {

@@ -81,7 +81,7 @@ final class RelaySelector {
     }
     int missing = Contact.MAX_RELAYS - chosen.size();
     for (Peer peer :
-        table.inUse().sample(random, missing, peer -> isFit(peer) && !chosen.contains(peer.id))) {
+        table.usable().sample(random, missing, peer -> isFit(peer) && !chosen.contains(peer.id))) {
       chosen.add(peer.id);
     }
     return chosen;
@@ -94,7 +94,7 @@ final class RelaySelector {
   }
 
   /** True if a keep-alive to the relays is due. Schedules the next one. */
-  boolean isKeepDue(long now) {
+  boolean isKeepAliveDue(long now) {
     if (relays.isEmpty() || now - keepAliveNanos < 0) {
       return false;
     }

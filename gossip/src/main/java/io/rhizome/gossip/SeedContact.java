@@ -77,7 +77,7 @@ final class SeedContact {
     }
     Attempt attempt = attempt(now, inUse);
     if (attempt.nobodyAnswered()) {
-      out.happened(new SwimEvent.NoSeedReachable(attempt.seeds(), attempt.retryNanos()));
+      out.onEvent(new SwimEvent.NoSeedReachable(attempt.seeds(), attempt.retryNanos()));
     }
     List<Message> join = List.of(new Message.Join(own.alive()));
     for (Endpoint seed : attempt.seeds()) {
@@ -111,7 +111,7 @@ final class SeedContact {
   /** True if a seed is the address of a usable member. Caches the match. */
   private boolean isMember(Endpoint seed, UsableMembers inUse) {
     Peer before = members.get(seed);
-    if (before != null && before.place >= 0 && before.contact.mesh().equals(seed)) {
+    if (before != null && before.usableIndex >= 0 && before.contact.mesh().equals(seed)) {
       return true;
     }
     members.remove(seed);

@@ -25,7 +25,7 @@ final class Suspicion {
   private final long shortestNanos;
   private final long longestNanos;
   private final int wanted;
-  private final SortedMap<NodeId, SuspectMessage> accusations = new TreeMap<>();
+  private final SortedMap<NodeId, SuspectMessage> messages = new TreeMap<>();
   private long sinceNanos;
   private long challengeNanos;
 
@@ -48,43 +48,42 @@ final class Suspicion {
 
   /** Adds a suspect message; false if its source is known or no more confirmations are needed. */
   boolean add(SuspectMessage accusation) {
-    return isWanted(accusation.accuser())
-        && accusations.put(accusation.accuser(), accusation) == null;
+    return isWanted(accusation.accuser()) && messages.put(accusation.accuser(), accusation) == null;
   }
 
   /** True if a message from this source would count. */
   boolean isWanted(NodeId accuser) {
-    return accusations.size() <= wanted && !accusations.containsKey(accuser);
+    return messages.size() <= wanted && !messages.containsKey(accuser);
   }
 
   /** The number of distinct sources. */
-  int accusers() {
-    return accusations.size();
+  int sourceCount() {
+    return messages.size();
   }
 
   /** The only source; null if there are several. */
-  @Nullable NodeId loneAccuser() {
-    return accusations.size() == 1 ? accusations.firstKey() : null;
+  @Nullable NodeId soleSource() {
+    return messages.size() == 1 ? messages.firstKey() : null;
   }
 
-  Collection<SuspectMessage> accusations() {
-    return Collections.unmodifiableCollection(accusations.values());
+  Collection<SuspectMessage> messages() {
+    return Collections.unmodifiableCollection(messages.values());
   }
 
-  boolean isCallDue(long nowNanos) {
+  boolean isChallengeDue(long nowNanos) {
     return nowNanos - challengeNanos >= 0;
   }
 
-  void called() {
+  void onChallenged() {
     challengeNanos += Math.max(1, shortestNanos / 4);
   }
 
   /** Restarts the time-out from the time of a direct ack by the suspect. */
-  void heard(long nanos) {
+  void restartAt(long nanos) {
     sinceNanos = Math.max(sinceNanos, nanos);
   }
 
-  boolean isOver(long nowNanos) {
+  boolean isExpired(long nowNanos) {
     return nowNanos - expiryNanos() >= 0;
   }
 
@@ -97,8 +96,7 @@ final class Suspicion {
     if (wanted == 0) {
       return sinceNanos + longestNanos;
     }
-    double shortened =
-        StrictMath.log(Math.max(1, accusations.size())) / StrictMath.log(wanted + 1.0);
+    double shortened = StrictMath.log(Math.max(1, messages.size())) / StrictMath.log(wanted + 1.0);
     long off = (long) ((longestNanos - shortestNanos) * shortened);
     return sinceNanos + Math.max(shortestNanos, longestNanos - off);
   }

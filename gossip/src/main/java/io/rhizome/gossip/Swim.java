@@ -121,13 +121,13 @@ public final class Swim {
     if (late < config.forgetAfterNanos()) {
       return;
     }
-    List<Peer> known = table.inUse().sample(random, MAX_REJOIN_SEEDS, peer -> true);
+    List<Peer> known = table.usable().sample(random, MAX_REJOIN_SEEDS, peer -> true);
     ownChanges += table.changes() + 1;
     resetPeerState(now);
-    own.said().ascending().forEach(record -> dissemination.say(record, null));
-    announce(now, List.of(own.reachedThrough(relaySelector.relays())));
+    own.published().ascending().forEach(record -> dissemination.spreadOwn(record, null));
+    announce(now, List.of(own.publishRelays(relaySelector.relays())));
     seeds.joinAgain(now, known.stream().map(peer -> peer.contact.mesh()).toList());
-    out.happened(new SwimEvent.StartedAfresh(late));
+    out.onEvent(new SwimEvent.StartedAfresh(late));
   }
 
   /** Sets the seeds. They are contacted from the next tick on; see {@link SeedContact}. */
@@ -145,7 +145,7 @@ public final class Swim {
   public void publish(long nowNanos, NodeState state) {
     own.publish(state).forEach(this::spreadOwnRecord);
     ownChanges++;
-    schedule.say(nowNanos);
+    schedule.announceNow(nowNanos);
   }
 
   /** Throws {@link IllegalArgumentException} if {@link #publish} would reject the state. */
@@ -165,7 +165,7 @@ public final class Swim {
    * Probes a member immediately because a request could not reach it. Its reachability is then
    * updated within a second.
    */
-  public void doubt(long nowNanos, NodeId id) {
+  public void probeNow(long nowNanos, NodeId id) {
     Peer peer = table.get(id);
     if (!left && peer != null && peer.status.usable()) {
       detector.probe(nowNanos, peer);
@@ -178,7 +178,7 @@ public final class Swim {
   }
 
   /** Returns a resolver for the id prefixes of this node and its known members. */
-  public NodeIdResolver names() {
+  public NodeIdResolver idResolver() {
     return this::find;
   }
 
@@ -200,8 +200,8 @@ public final class Swim {
       return;
     }
     rejoinAfterSuspension(nowNanos, out);
-    table.onHeard(nowNanos, from);
-    PacketPacker answers = new PacketPacker(PacketSender.back(from, out));
+    table.onPacket(nowNanos, from);
+    PacketPacker answers = new PacketPacker(PacketSender.replyTo(from, out));
     boolean pinged = false;
     for (Message message : packet) {
       pinged |= message instanceof Message.Ping;
@@ -223,14 +223,14 @@ public final class Swim {
     boolean outranked = false;
     for (Message message : packet) {
       if (message instanceof Message.Join join) {
-        outranked |= incarnation.outrank(now, join.alive(), out);
+        outranked |= incarnation.raiseEpochIfForeign(now, join.alive(), out);
       } else if (message instanceof Message.Statement statement
           && statement.record().owner().equals(self)) {
-        outranked |= incarnation.outrank(now, statement.record(), out);
+        outranked |= incarnation.raiseEpochIfForeign(now, statement.record(), out);
       }
     }
     if (outranked) {
-      PacketSender.back(from, out).send(List.of(new Message.Statement(own.alive())));
+      PacketSender.replyTo(from, out).send(List.of(new Message.Statement(own.alive())));
     }
   }
 
@@ -244,8 +244,8 @@ public final class Swim {
       detector.onNack(nowNanos, from, nack);
     } else if (message instanceof Message.PingRequest request) {
       detector.onPingRequest(nowNanos, from, request, out);
-    } else if (message instanceof Message.Accuse accuse) {
-      onAccusation(nowNanos, accuse.accusation(), answers, out);
+    } else if (message instanceof Message.Suspect accuse) {
+      onSuspectMessage(nowNanos, accuse.accusation(), answers, out);
     } else if (message instanceof Message.Challenge challenge) {
       onChallenge(nowNanos, challenge, answers, out);
     } else if (message instanceof Message.Statement statement) {
@@ -253,7 +253,7 @@ public final class Swim {
     } else if (message instanceof Message.Join join) {
       onJoin(nowNanos, from, join, answers, out);
     } else if (message instanceof Message.Have have) {
-      List<Integer> missing = dissemination.announced().onHave(nowNanos, have.records());
+      List<Integer> missing = dissemination.lazyPush().onHave(nowNanos, have.records());
       if (!missing.isEmpty()) {
         answers.add(new Message.Want(missing));
       }
@@ -271,19 +271,19 @@ public final class Swim {
   /** Runs all tasks that are due. */
   public void onTick(long nowNanos, SwimOutput out) {
     if (nowNanos - dueNanos >= config.probeTimeoutNanos()) {
-      detector.worse(1);
+      detector.degradeHealth(1);
     }
     if (!left) {
       rejoinAfterSuspension(nowNanos, out);
-      seeds.onTick(nowNanos, table.inUse(), own, out);
+      seeds.onTick(nowNanos, table.usable(), own, out);
       detector.onTick(nowNanos, out);
       table.onTick(nowNanos, suspect -> challenge(nowNanos, suspect, out), out);
       rejoinIfAlone(nowNanos);
       refuteIfIsolated(nowNanos, out);
       if (relaySelector.onTick(nowNanos)) {
-        announce(nowNanos, List.of(own.reachedThrough(relaySelector.relays())));
+        announce(nowNanos, List.of(own.publishRelays(relaySelector.relays())));
       }
-      detector.knockOnDead(nowNanos, out);
+      detector.pingDeadMember(nowNanos, out);
     }
     schedule.onTick(nowNanos, left, out);
     dueNanos = nextDeadlineNanos();
@@ -353,7 +353,7 @@ public final class Swim {
         .send(List.of(new Message.Challenge(suspect.id, suspect.incarnation())));
   }
 
-  private void onAccusation(
+  private void onSuspectMessage(
       long now, SuspectMessage accusation, PacketPacker answers, SwimOutput out) {
     if (accusation.target().equals(self)) {
       refute(now, accusation.incarnation(), answers, out);
@@ -364,7 +364,7 @@ public final class Swim {
       // The sender has seen a newer alive record than this node. Pull it.
       antiEntropy.pulls(peer.id).forEach(answers::add);
     } else {
-      detector.onAccusation(now, accusation, out);
+      detector.onSuspectMessage(now, accusation, out);
     }
   }
 
@@ -382,9 +382,9 @@ public final class Swim {
         return;
       }
       counters.refutations++;
-      detector.worse(1);
+      detector.degradeHealth(1);
       relaySelector.onRefuted();
-      incarnation.outlive(now, out);
+      incarnation.refuteSuspicions(now, out);
       answers.add(new Message.Statement(own.alive()));
     } else if (suspected < own.incarnation()) {
       answers.add(new Message.Statement(own.alive()));
@@ -394,7 +394,7 @@ public final class Swim {
   private void announce(long now, List<SignedRecord> records) {
     records.forEach(this::spreadOwnRecord);
     ownChanges++;
-    schedule.hurry(now);
+    schedule.pushNow(now);
   }
 
   /**
@@ -402,14 +402,14 @@ public final class Swim {
    * lost while outgoing ones still arrive.
    */
   private void refuteIfIsolated(long now, SwimOutput out) {
-    if (detector.isUnheard(now) && table.usableCount() > 2) {
-      incarnation.outliveUnheard(now, out);
+    if (detector.isIsolated(now) && table.usableCount() > 2) {
+      incarnation.refutePreemptively(now, out);
     }
   }
 
   private void onWant(Message.Want want, PacketPacker answers) {
     for (int id : want.records()) {
-      SignedRecord record = dissemination.announced().get(id);
+      SignedRecord record = dissemination.lazyPush().get(id);
       if (record != null) {
         answers.add(new Message.Statement(record));
       }
@@ -419,11 +419,11 @@ public final class Swim {
   private void onStatement(
       long now, PacketSource from, SignedRecord record, PacketPacker answers, SwimOutput out) {
     if (record.owner().equals(self)) {
-      incarnation.outrank(now, record, out);
+      incarnation.raiseEpochIfForeign(now, record, out);
       return;
     }
     if (record.owner().equals(from.id())) {
-      dissemination.announced().onFirstHand(now, record);
+      dissemination.lazyPush().onReceivedFromOwner(now, record);
     }
     switch (record.key().kind()) {
       case ALIVE -> onAlive(now, from, record, answers, out);
@@ -454,7 +454,7 @@ public final class Swim {
     onStatement(now, from, join.alive(), answers, out);
     if (isUsable(from.id())) {
       answers.add(new Message.Statement(own.alive()));
-      if (antiEntropy.admits(now)) {
+      if (antiEntropy.tryAcceptExchange(now)) {
         antiEntropy.sendDigests(answers);
       }
     }
@@ -471,13 +471,13 @@ public final class Swim {
   private void spreadOwnRecord(SignedRecord record) {
     SignedRecord replaced =
         switch (record.key().kind()) {
-          case LABELS, MODEL -> own.said().put(record);
+          case LABELS, MODEL -> own.published().put(record);
           case ALIVE, LEAVE -> lastAlive;
         };
     if (record.key().kind() == RecordKey.Kind.ALIVE) {
       lastAlive = record;
     }
-    dissemination.say(record, replaced);
+    dissemination.spreadOwn(record, replaced);
   }
 
   private boolean isUsable(NodeId id) {

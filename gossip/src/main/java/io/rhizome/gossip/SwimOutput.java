@@ -28,5 +28,5 @@ public interface SwimOutput {
   void streamToSeed(Endpoint at, List<Message> packet);
 
   /** Reports an event, for logs and traces. */
-  void happened(SwimEvent event);
+  void onEvent(SwimEvent event);
 }

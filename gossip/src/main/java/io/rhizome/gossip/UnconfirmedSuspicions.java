@@ -21,10 +21,10 @@ final class UnconfirmedSuspicions {
   /** Updates the counts after a member's suspicion or status changed. */
   void update(Peer peer) {
     Suspicion suspicion = peer.status.usable() ? peer.suspicion : null;
-    NodeId now = suspicion == null ? null : suspicion.loneAccuser();
-    NodeId before = peer.loneAccuser;
+    NodeId now = suspicion == null ? null : suspicion.soleSource();
+    NodeId before = peer.soleSource;
     if (!Objects.equals(now, before)) {
-      peer.loneAccuser = now;
+      peer.soleSource = now;
       count(before, -1);
       count(now, 1);
     }
@@ -43,12 +43,12 @@ final class UnconfirmedSuspicions {
 
   /** True if the member is itself credibly suspected, so that routing ignores its suspicions. */
   boolean discredits(Peer suspect, int members) {
-    NodeId alone = suspect.loneAccuser;
-    return suspect.suspicion != null && (alone == null || believes(alone, members));
+    NodeId alone = suspect.soleSource;
+    return suspect.suspicion != null && (alone == null || isBelowLimit(alone, members));
   }
 
   /** True if the source is below its limit of unconfirmed suspicions. */
-  boolean believes(NodeId accuser, int members) {
+  boolean isBelowLimit(NodeId accuser, int members) {
     return countBySource.getOrDefault(accuser, 0) < Math.max(FEW, members / SHARE);
   }
 }

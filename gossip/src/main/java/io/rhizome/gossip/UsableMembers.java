@@ -21,20 +21,20 @@ final class UsableMembers implements Iterable<Peer> {
   private final List<Peer> peers = new ArrayList<>();
   private final Set<Peer> unreached = new LinkedHashSet<>();
   private final RangeSums sums = new RangeSums();
-  private long lives;
+  private long churn;
 
   int size() {
     return peers.size();
   }
 
   /** The total number of joins, departures and restarts. */
-  long lives() {
-    return lives;
+  long churn() {
+    return churn;
   }
 
   /** Records the restart of a usable member. */
-  void countLife() {
-    lives++;
+  void countRestart() {
+    churn++;
   }
 
   @Override
@@ -43,25 +43,25 @@ final class UsableMembers implements Iterable<Peer> {
   }
 
   void add(Peer peer) {
-    if (peer.place < 0) {
-      peer.place = peers.size();
+    if (peer.usableIndex < 0) {
+      peer.usableIndex = peers.size();
       peers.add(peer);
-      lives++;
-      onSaid(peer);
+      churn++;
+      onRecordsChanged(peer);
       onReachability(peer);
     }
   }
 
   void remove(Peer peer) {
-    if (peer.place >= 0) {
+    if (peer.usableIndex >= 0) {
       Peer last = peers.remove(peers.size() - 1);
       if (last != peer) {
-        peers.set(peer.place, last);
-        last.place = peer.place;
+        peers.set(peer.usableIndex, last);
+        last.usableIndex = peer.usableIndex;
       }
-      peer.place = -1;
-      lives++;
-      onSaid(peer);
+      peer.usableIndex = -1;
+      churn++;
+      onRecordsChanged(peer);
       unreached.remove(peer);
     }
   }
@@ -72,13 +72,13 @@ final class UsableMembers implements Iterable<Peer> {
   }
 
   /** Updates the checksums after a member's records changed. */
-  void onSaid(Peer peer) {
+  void onRecordsChanged(Peer peer) {
     sums.update(peer);
   }
 
   /** Handles a change of {@link Peer#shownReachability}. */
   void onReachability(Peer peer) {
-    if (peer.place < 0 || peer.shownReachability.equals(Reachability.DIRECT)) {
+    if (peer.usableIndex < 0 || peer.shownReachability.equals(Reachability.DIRECT)) {
       unreached.remove(peer);
     } else {
       unreached.add(peer);

@@ -15,19 +15,19 @@ class BroadcastQueueTest {
   @Test
   void sendsAnUpdateUpToTheLimit() {
     queue.add(accusation(1, 0));
-    assertThat(queue.take(ROOM, 2)).hasSize(1);
-    assertThat(queue.take(ROOM, 2)).hasSize(1);
-    assertThat(queue.take(ROOM, 2)).isEmpty();
+    assertThat(queue.pollMessages(ROOM, 2)).hasSize(1);
+    assertThat(queue.pollMessages(ROOM, 2)).hasSize(1);
+    assertThat(queue.pollMessages(ROOM, 2)).isEmpty();
     assertThat(queue.isEmpty()).isTrue();
   }
 
   @Test
   void sendsTheLeastSentFirstThenTheNewest() {
     queue.add(accusation(1, 0));
-    queue.take(ROOM, 9);
+    queue.pollMessages(ROOM, 9);
     queue.add(accusation(2, 0));
     queue.add(accusation(3, 0));
-    assertThat(queue.take(ROOM, 9))
+    assertThat(queue.pollMessages(ROOM, 9))
         .containsExactly(told(accusation(3, 0)), told(accusation(2, 0)), told(accusation(1, 0)));
   }
 
@@ -37,7 +37,7 @@ class BroadcastQueueTest {
     queue.add(accusation(1, 0));
     queue.add(accusation(1, 2));
     queue.add(anew);
-    assertThat(queue.take(ROOM, 9)).containsExactly(told(anew), told(accusation(1, 2)));
+    assertThat(queue.pollMessages(ROOM, 9)).containsExactly(told(anew), told(accusation(1, 2)));
   }
 
   @Test
@@ -45,9 +45,9 @@ class BroadcastQueueTest {
     SignedRecord alive = own(1, 1).alive();
     queue.add(accusation(1, 0));
     queue.add(alive);
-    assertThat(queue.take(ROOM, 9)).containsExactly(new Message.Statement(alive));
+    assertThat(queue.pollMessages(ROOM, 9)).containsExactly(new Message.Statement(alive));
     queue.add(accusation(1, 0));
-    assertThat(queue.take(ROOM, 9))
+    assertThat(queue.pollMessages(ROOM, 9))
         .containsExactly(told(accusation(1, 0)), new Message.Statement(alive));
   }
 
@@ -56,7 +56,7 @@ class BroadcastQueueTest {
     OwnRecords one = own(1, 1);
     queue.add(one.alive());
     queue.add(one.leave());
-    assertThat(queue.take(ROOM, 9)).containsExactly(new Message.Statement(one.leave()));
+    assertThat(queue.pollMessages(ROOM, 9)).containsExactly(new Message.Statement(one.leave()));
   }
 
   @Test
@@ -65,22 +65,22 @@ class BroadcastQueueTest {
     queue.add(alive);
     queue.add(own(2, 1).alive());
     int one = new Message.Statement(alive).bytes();
-    assertThat(queue.take(one - 1, 9)).isEmpty();
-    assertThat(queue.take(2 * one - 1, 9)).hasSize(1);
+    assertThat(queue.pollMessages(one - 1, 9)).isEmpty();
+    assertThat(queue.pollMessages(2 * one - 1, 9)).hasSize(1);
   }
 
   @Test
   void aFullQueueDropsTheMostSent() {
     queue.add(accusation(1, 0));
-    queue.take(ROOM, 9);
+    queue.pollMessages(ROOM, 9);
     queue.add(accusation(2, 0));
     queue.add(accusation(3, 0));
     queue.add(accusation(4, 0));
     assertThat(queue.size()).isEqualTo(3);
-    assertThat(queue.take(ROOM, 9)).doesNotContain(told(accusation(1, 0)));
+    assertThat(queue.pollMessages(ROOM, 9)).doesNotContain(told(accusation(1, 0)));
   }
 
   private static Message told(SuspectMessage accusation) {
-    return new Message.Accuse(accusation);
+    return new Message.Suspect(accusation);
   }
 }

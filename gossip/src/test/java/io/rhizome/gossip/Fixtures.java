@@ -107,7 +107,7 @@ public final class Fixtures {
     }
 
     @Override
-    public void happened(SwimEvent event) {
+    public void onEvent(SwimEvent event) {
       events.add(event);
     }
 

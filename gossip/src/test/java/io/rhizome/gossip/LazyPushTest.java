@@ -30,7 +30,7 @@ class LazyPushTest {
     SignedRecord first = one.announce().get(0);
     SignedRecord second = one.announce().get(0);
     rumours.add(first);
-    rumours.end(first);
+    rumours.supersede(first);
     rumours.add(second);
     assertThat(rumours.announce(10)).containsExactly(second.id());
     assertThat(rumours.get(first.id())).isNull();
@@ -61,7 +61,7 @@ class LazyPushTest {
 
   @Test
   void anUnrequestedRecordIsStoredButNotAnnounced() {
-    rumours.learn(labels);
+    rumours.addReceived(labels);
     assertThat(rumours.announce(10)).isEmpty();
     assertThat(rumours.get(labels.id())).isEqualTo(labels);
     assertThat(rumours.onHave(0, List.of(labels.id()))).isEmpty();
@@ -71,28 +71,28 @@ class LazyPushTest {
   void whatWasAskedForOrCameFromItsOwnerIsAnnounced() {
     SignedRecord other = own(2, 1).announce().get(0);
     rumours.onHave(0, List.of(labels.id()));
-    rumours.learn(labels);
-    rumours.onFirstHand(0, other);
-    rumours.learn(other);
+    rumours.addReceived(labels);
+    rumours.onReceivedFromOwner(0, other);
+    rumours.addReceived(other);
     assertThat(rumours.announce(10)).containsExactly(labels.id(), other.id());
   }
 
   @Test
   void doesNotRequestSupersededRecords() {
     rumours.add(labels);
-    rumours.end(labels);
+    rumours.supersede(labels);
     assertThat(rumours.onHave(0, List.of(labels.id()))).isEmpty();
   }
 
   @Test
   void usesDedicatedPacketsForVeryFewOrVeryManyIds() {
-    assertThat(rumours.isPressing()).isFalse();
+    assertThat(rumours.needsDedicatedPacket()).isFalse();
     rumours.add(labels);
-    assertThat(rumours.isPressing()).isTrue();
+    assertThat(rumours.needsDedicatedPacket()).isTrue();
     news(100).forEach(rumours::add);
-    assertThat(rumours.isPressing()).isFalse();
+    assertThat(rumours.needsDedicatedPacket()).isFalse();
     news(400).forEach(rumours::add);
-    assertThat(rumours.isPressing()).isTrue();
+    assertThat(rumours.needsDedicatedPacket()).isTrue();
   }
 
   @Test

@@ -66,11 +66,11 @@ class MemberTableTest {
   @Test
   void anUnconfirmedSuspicionAffectsRoutingButCausesNoDeath() {
     meet(1, 2, 3);
-    table.onHeard(10 * SECOND, sender(3));
+    table.onPacket(10 * SECOND, sender(3));
     accuse(10 * SECOND, 2);
     assertThat(reachability()).isEqualTo(Reachability.NONE);
     long over = 10 * SECOND + 6 * config.suspicionNanos(4);
-    table.onHeard(over, sender(3));
+    table.onPacket(over, sender(3));
     tick(over);
     assertThat(status()).isEqualTo(Status.ALIVE);
     assertThat(reachability()).isEqualTo(Reachability.DIRECT);
@@ -89,7 +89,7 @@ class MemberTableTest {
     table.onAlive(0, one.alive(), out);
     SuspectMessage forged =
         new SuspectMessage(id(1), one.incarnation(), id(2), Bytes.of(new byte[] {1, 2, 3, 4}));
-    table.onAccusation(0, forged, out);
+    table.onSuspectMessage(0, forged, out);
     assertThat(status()).isEqualTo(Status.ALIVE);
     assertThat(tally.recordsRejected).isEqualTo(1);
   }
@@ -97,16 +97,16 @@ class MemberTableTest {
   @Test
   void anAccusationOfAnotherIncarnationChangesNothing() {
     SignedRecord before = one.alive();
-    table.onAlive(0, one.outlive(before.version()), out);
-    table.onAccusation(0, accusation(1, before.version(), 2), out);
-    table.onAccusation(0, accusation(1, one.incarnation() + 1, 2), out);
+    table.onAlive(0, one.raiseIncarnation(before.version()), out);
+    table.onSuspectMessage(0, accusation(1, before.version(), 2), out);
+    table.onSuspectMessage(0, accusation(1, one.incarnation() + 1, 2), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
   }
 
   @Test
   void aSuspectThatRefutedIsAliveAgainAfterAMinuteWithoutAnAccusation() {
     suspect();
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     tick(MemberTable.CALM_NANOS - 1);
     assertThat(status()).isEqualTo(Status.SUSPECT);
     tick(MemberTable.CALM_NANOS);
@@ -185,7 +185,7 @@ class MemberTableTest {
     kill();
     assertThat(table.onAlive(0, one.alive(), out)).isInstanceOf(Message.Challenge.class);
     assertThat(status()).isEqualTo(Status.DEAD);
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
   }
 
@@ -195,12 +195,12 @@ class MemberTableTest {
     table.onLeave(0, one.leave(), out);
     assertThat(status()).isEqualTo(Status.LEFT);
 
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     accuse(0, 2);
     table.onLeave(0, one.leave(), out);
     assertThat(status()).isEqualTo(Status.LEFT);
 
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     kill();
     table.onLeave(0, one.leave(), out);
     assertThat(status()).isEqualTo(Status.LEFT);
@@ -209,7 +209,7 @@ class MemberTableTest {
   @Test
   void aForgedOrOldGoodbyeChangesNothing() {
     SignedRecord old = one.leave();
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     table.onLeave(0, old, out);
     table.onLeave(0, forged(one.leave()), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
@@ -232,8 +232,9 @@ class MemberTableTest {
     assertThat(status()).isNull();
     assertThat(table.onAlive(0, one.alive(), out)).isInstanceOf(Message.Challenge.class);
     assertThat(status()).isNull();
-    assertThat(table.objection(id(1))).isEqualTo(new Message.Challenge(id(1), one.incarnation()));
-    table.onAlive(0, one.outlive(one.incarnation()), out);
+    assertThat(table.correctionFor(id(1)))
+        .isEqualTo(new Message.Challenge(id(1), one.incarnation()));
+    table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
   }
 
@@ -258,11 +259,11 @@ class MemberTableTest {
     two.onAlive(0, own(1, 1).alive(), out);
     two.onAlive(0, own(2, 1).alive(), out);
     two.onAlive(0, own(3, 1).alive(), out);
-    assertThat(two.inUse()).extracting(peer -> peer.id).containsExactlyInAnyOrder(id(1), id(2));
+    assertThat(two.usable()).extracting(peer -> peer.id).containsExactlyInAnyOrder(id(1), id(2));
     assertThat(tally.recordsOverCap).isEqualTo(1);
     two.onLeave(0, own(2, 1).leave(), out);
     two.onAlive(0, own(3, 1).alive(), out);
-    assertThat(two.inUse()).extracting(peer -> peer.id).containsExactlyInAnyOrder(id(1), id(3));
+    assertThat(two.usable()).extracting(peer -> peer.id).containsExactlyInAnyOrder(id(1), id(3));
     assertThat(two.all().size()).isEqualTo(2);
   }
 
@@ -285,7 +286,7 @@ class MemberTableTest {
   }
 
   private void accuse(long now, int accuser) {
-    table.onAccusation(now, accusation(1, one.incarnation(), accuser), out);
+    table.onSuspectMessage(now, accusation(1, one.incarnation(), accuser), out);
   }
 
   private void tick(long now) {
@@ -297,7 +298,7 @@ class MemberTableTest {
     for (int node : nodes) {
       table.onAlive(0, node == 1 ? one.alive() : own(node, 1).alive(), out);
       table.links().onAnswer(0, peer(node), PacketSource.Link.DATAGRAM, out);
-      table.onHeard(0, sender(node));
+      table.onPacket(0, sender(node));
     }
   }
 

@@ -48,7 +48,7 @@ class OwnRecordsTest {
   @Test
   void versionsOfALaterBootEpochAreHigher() {
     own.publish(state(1, 100));
-    own.outlive(own.incarnation());
+    own.raiseIncarnation(own.incarnation());
     OwnRecords next = own(1, 2);
     assertThat(next.alive().version()).isGreaterThan(own.alive().version());
     assertThat(next.announce().get(0).version()).isGreaterThan(own.incarnation() + 1_000);
@@ -137,7 +137,7 @@ class OwnRecordsTest {
   private static OwnerRecords receive(List<SignedRecord> records) {
     OwnerRecords received = new OwnerRecords();
     for (SignedRecord record : records) {
-      if (received.isNews(record)) {
+      if (received.isNewer(record)) {
         received.put(record);
       }
     }

@@ -28,7 +28,7 @@ class RangeSumsTest {
     inUse.add(peer);
     int before = sums.of(1)[0];
     one.publish(state(1, 2)).forEach(peer.records::put);
-    inUse.onSaid(peer);
+    inUse.onRecordsChanged(peer);
     assertThat(sums.of(1)[0]).isNotEqualTo(before);
   }
 

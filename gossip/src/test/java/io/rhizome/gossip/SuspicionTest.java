@@ -20,7 +20,7 @@ class SuspicionTest {
   }
 
   private static boolean isOverAt(Suspicion suspicion, long nanos) {
-    return suspicion.isOver(nanos - SECOND) && !suspicion.isOver(nanos - SECOND - 1);
+    return suspicion.isExpired(nanos - SECOND) && !suspicion.isExpired(nanos - SECOND - 1);
   }
 
   @Test
@@ -38,7 +38,7 @@ class SuspicionTest {
     assertThat(suspicion.add(accusation(9, 4))).isTrue();
     assertThat(isOverAt(suspicion, shortest)).isTrue();
     assertThat(suspicion.add(accusation(9, 5))).as("no more is wanted").isFalse();
-    assertThat(suspicion.accusers()).isEqualTo(4);
+    assertThat(suspicion.sourceCount()).isEqualTo(4);
   }
 
   @Test
@@ -65,7 +65,7 @@ class SuspicionTest {
   @Test
   void itsTimeBeginsAgainWhenTheAccusedAnswersThisNode() {
     Suspicion suspicion = raise(MEMBERS);
-    suspicion.heard(0);
+    suspicion.restartAt(0);
     assertThat(isOverAt(suspicion, 6 * shortest + SECOND)).isTrue();
   }
 
@@ -74,9 +74,9 @@ class SuspicionTest {
     Suspicion suspicion = raise(MEMBERS);
     long call = -SECOND + shortest / 2;
     for (int i = 0; i < 20; i++) {
-      assertThat(suspicion.isCallDue(call - 1)).isFalse();
-      assertThat(suspicion.isCallDue(call)).isTrue();
-      suspicion.called();
+      assertThat(suspicion.isChallengeDue(call - 1)).isFalse();
+      assertThat(suspicion.isChallengeDue(call)).isTrue();
+      suspicion.onChallenged();
       call += shortest / 4;
     }
   }

@@ -118,7 +118,7 @@ class SwimTest {
     meet(1, 2, 3);
     answerAll(List.of(1, 2, 3), 10 * SECOND);
     out.clear();
-    swim.doubt(now, id(1));
+    swim.probeNow(now, id(1));
     swim.onTick(now, out);
     assertThat(out.to(1, Message.Ping.class)).isNotEmpty();
     answerAll(List.of(2, 3), SECOND * 6 / 10);
@@ -145,10 +145,10 @@ class SwimTest {
     meet(1, 2, 3);
     answerAll(List.of(1, 2, 3), 2 * SECOND);
     for (int life = 0; life < 20; life++) {
-      hear(3, new Message.Accuse(accusation(1, one.incarnation(), 3)));
-      hear(3, new Message.Accuse(forgedAccusation(2)));
+      hear(3, new Message.Suspect(accusation(1, one.incarnation(), 3)));
+      hear(3, new Message.Suspect(forgedAccusation(2)));
       hear(3, new Message.Statement(forged(one.leave())));
-      hear(3, new Message.Statement(forged(one.outlive(one.incarnation()))));
+      hear(3, new Message.Statement(forged(one.raiseIncarnation(one.incarnation()))));
       hear(3, new Message.Digest(true, 0, 0, List.of(claimed(1, Status.DEAD))));
     }
     answerAll(List.of(1, 2, 3), 100 * SECOND);
@@ -159,9 +159,9 @@ class SwimTest {
   @Test
   void tellsASuspectOfTheSuspicionWithThePing() {
     meet(1);
-    hear(2, new Message.Accuse(accusation(1, 2)));
+    hear(2, new Message.Suspect(accusation(1, 2)));
     meet(2);
-    hear(2, new Message.Accuse(accusation(1, 2)));
+    hear(2, new Message.Suspect(accusation(1, 2)));
     run(2 * SECOND);
     assertThat(out.packets)
         .anyMatch(
@@ -352,7 +352,7 @@ class SwimTest {
   void pullsTheAliveThatAnAccusationOfANewerIncarnationSpeaksOf() {
     meet(1);
     out.clear();
-    hear(2, new Message.Accuse(accusation(1, one.incarnation() + 1, 3)));
+    hear(2, new Message.Suspect(accusation(1, one.incarnation() + 1, 3)));
     assertThat(out.to(2, Message.Pull.class))
         .extracting(Message.Pull::owner)
         .containsExactly(id(1).prefix());

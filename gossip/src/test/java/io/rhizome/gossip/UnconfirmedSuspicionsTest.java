@@ -67,7 +67,7 @@ class UnconfirmedSuspicionsTest {
     assertThat(avoided()).doesNotContain(id(20));
     for (int node = 2; node <= 5; node++) {
       OwnRecords owner = owners.get(node - 1);
-      hear(node, new Message.Statement(owner.outlive(owner.incarnation())));
+      hear(node, new Message.Statement(owner.raiseIncarnation(owner.incarnation())));
     }
     accuse(1, 21, 21);
     assertThat(avoided()).contains(id(21)).doesNotContain(id(2));
@@ -82,7 +82,7 @@ class UnconfirmedSuspicionsTest {
 
   private void accuse(int accuser, int first, int last) {
     for (int accused = first; accused <= last; accused++) {
-      hear(accuser, new Message.Accuse(accusation(accused, INCARNATION, accuser)));
+      hear(accuser, new Message.Suspect(accusation(accused, INCARNATION, accuser)));
     }
   }
 

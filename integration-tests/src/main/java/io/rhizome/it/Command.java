@@ -32,7 +32,7 @@ public record Command(List<String> words, int exit, String out, String err) {
     Path err = Files.createTempFile("rhizome-command", ".err");
     try {
       ProcessBuilder builder = new ProcessBuilder(words).directory(directory.toFile());
-      forgetSettings(builder);
+      clearRhizomeEnvironment(builder);
       Process process = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
       process.getOutputStream().close();
       boolean ended = false;
@@ -61,7 +61,7 @@ public record Command(List<String> words, int exit, String out, String err) {
   }
 
   /** Removes the caller's {@code RHIZOME_*} variables from a child's environment. */
-  static void forgetSettings(ProcessBuilder builder) {
+  static void clearRhizomeEnvironment(ProcessBuilder builder) {
     builder.environment().keySet().removeIf(name -> name.startsWith("RHIZOME_"));
   }
 

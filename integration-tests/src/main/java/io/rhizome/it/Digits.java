@@ -78,7 +78,7 @@ public final class Digits {
   }
 
   /** Returns the CLI arguments that push the model from a file. */
-  static List<String> pushWords(Path file, String name) {
+  static List<String> pushArguments(Path file, String name) {
     return List.of(
         "model",
         "push",

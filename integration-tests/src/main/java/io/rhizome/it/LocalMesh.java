@@ -42,7 +42,7 @@ public final class LocalMesh implements AutoCloseable {
    *
    * @param sites the site names, assigned to nodes round-robin; may be empty
    */
-  public static LocalMesh found(Checkout checkout, int nodes, List<String> sites, PortPlan ports)
+  public static LocalMesh create(Checkout checkout, int nodes, List<String> sites, PortPlan ports)
       throws IOException, InterruptedException {
     LocalMesh mesh = new LocalMesh(checkout, Files.createTempDirectory("rhizome-mesh-"), ports);
     try {
@@ -252,7 +252,7 @@ public final class LocalMesh implements AutoCloseable {
     List<String> words = new ArrayList<>(List.of(launcher.toString()));
     words.addAll(operating(i, arguments));
     ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
-    Command.forgetSettings(builder);
+    Command.clearRhizomeEnvironment(builder);
     return builder.start();
   }
 
@@ -262,7 +262,7 @@ public final class LocalMesh implements AutoCloseable {
   }
 
   /** Pushes the digits model to node i with preprocessing for images. */
-  public void pushPictureDigits(int i) throws IOException, InterruptedException {
+  public void pushImageDigits(int i) throws IOException, InterruptedException {
     pushDigits(i, checkout.digitsModel(), Digits.MODEL, Digits.steps());
   }
 
@@ -273,7 +273,7 @@ public final class LocalMesh implements AutoCloseable {
    */
   public void pushDigits(int i, Path file, String name, String... options)
       throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(Digits.pushWords(file, name));
+    List<String> words = new ArrayList<>(Digits.pushArguments(file, name));
     words.addAll(List.of(options));
     operate(i, words.toArray(String[]::new));
   }

@@ -13,7 +13,7 @@ public final class NativeLibrary {
   private NativeLibrary() {}
 
   /** Returns true if the C compiler {@code cc} is available. */
-  public static boolean possible() throws InterruptedException {
+  public static boolean isCompilerAvailable() throws InterruptedException {
     try {
       return Command.run(Path.of("."), LIMIT, List.of("cc", "--version")).exit() == 0;
     } catch (IOException e) {

@@ -132,7 +132,7 @@ public final class NodeProcess {
     startedNanos = System.nanoTime();
     ProcessBuilder builder =
         new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    Command.forgetSettings(builder);
+    Command.clearRhizomeEnvironment(builder);
     builder.environment().putAll(environment);
     if (quickJit) {
       builder.environment().putAll(QUICK_JIT);

@@ -60,7 +60,7 @@ final class AccessIT {
 
   @BeforeAll
   void found() throws IOException, InterruptedException {
-    mesh = LocalMesh.found(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
     mesh.useQuickJit();
     mesh.node(HOLDER).start();
     Path config = mesh.node(SECURE).directory().resolve("rhizome.yaml");
@@ -187,7 +187,8 @@ final class AccessIT {
     mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
     String file = strange.resolve("node-1/identity/node.key").toString();
     String[] status = {"status", "--node", secureAddress, "--client-key", file};
-    assertThat(mesh.command(status).err()).contains("no API key is of this client certificate");
+    assertThat(mesh.command(status).err())
+        .contains("no API key is registered for this client certificate");
 
     mesh.operate(
         HOLDER,

@@ -66,7 +66,7 @@ final class AdmissionIT {
   @BeforeAll
   void found() throws IOException, InterruptedException {
     checkout = Checkout.find();
-    mesh = LocalMesh.found(checkout, FIRST, List.of(), PortPlan.free(PLANNED, new Random()));
+    mesh = LocalMesh.create(checkout, FIRST, List.of(), PortPlan.free(PLANNED, new Random()));
     mesh.useQuickJit();
     mesh.startAll();
     mesh.awaitMembers();

@@ -102,7 +102,7 @@ final class CliIT {
     PortPlan elsewhere = PortPlan.free(1, new Random());
     PortPlan taken =
         new PortPlan(mesh.node(BYSTANDER).apiPort(), elsewhere.http(), elsewhere.mesh(), 10);
-    try (LocalMesh other = LocalMesh.found(CHECKOUT, 1, List.of(), taken)) {
+    try (LocalMesh other = LocalMesh.create(CHECKOUT, 1, List.of(), taken)) {
       Command up = other.rhizome("up", other.node(1).directory().toString());
       assertFailed(up, String.valueOf(taken.api()));
     }
@@ -111,7 +111,7 @@ final class CliIT {
   @Test
   void namesTheLineOfAnUnknownKey() throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(1, new Random());
-    try (LocalMesh other = LocalMesh.found(CHECKOUT, 1, List.of(), ports)) {
+    try (LocalMesh other = LocalMesh.create(CHECKOUT, 1, List.of(), ports)) {
       Path file = other.node(1).directory().resolve("rhizome.yaml");
       Files.writeString(file, "\nmehs:\n  port: 1\n", StandardOpenOption.APPEND);
       Command up = other.rhizome("up", other.node(1).directory().toString());
@@ -124,7 +124,7 @@ final class CliIT {
   void servesAloneAndSaysSoWhileNoSeedIsReachable() throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(1, new Random());
     int nobody = PortPlan.freeTcpPort();
-    try (LocalMesh other = LocalMesh.found(CHECKOUT, 1, List.of(), ports)) {
+    try (LocalMesh other = LocalMesh.create(CHECKOUT, 1, List.of(), ports)) {
       NodeProcess alone = other.node(1);
       alone.start("--seeds", "127.0.0.1:" + nobody);
       alone.awaitReady(LIMIT);

@@ -35,12 +35,12 @@ final class ClocksIT {
 
   @BeforeEach
   void found() throws IOException, InterruptedException {
-    if (!NativeLibrary.possible()) {
+    if (!NativeLibrary.isCompilerAvailable()) {
       System.out.println("SKIPPED ClocksIT: there is no C compiler `cc`");
     }
-    Assumptions.assumeTrue(NativeLibrary.possible(), "there is no C compiler `cc`");
+    Assumptions.assumeTrue(NativeLibrary.isCompilerAvailable(), "there is no C compiler `cc`");
     Checkout checkout = Checkout.find();
-    mesh = LocalMesh.found(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());

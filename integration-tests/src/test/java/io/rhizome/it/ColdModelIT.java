@@ -39,7 +39,7 @@ final class ColdModelIT {
   void found() throws IOException, InterruptedException {
     checkout = Checkout.find();
     digits = Digits.read(checkout.digitsTest());
-    mesh = LocalMesh.found(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
     mesh.useQuickJit();
     mesh.startAll();
     mesh.awaitMembers();
@@ -74,7 +74,7 @@ final class ColdModelIT {
       int asked = i;
       Awaitility.await().atMost(LIMIT).until(() -> explain(asked).exit() == 0);
       Command explained = explain(asked);
-      assertThat(explained.out()).contains("chosen; cold: it has to load it first");
+      assertThat(explained.out()).contains("chosen; cold: must load the model first");
       chosen.add(explained.json().get("chosen").asText());
     }
     assertThat(chosen).as("all would have the same node load it").hasSize(1);

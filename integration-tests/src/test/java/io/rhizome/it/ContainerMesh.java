@@ -189,7 +189,7 @@ final class ContainerMesh implements AutoCloseable {
 
   /** Pushes the digits model to node i, which holds and serves it from then on. */
   void pushDigits(int i) throws IOException, InterruptedException {
-    operate(i, Digits.pushWords(checkout.digitsModel(), Digits.MODEL));
+    operate(i, Digits.pushArguments(checkout.digitsModel(), Digits.MODEL));
   }
 
   /** Has node i fetch and load a model that others hold. */

@@ -70,7 +70,7 @@ final class EnginesIT {
             "stepMillis=0",
             "contextTokens=" + 2 * ENDLESS));
     engines.add(MockEngine.start("models=" + WORDY, "stepMillis=0", "tokenChars=4000"));
-    mesh = LocalMesh.found(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
     mesh.useQuickJit();
     Path config = mesh.node(ENTRY).directory().resolve("rhizome.yaml");
     String settings = Files.readString(config);

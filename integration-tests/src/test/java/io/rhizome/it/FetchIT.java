@@ -39,7 +39,7 @@ final class FetchIT {
   static void startTwoHoldersAndTwoOthers() throws IOException, InterruptedException {
     Checkout checkout = Checkout.find();
     digits = Digits.read(checkout.digitsTest());
-    mesh = LocalMesh.found(checkout, 4, List.of(), PortPlan.free(4, new Random()));
+    mesh = LocalMesh.create(checkout, 4, List.of(), PortPlan.free(4, new Random()));
     mesh.useQuickJit();
     mesh.startAll();
     mesh.awaitMembers();
@@ -103,7 +103,9 @@ final class FetchIT {
 
     load(4);
 
-    assertThat(log(4)).as("names the holder").contains("not got from node " + shortId(2));
+    assertThat(log(4))
+        .as("names the holder")
+        .contains("could not be fetched from node " + shortId(2));
     assertThat(blob(4)).hasSameBinaryContentAs(blob(1));
     assertThatServesRight(4);
     // The holder also detected the corruption and repaired its copy.

@@ -51,14 +51,14 @@ final class ImagesIT {
   @BeforeAll
   static void startAMesh() throws Exception {
     digits = Digits.read(CHECKOUT.digitsTest());
-    mesh = LocalMesh.found(CHECKOUT, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(CHECKOUT, NODES, List.of(), PortPlan.free(NODES, new Random()));
     mesh.useQuickJit();
     for (NodeProcess node : mesh.nodes()) {
       node.start("--set", "request.maxBytes=" + MAX_MESSAGE_BYTES);
     }
     mesh.awaitReady();
     mesh.awaitMembers();
-    mesh.pushPictureDigits(HOLDER);
+    mesh.pushImageDigits(HOLDER);
     mesh.awaitHolders(Digits.MODEL, 1);
   }
 

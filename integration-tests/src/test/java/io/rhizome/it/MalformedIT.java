@@ -118,7 +118,7 @@ final class MalformedIT {
     request.headers().forEach(sent::header);
     HttpResponse<byte[]> answer = http.send(sent.build(), BodyHandlers.ofByteArray());
     assertThat(answer.statusCode()).as(request.kind()).isBetween(400, 428);
-    String complaint = MalformedRest.complaint(answer.body());
+    String complaint = MalformedRest.errorMessage(answer.body());
     assertThat(request.names())
         .as("%s: %s", request.kind(), complaint)
         .anyMatch(complaint::contains);

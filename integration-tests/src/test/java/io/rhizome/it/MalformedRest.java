@@ -301,7 +301,7 @@ final class MalformedRest {
   }
 
   /** Returns the error message of a response, or an empty string. */
-  static String complaint(byte[] body) {
+  static String errorMessage(byte[] body) {
     try {
       return MAPPER.readTree(body).path("error").asText();
     } catch (java.io.IOException e) {

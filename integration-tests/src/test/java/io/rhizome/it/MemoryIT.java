@@ -44,7 +44,7 @@ final class MemoryIT {
       disabledReason = "takes five minutes on an idle machine: mvn -Pnightly verify")
   void aNodeLivesAndAnswersWhateverItsClientsSend() throws Exception {
     try (LocalMesh mesh =
-        LocalMesh.found(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random()))) {
+        LocalMesh.create(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random()))) {
       mesh.startAll();
       mesh.pushBuiltIn(1, "echo");
       LargeCalls calls = new LargeCalls(mesh.node(1), mesh.client(1).channel());

@@ -55,7 +55,7 @@ final class MetricsIT {
   MetricsIT() throws IOException, InterruptedException {
     collector = new SpanCollector();
     digits = Digits.read(checkout.digitsTest());
-    mesh = LocalMesh.found(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
   }
 
   @BeforeAll

@@ -30,7 +30,8 @@ final class PolicyDiskIT {
 
   @BeforeAll
   static void startThreeVotersOneWithASmallDisk() throws IOException, InterruptedException {
-    mesh = LocalMesh.found(Checkout.find(), VOTERS, List.of(), PortPlan.free(VOTERS, new Random()));
+    mesh =
+        LocalMesh.create(Checkout.find(), VOTERS, List.of(), PortPlan.free(VOTERS, new Random()));
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     disk = MountedDisk.orSkip(mesh.node(CRAMPED).directory().resolve("policy"), "size=24m", mesh);
@@ -61,7 +62,7 @@ final class PolicyDiskIT {
     assertThat(Files.readString(mesh.node(CRAMPED).log()))
         .contains("this node's policy stops")
         .contains(disk().directory().resolve("raft").toString())
-        .contains("make room, and policy goes on by itself");
+        .contains("make room, and the voter resumes automatically");
     policy.applySoon(2, "still-full");
     disk().free();
     policy.awaitSite(CRAMPED, "still-full");

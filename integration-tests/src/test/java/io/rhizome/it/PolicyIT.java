@@ -39,7 +39,7 @@ final class PolicyIT {
 
   @BeforeAll
   void found() throws IOException, InterruptedException {
-    mesh = LocalMesh.found(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     start(allBut(List.of()));

@@ -26,7 +26,7 @@ final class RecoverIT {
 
   @BeforeAll
   void found() throws IOException, InterruptedException {
-    mesh = LocalMesh.found(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     mesh.startAll();
@@ -85,7 +85,7 @@ final class RecoverIT {
     policy.awaitSite(returning, "after");
     policy.awaitSite(wiped, "after");
     assertThat(Files.readString(mesh.node(returning).log()))
-        .containsPattern("this node's vote on policy .*counts no more");
+        .containsPattern("another node recovered policy .*no longer a voter");
     assertThat(mesh.node(returning).directory().resolve("policy/raft.old")).isDirectory();
     policy.awaitVoters(3);
     policy.applySoon(returning, "last");

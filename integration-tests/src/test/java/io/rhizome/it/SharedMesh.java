@@ -35,7 +35,7 @@ final class SharedMesh implements ParameterResolver, TestExecutionExceptionHandl
       try {
         Digits digits = Digits.read(checkout.digitsTest());
         LocalMesh mesh =
-            LocalMesh.found(
+            LocalMesh.create(
                 checkout,
                 NODES,
                 List.of("north", "south", "east"),

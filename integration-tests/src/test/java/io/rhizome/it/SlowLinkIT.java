@@ -39,7 +39,7 @@ final class SlowLinkIT {
       seeds.add(SlowNetwork.far(i) + ":" + ports.mesh(i));
     }
     try (SlowNetwork network = SlowNetwork.open(NODES, ONE_WAY, LOSS, SEED);
-        LocalMesh mesh = LocalMesh.found(Checkout.find(), NODES, List.of(), ports)) {
+        LocalMesh mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), ports)) {
       mesh.useQuickJit();
       for (int i = 1; i <= NODES; i++) {
         mesh.node(i)

@@ -62,7 +62,7 @@ public final class BlobWriter {
               + " bytes of its manifest");
     }
     sha256.update(bytes.duplicate());
-    indexer.take(bytes);
+    indexer.addBytes(bytes);
     try {
       while (bytes.hasRemaining()) {
         written += channel.write(bytes);

@@ -36,7 +36,7 @@ public final class Chunker {
    *
    * @return whether a chunk ends at the buffer's position now; the next call begins the next chunk
    */
-  public boolean take(ByteBuffer bytes) {
+  public boolean scanToBoundary(ByteBuffer bytes) {
     int skipped = Math.min(bytes.remaining(), Math.max(0, MIN_BYTES - 1 - length));
     bytes.position(bytes.position() + skipped);
     length += skipped;

@@ -137,7 +137,7 @@ public final class FileModelStore {
       return known.get();
     }
     Indexer indexer = new Indexer();
-    verify(digest, indexer::take);
+    verify(digest, indexer::addBytes);
     ChunkIndex index = indexer.end();
     IndexFiles.write(paths.index(), index);
     return index;

@@ -15,11 +15,11 @@ final class Indexer {
   private int length;
 
   /** Adds the buffer's remaining bytes without changing its position. */
-  void take(ByteBuffer bytes) {
+  void addBytes(ByteBuffer bytes) {
     ByteBuffer rest = bytes.duplicate();
     while (rest.hasRemaining()) {
       ByteBuffer piece = rest.duplicate();
-      boolean ends = chunker.take(rest);
+      boolean ends = chunker.scanToBoundary(rest);
       piece.limit(rest.position());
       length += piece.remaining();
       sha256.update(piece);

@@ -53,7 +53,7 @@ public final class PartialFile implements AutoCloseable {
    *
    * @return the positions of the chunks that are already present
    */
-  public BitSet follow(ChunkIndex index) throws IOException {
+  public BitSet useIndex(ChunkIndex index) throws IOException {
     if (index.bytes() != file.bytes()) {
       throw new IllegalArgumentException(
           "an index of %d bytes for a file of %d".formatted(index.bytes(), file.bytes()));
@@ -98,7 +98,7 @@ public final class PartialFile implements AutoCloseable {
    * Hashes the file up to {@code end} and forces it to disk, to shorten {@link #commit}. All chunks
    * before {@code end} must have been written.
    */
-  public void settle(long end) throws IOException {
+  public void checkpoint(long end) throws IOException {
     digest(end);
     force();
   }

@@ -88,7 +88,7 @@ class ChunkerPropertyTest {
     for (int from = 0; from < content.length; from += step) {
       ByteBuffer piece = ByteBuffer.wrap(content, from, Math.min(step, content.length - from));
       while (piece.hasRemaining()) {
-        if (chunker.take(piece)) {
+        if (chunker.scanToBoundary(piece)) {
           lengths.add(piece.position() - start);
           start = piece.position();
         }

@@ -243,7 +243,7 @@ class FileModelStoreTest {
     Manifest.File half =
         ManifestFixtures.file("half.pt", "half of it".getBytes(StandardCharsets.UTF_8));
     try (PartialFile partial = store.resume(half)) {
-      partial.follow(new ChunkIndex(List.of(new Chunk(0, (int) half.bytes(), half.digest()))));
+      partial.useIndex(new ChunkIndex(List.of(new Chunk(0, (int) half.bytes(), half.digest()))));
     }
     Manifest.File unused = ManifestFixtures.file("unused.pt", new byte[] {1, 2});
     write(unused, new byte[] {1, 2});

@@ -42,12 +42,12 @@ class PartialFileTest {
   void putsChunksTogetherInAnyOrder() throws IOException {
     try (PartialFile partial = store.resume(file)) {
       assertThat(partial.index()).isEmpty();
-      assertThat(partial.follow(index)).isEqualTo(new BitSet());
+      assertThat(partial.useIndex(index)).isEqualTo(new BitSet());
       for (int i : new int[] {3, 0, 2, 1}) {
         assertThat(store.has(file)).isFalse();
         assertThat(write(partial, i, CONTENT)).isTrue();
         if (i == 0) {
-          partial.settle(index.chunks().get(1).offset());
+          partial.checkpoint(index.chunks().get(1).offset());
         }
       }
       partial.commit(index);
@@ -61,7 +61,7 @@ class PartialFileTest {
   @Test
   void goesOnAfterARestartWithWhatArrivedAndIsStillRight() throws IOException {
     try (PartialFile partial = store.resume(file)) {
-      partial.follow(index);
+      partial.useIndex(index);
       for (int i : new int[] {0, 1, 3}) {
         write(partial, i, CONTENT);
       }
@@ -77,7 +77,7 @@ class PartialFileTest {
       BitSet right = new BitSet();
       right.set(0);
       right.set(3);
-      assertThat(partial.follow(index)).isEqualTo(right);
+      assertThat(partial.useIndex(index)).isEqualTo(right);
       write(partial, 1, CONTENT);
       write(partial, 2, CONTENT);
       partial.commit(index);
@@ -90,14 +90,14 @@ class PartialFileTest {
     byte[] other = CONTENT.clone();
     other[310_000] ^= 1;
     try (PartialFile partial = store.resume(file)) {
-      partial.follow(index);
+      partial.useIndex(index);
       Chunk second = index.chunks().get(1);
       assertThat(write(partial, 1, other)).isFalse();
       assertThat(partial.write(second, ByteBuffer.wrap(CONTENT, 300_000, 299_999))).isFalse();
       assertThat(write(partial, 3, CONTENT)).isTrue();
     }
     try (PartialFile partial = store.resume(file)) {
-      assertThat(partial.follow(index).cardinality()).isEqualTo(1);
+      assertThat(partial.useIndex(index).cardinality()).isEqualTo(1);
     }
   }
 
@@ -107,11 +107,11 @@ class PartialFileTest {
     other[310_000] ^= 1;
     ChunkIndex lie = index(other, 300_000);
     try (PartialFile partial = store.resume(file)) {
-      partial.follow(lie);
+      partial.useIndex(lie);
       for (int i = 0; i < 4; i++) {
         write(partial, i, other);
       }
-      partial.settle(file.bytes());
+      partial.checkpoint(file.bytes());
       assertThatExceptionOfType(DamagedFileException.class)
           .isThrownBy(() -> partial.commit(lie))
           .withMessageContaining("model.pt")
@@ -119,7 +119,7 @@ class PartialFileTest {
       assertThat(store.has(file)).isFalse();
       assertThat(partial.index()).isEmpty();
 
-      assertThat(partial.follow(index).cardinality()).isEqualTo(3);
+      assertThat(partial.useIndex(index).cardinality()).isEqualTo(3);
       write(partial, 1, CONTENT);
       partial.commit(index);
     }
@@ -130,7 +130,7 @@ class PartialFileTest {
   void refusesAnIndexOfAnotherSizeAndAFileThatIsTooLarge() throws IOException {
     try (PartialFile partial = store.resume(file)) {
       assertThatIllegalArgumentException()
-          .isThrownBy(() -> partial.follow(index(Arrays.copyOf(CONTENT, 999_999), 300_000)))
+          .isThrownBy(() -> partial.useIndex(index(Arrays.copyOf(CONTENT, 999_999), 300_000)))
           .withMessageContaining("999999");
     }
     FileModelStore small =
@@ -141,7 +141,7 @@ class PartialFileTest {
   @Test
   void leavesNothingWhenDiscarded() throws IOException {
     PartialFile partial = store.resume(file);
-    partial.follow(index);
+    partial.useIndex(index);
     write(partial, 0, CONTENT);
     partial.discard();
     assertThat(incoming()).isEmptyDirectory();
@@ -153,7 +153,8 @@ class PartialFileTest {
       Manifest.File other =
           ManifestFixtures.file("f", ("file " + i).getBytes(StandardCharsets.UTF_8));
       try (PartialFile partial = store.resume(other)) {
-        partial.follow(new ChunkIndex(List.of(new Chunk(0, (int) other.bytes(), other.digest()))));
+        partial.useIndex(
+            new ChunkIndex(List.of(new Chunk(0, (int) other.bytes(), other.digest()))));
       }
       Files.setLastModifiedTime(
           incoming().resolve(other.digest().toString()), FileTime.fromMillis(1000 + i));

@@ -219,7 +219,7 @@ public final class Dispatch {
   private void abandonTimedOut(ClusterView view, PendingAttempt attempt, List<Step> steps) {
     long now = view.nowNanos();
     String why = "no answer in " + (now - attempt.sentNanos) / 1_000_000 + " ms";
-    steps.add(new Step.GiveUp(attempt.number, attempt.heardSince(view) == null));
+    steps.add(new Step.GiveUp(attempt.number, attempt.holderIfReported(view) == null));
     recordFailure(now, attempt, new Failure(Failure.Kind.SILENT, why), null);
     timedOut.add(attempt.holder);
   }

@@ -68,7 +68,7 @@ final class PeerStats {
    * Records the round-trip time of a load probe, unless a recent sample exists. Without it, gossip
    * samples taken while the peer hung would keep requests away long after it recovered.
    */
-  synchronized void onAsked(long nowNanos, long elapsed) {
+  synchronized void onProbeReply(long nowNanos, long elapsed) {
     if (!isFresh(measured, measuredAtNanos, nowNanos)) {
       onNetwork(nowNanos, elapsed, 0);
     }
@@ -86,7 +86,7 @@ final class PeerStats {
   }
 
   /** Records a load report passed on by a third node; false if it is not the newest. */
-  synchronized boolean onHearsay(long reportedAtNanos, Load reported) {
+  synchronized boolean onIndirectLoad(long reportedAtNanos, Load reported) {
     if (hasLoad && reportedAtNanos - loadAtNanos <= 0) {
       return false;
     }
@@ -102,12 +102,12 @@ final class PeerStats {
   }
 
   /** True if the peer reported directly to this node within the given time. */
-  synchronized boolean hasSpoken(long nowNanos, long withinNanos) {
+  synchronized boolean hasReportedDirectly(long nowNanos, long withinNanos) {
     return hasDirectReport && nowNanos - directReportAtNanos <= withinNanos;
   }
 
   /** Reserves a load probe; false if the previous one was too recent. */
-  synchronized boolean tryAsk(long nowNanos) {
+  synchronized boolean tryProbe(long nowNanos) {
     if (asked && nowNanos - askedAtNanos < ASK_NANOS) {
       return false;
     }

@@ -100,7 +100,7 @@ public final class Peers {
 
   /** Records the reply to a load probe. {@code model} is empty if the probe named none. */
   public void onLoad(long nowNanos, long askedAtNanos, NodeId peer, String model, Load load) {
-    of(peer).onAsked(nowNanos, nowNanos - askedAtNanos);
+    of(peer).onProbeReply(nowNanos, nowNanos - askedAtNanos);
     recordLoad(nowNanos, peer, model, load);
     outliers.onLoad(peer);
   }
@@ -110,14 +110,14 @@ public final class Peers {
    * itself wins. Does not prove that the peer is reachable.
    */
   public void onHearsay(long reportedAtNanos, NodeId peer, String model, Load load) {
-    if (of(peer).onHearsay(reportedAtNanos, load)) {
+    if (of(peer).onIndirectLoad(reportedAtNanos, load)) {
       notifyRouters(reportedAtNanos, peer, model, load);
     }
   }
 
   /** Delivers a peer's router payload to the local routers of the same name. */
   public void onWord(long nowNanos, NodeId peer, String model, RouterWord word) {
-    if (word.isSound()) {
+    if (word.hasValidSize()) {
       for (Router router : routers.get()) {
         if (router.name().equals(word.router())) {
           router.onWord(nowNanos, model, peer, word.bytes());
@@ -151,7 +151,7 @@ public final class Peers {
   public List<NodeId> toAsk(long nowNanos, List<NodeId> wanted) {
     List<NodeId> ask = new ArrayList<>(wanted.size());
     for (NodeId peer : wanted) {
-      if (of(peer).tryAsk(nowNanos)) {
+      if (of(peer).tryProbe(nowNanos)) {
         ask.add(peer);
       }
     }
@@ -172,7 +172,9 @@ public final class Peers {
     }
     long age = known.loadAgeNanos(nowNanos);
     Reachability reachability =
-        known.hasSpoken(nowNanos, REACHABLE_NANOS) ? Reachability.DIRECT : gossiped.reachability();
+        known.hasReportedDirectly(nowNanos, REACHABLE_NANOS)
+            ? Reachability.DIRECT
+            : gossiped.reachability();
     // A direct response outweighs suspicion by other members.
     Standing standing =
         reachability instanceof Reachability.Direct ? Standing.WELL : gossiped.standing();

@@ -43,14 +43,14 @@ final class PendingAttempt {
    * without one. Distinguishes a busy holder from a hung one.
    */
   long expectedNanos(ClusterView view) {
-    NodeView there = heardSince(view);
+    NodeView there = holderIfReported(view);
     return there == null
         ? 0
         : there.load().queueNanos() + RUNS_ALLOWED * there.load().serviceNanos();
   }
 
   /** Returns the holder if it has reported its load since the attempt was sent, else null. */
-  @Nullable NodeView heardSince(ClusterView view) {
+  @Nullable NodeView holderIfReported(ClusterView view) {
     return view.node(holder)
         .filter(node -> node.loadAgeNanos() <= view.nowNanos() - sentNanos)
         .orElse(null);

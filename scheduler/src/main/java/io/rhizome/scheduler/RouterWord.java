@@ -33,7 +33,7 @@ public record RouterWord(String router, byte[] bytes) {
   }
 
   /** True if the payload is neither empty nor too large. */
-  boolean isSound() {
+  boolean hasValidSize() {
     return bytes.length > 0 && bytes.length <= Router.MAX_WORD_BYTES;
   }
 }

@@ -68,7 +68,7 @@ final class SimHost {
   }
 
   /** Creates or refreshes the NAT mapping for replies from the other host. */
-  void mapped(long now, SimHost other) {
+  void refreshNatMapping(long now, SimHost other) {
     if (other.number >= sentTo.length) {
       int before = sentTo.length;
       sentTo = Arrays.copyOf(sentTo, Math.max(16, 2 * other.number + 1));
@@ -78,7 +78,7 @@ final class SimHost {
   }
 
   /** Returns true if this host has no NAT, or has a live mapping for the other host. */
-  boolean letsIn(long now, SimHost other) {
+  boolean natAccepts(long now, SimHost other) {
     return !dialOutOnly
         || (other.number < sentTo.length
             && sentTo[other.number] != Long.MIN_VALUE

@@ -151,7 +151,7 @@ public final class SimNetwork {
   }
 
   /** Restores one direction of a link. */
-  public void mend(String from, String to) {
+  public void restoreLink(String from, String to) {
     host(from).cutTo.clear(host(to).number);
   }
 
@@ -223,9 +223,9 @@ public final class SimNetwork {
     }
     long now = time.nowNanos();
     if (from.dialOutOnly) {
-      from.mapped(now, to);
+      from.refreshNatMapping(now, to);
     }
-    if (to.dialOutOnly && !to.letsIn(now, from)) {
+    if (to.dialOutOnly && !to.natAccepts(now, from)) {
       return LOST;
     }
     long delay = delayNanos(from, to, bytes);

@@ -152,7 +152,7 @@ public final class SimNode {
 
   /** Returns the resolver for the id prefixes that this node knows. */
   NodeIdResolver names() {
-    return swim.names();
+    return swim.idResolver();
   }
 
   /** Returns how this node currently reaches another. */
@@ -229,7 +229,7 @@ public final class SimNode {
    * Returns the time at which starvation and stalling end, which is in the past if neither is
    * active.
    */
-  long heldUpUntilNanos() {
+  long pausedUntilNanos() {
     return Math.max(starvedUntilNanos, stalledUntilNanos);
   }
 
@@ -269,7 +269,7 @@ public final class SimNode {
    * inbox.
    */
   void resume() {
-    if (!isPaused() || simulation.nowNanos() < heldUpUntilNanos()) {
+    if (!isPaused() || simulation.nowNanos() < pausedUntilNanos()) {
       return;
     }
     starved = false;
@@ -335,7 +335,7 @@ public final class SimNode {
     if (packet == null) {
       return;
     }
-    simulation.notePacket(this, arrival.from, packet);
+    simulation.notifyPacket(this, arrival.from, packet);
     swim.onPacket(localNanos(), arrival.from, packet, out);
     scheduleTick();
   }
@@ -417,11 +417,11 @@ public final class SimNode {
     }
 
     @Override
-    public void happened(SwimEvent event) {
+    public void onEvent(SwimEvent event) {
       if (event instanceof SwimEvent.EpochRaised raised) {
         place.disk.persist(raised.epoch());
       }
-      simulation.note(SimNode.this, event);
+      simulation.notifyEvent(SimNode.this, event);
     }
   }
 }

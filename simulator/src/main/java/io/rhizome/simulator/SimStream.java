@@ -198,7 +198,7 @@ final class SimStream {
       after(outbound.rtoNanos(attempt), () -> handshake(node, attempt + 1, sinceNanos));
       return;
     }
-    long pause = Math.max(0, node.heldUpUntilNanos() - simulation.nowNanos() - to);
+    long pause = Math.max(0, node.pausedUntilNanos() - simulation.nowNanos() - to);
     after(to + pause + from, () -> onOpen(node));
   }
 

@@ -283,7 +283,7 @@ public final class Simulation {
     events.at(nanos, action);
   }
 
-  void note(SimNode node, SwimEvent event) {
+  void notifyEvent(SimNode node, SwimEvent event) {
     if (traced) {
       trace.add(time.nowNanos() + " " + node.host() + " " + event);
     }
@@ -292,13 +292,13 @@ public final class Simulation {
     }
   }
 
-  void notePacket(SimNode reader, PacketSource from, List<Message> packet) {
+  void notifyPacket(SimNode reader, PacketSource from, List<Message> packet) {
     for (PacketObserver observer : packetObservers) {
       observer.onPacket(reader, from, packet);
     }
   }
 
-  void noteSend(SimNode from, Endpoint to, List<Message> packet) {
+  void notifySend(SimNode from, Endpoint to, List<Message> packet) {
     for (SendObserver observer : sendObservers) {
       observer.onSend(from, to, packet);
     }

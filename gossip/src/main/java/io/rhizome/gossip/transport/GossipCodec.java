@@ -89,7 +89,7 @@ public final class GossipCodec {
       out.put((byte) NACK).putLong(nack.nonce());
     } else if (message instanceof Message.PingRequest ask) {
       out.put((byte) PING_REQUEST).putLong(ask.nonce()).putLong(ask.target().prefix());
-    } else if (message instanceof Message.Accuse accuse) {
+    } else if (message instanceof Message.Suspect accuse) {
       writeAccusation(out.put((byte) ACCUSE), accuse.accusation());
     } else if (message instanceof Message.Challenge challenge) {
       VarInt.putVersion(
@@ -163,7 +163,7 @@ public final class GossipCodec {
     Bytes signature = Bytes.read(in, in.get() & 0xff);
     return target == null || accuser == null
         ? null
-        : new Message.Accuse(new SuspectMessage(target, incarnation, accuser, signature));
+        : new Message.Suspect(new SuspectMessage(target, incarnation, accuser, signature));
   }
 
   private static void writeRecord(ByteBuffer out, SignedRecord record) {

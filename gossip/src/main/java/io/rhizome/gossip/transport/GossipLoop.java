@@ -179,9 +179,9 @@ public final class GossipLoop implements AutoCloseable {
     run(() -> swim.publish(System.nanoTime(), state));
   }
 
-  /** Probes a member immediately; see {@link Swim#doubt}. Does nothing after close. */
-  public void doubt(NodeId id) {
-    run(() -> swim.doubt(System.nanoTime(), id));
+  /** Probes a member immediately; see {@link Swim#probeNow}. Does nothing after close. */
+  public void probeNow(NodeId id) {
+    run(() -> swim.probeNow(System.nanoTime(), id));
   }
 
   /** Replaces the seeds and contacts them. Does nothing after close. */
@@ -335,7 +335,7 @@ public final class GossipLoop implements AutoCloseable {
       return;
     }
     try {
-      List<Message> packet = GossipCodec.decode(content.buffer(), swim.names());
+      List<Message> packet = GossipCodec.decode(content.buffer(), swim.idResolver());
       swim.onPacket(System.nanoTime(), sender, packet, out);
     } catch (MalformedPacketException e) {
       malformed++;
@@ -377,7 +377,7 @@ public final class GossipLoop implements AutoCloseable {
     }
 
     @Override
-    public void happened(SwimEvent event) {
+    public void onEvent(SwimEvent event) {
       events.write(event);
       try {
         observer.accept(event);

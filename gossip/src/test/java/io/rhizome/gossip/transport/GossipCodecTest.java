@@ -115,7 +115,7 @@ class GossipCodecTest {
         Combinators.combine(longs, ids()).as(Message.PingRequest::new),
         Combinators.combine(ids(), longs, ids(), blobs(80))
             .as(SuspectMessage::new)
-            .map(Message.Accuse::new),
+            .map(Message.Suspect::new),
         Combinators.combine(ids(), longs).as(Message.Challenge::new),
         numbers.list().ofMaxSize(60).map(Message.Have::new),
         numbers.list().ofMaxSize(60).map(Message.Want::new),

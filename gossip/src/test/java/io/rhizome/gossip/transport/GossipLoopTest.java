@@ -315,6 +315,6 @@ class GossipLoopTest {
     public void streamToSeed(Endpoint at, List<Message> packet) {}
 
     @Override
-    public void happened(SwimEvent event) {}
+    public void onEvent(SwimEvent event) {}
   }
 }

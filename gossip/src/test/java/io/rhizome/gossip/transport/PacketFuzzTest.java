@@ -115,7 +115,7 @@ class PacketFuzzTest {
         random.nextInt(4) == 0 ? PacketSource.Link.STREAM : PacketSource.Link.DATAGRAM;
     PacketSource sender = new PacketSource(id, Fixtures.endpoint(1 + random.nextInt(8)), link);
     victim.onPacket(
-        now, sender, GossipCodec.decode(ByteBuffer.wrap(content), victim.names()), answers);
+        now, sender, GossipCodec.decode(ByteBuffer.wrap(content), victim.idResolver()), answers);
   }
 
   private void deliver(byte[] content) {
@@ -153,6 +153,6 @@ class PacketFuzzTest {
     }
 
     @Override
-    public void happened(SwimEvent event) {}
+    public void onEvent(SwimEvent event) {}
   }
 }

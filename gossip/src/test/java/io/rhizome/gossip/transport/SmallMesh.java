@@ -119,6 +119,6 @@ final class SmallMesh {
     }
 
     @Override
-    public void happened(SwimEvent event) {}
+    public void onEvent(SwimEvent event) {}
   }
 }

@@ -73,7 +73,7 @@ public final class Demo {
     narrator.step("creating a mesh: identities, roster, keys");
     Map<String, Object> summary = new LinkedHashMap<>();
     boolean passed = false;
-    try (LocalMesh mesh = LocalMesh.found(checkout, NODES, SITES, ports)) {
+    try (LocalMesh mesh = LocalMesh.create(checkout, NODES, SITES, ports)) {
       if (!stay) {
         mesh.useQuickJit();
       }
@@ -157,7 +157,7 @@ public final class Demo {
 
   private void spreadTheModel() throws IOException, InterruptedException {
     narrator.step("pushing the digits model to %s", mesh.node(PUSHED_TO).name());
-    mesh.pushPictureDigits(PUSHED_TO);
+    mesh.pushImageDigits(PUSHED_TO);
     narrator.step(
         "loading it on %s, which fetches it from %s and checks digest and signer",
         mesh.node(LOADED_ON).name(), mesh.node(PUSHED_TO).name());

@@ -74,7 +74,7 @@ final class ClusterWiring {
     if (!admitted.isNode(id)) {
       String why =
           admitted
-              .now()
+              .current()
               .revocation(id)
               .orElse(
                   "node " + id + " is not admitted to this mesh according to its stored policy");
@@ -115,12 +115,12 @@ final class ClusterWiring {
     GossipLoop gossip = shutdown.add(GossipLoop.start(gossipSettings(streams)));
     shutdown.add(() -> leave(gossip));
     List<Endpoint> seeds = advertisement.otherSeeds();
-    advertisement.tell(
+    advertisement.startPublishing(
         gossip,
         config.discover()
             ? shutdown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds))
             : null);
-    membership.follow(gossip);
+    membership.attachGossip(gossip);
     membership.onChange(gossip, channels::onMembershipChange);
     return gossip;
   }

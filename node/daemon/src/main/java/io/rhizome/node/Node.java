@@ -93,7 +93,7 @@ public final class Node implements AutoCloseable {
     ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, this::isReady);
     api = ports.startGrpc(status(jobs));
     rest = ports.startHttp();
-    cluster.certificates.follow(policy.store(), cluster.loops, cluster.blocking);
+    cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followAdmissions(gossip, mesh, revocation);
     policy.start();
     reloadModels();
@@ -133,10 +133,10 @@ public final class Node implements AutoCloseable {
                 new PolicyFeedService(
                     cluster.id,
                     policy.store(),
-                    new VotingEpoch(policy.epochs, policy.quorum::votesIn),
+                    new VotingEpoch(policy.epochs, policy.quorum::voterEpoch),
                     policy.quorum.thread()),
                 new EpochExchangeService(policy.epochs, policy.store()::status),
-                new RaftService(policy.voters, policy.quorum::invited),
+                new RaftService(policy.voters, policy.quorum::acceptInvitation),
                 jobs.service(),
                 jobs.exchange(),
                 streams),

@@ -50,7 +50,7 @@ final class PolicyWiring {
     boolean joinedPolicy = cluster.admissions.known().policy().version() > 0;
     access =
         cluster.shutdown.add(
-            Access.over(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
+            Access.watching(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
                 .closedWhile(() -> joinedPolicy && store().snapshot().version() == 0));
   }
 
@@ -107,7 +107,8 @@ final class PolicyWiring {
   void followAdmissions(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
       throws SSLException {
     MeshKeys keys =
-        new MeshKeys(gossip::rekey, gossip::view, cluster.admitted.now(), cluster.config.seeds());
+        new MeshKeys(
+            gossip::rekey, gossip::view, cluster.admitted.current(), cluster.config.seeds());
     MeshKeySeeker seeker =
         new MeshKeySeeker(
             cluster.loops,
@@ -121,9 +122,9 @@ final class PolicyWiring {
     cluster.admitted.onChange(now -> mesh.closeRevoked());
     cluster.admitted.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
     AdmissionsWriter writer =
-        new AdmissionsWriter(cluster.admissionFile, cluster.admitted::now, blocking);
+        new AdmissionsWriter(cluster.admissionFile, cluster.admitted::current, blocking);
     cluster.admitted.onChange(now -> writer.update());
-    cluster.admitted.follow(quorum.store());
+    cluster.admitted.watchPolicy(quorum.store());
     quorum.repeat(RECONCILE_MILLIS, writer::update);
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }

@@ -63,7 +63,7 @@ final class ServingWiring {
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
     serving =
         new Serving(
-            new Serving.Parts(
+            new Serving.Dependencies(
                 cluster.id,
                 cluster.membership,
                 local.models(),
@@ -74,7 +74,7 @@ final class ServingWiring {
                 cluster.config.request().streamIdleTimeout(),
                 withSlowRequests(cluster.config, tracing)),
             policy.access::requireModel,
-            PolicyRouting.over(
+            PolicyRouting.watching(
                 policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC)),
             local.admission(),
             inFlight,
@@ -82,7 +82,7 @@ final class ServingWiring {
             ThreadLocalRandom::current);
     cluster.loops.every(TICK, serving::tick);
     cluster.loops.every(TICK, engines::tick);
-    names = ModelNames.over(policy.store(), serving::holders);
+    names = ModelNames.watching(policy.store(), serving::holders);
     metrics =
         new Metrics(
             new Metrics.Sources(
@@ -127,7 +127,7 @@ final class ServingWiring {
                     source,
                     cluster.signing,
                     cluster.membership,
-                    cluster.advertisement::hold,
+                    cluster.advertisement::setModels,
                     admission::requestsWait)));
     return new LocalModels(executor, admission, source, models);
   }
@@ -143,7 +143,7 @@ final class ServingWiring {
                 cluster.blocking,
                 cluster.membership,
                 () -> cluster.advertisement.mesh().host(),
-                cluster.advertisement::attach,
+                cluster.advertisement::setEngineModels,
                 executor::gpus,
                 System::nanoTime)));
   }

@@ -86,7 +86,7 @@ public final class C3 implements Router {
         given,
         parameters ->
             new C3(
-                parameters.whole("clients", clients, 1, MAX_CLIENTS),
+                parameters.integer("clients", clients, 1, MAX_CLIENTS),
                 parameters.number("alpha", alpha, MIN_ALPHA, 1)));
   }
 
@@ -121,7 +121,7 @@ public final class C3 implements Router {
     Failure.Kind failure = outcome.failure();
     // Rejections are fast. Counting them as response times would attract more requests.
     if (!outcome.cold() && (failure == null || failure.mayHaveRun())) {
-      averages.learn(
+      averages.update(
           request.model(),
           outcome.holder(),
           known -> known.withResponse((double) outcome.elapsedNanos(), alpha));
@@ -130,6 +130,6 @@ public final class C3 implements Router {
 
   @Override
   public void onLoad(long nowNanos, String model, NodeId node, Load load) {
-    averages.learn(model, node, known -> known.withLoad(load, alpha));
+    averages.update(model, node, known -> known.withLoad(load, alpha));
   }
 }

@@ -59,6 +59,6 @@ public final class FirstToken implements Router {
 
   @Override
   public void onLoad(long nowNanos, String model, NodeId node, Load load) {
-    reported.learn(model, node, known -> load);
+    reported.update(model, node, known -> load);
   }
 }

@@ -45,7 +45,8 @@ public final class LeastRequest implements Router {
     return Parameters.read(
         NAME,
         given,
-        parameters -> new LeastRequest(parameters.whole("choice_count", choices, 2, MAX_CHOICES)));
+        parameters ->
+            new LeastRequest(parameters.integer("choice_count", choices, 2, MAX_CHOICES)));
   }
 
   @Override

@@ -32,7 +32,7 @@ final class Parameters {
   }
 
   /** Reads an integer in the given range, with {@code absent} as default. */
-  int whole(String name, int absent, int min, int max) {
+  int integer(String name, int absent, int min, int max) {
     String text = text(name);
     if (text == null) {
       return absent;

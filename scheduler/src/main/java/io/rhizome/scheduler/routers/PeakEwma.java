@@ -83,7 +83,7 @@ public final class PeakEwma implements Router {
     return Parameters.read(
         NAME,
         given,
-        parameters -> new PeakEwma(parameters.whole("decay_ms", now, 1, MAX_DECAY_MILLIS)));
+        parameters -> new PeakEwma(parameters.integer("decay_ms", now, 1, MAX_DECAY_MILLIS)));
   }
 
   @Override
@@ -111,7 +111,7 @@ public final class PeakEwma implements Router {
     Failure.Kind failure = outcome.failure();
     if (!outcome.cold() && (failure == null || failure.retriable())) {
       NodeId holder = outcome.holder();
-      averages.learn(
+      averages.update(
           request.model(),
           holder,
           average -> average.with(nowNanos, sample(nowNanos, outcome, average), decayNanos));

@@ -30,7 +30,7 @@ final class PerHolderState<S> {
   }
 
   /** Updates the holder's state. */
-  synchronized void learn(String model, NodeId holder, UnaryOperator<S> update) {
+  synchronized void update(String model, NodeId holder, UnaryOperator<S> update) {
     Key key = new Key(model, holder);
     S known = states.remove(key);
     states.put(key, update.apply(known == null ? initial : known));

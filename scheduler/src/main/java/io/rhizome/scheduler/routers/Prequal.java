@@ -110,8 +110,8 @@ public final class Prequal implements Router {
         parameters ->
             new Prequal(
                 parameters.number("quantile", quantile, 0, 1),
-                parameters.whole("probes", probes, 1, MAX_PROBES),
-                parameters.whole("max_age_ms", maxAgeMillis, 1, LONGEST_AGE_MILLIS)));
+                parameters.integer("probes", probes, 1, MAX_PROBES),
+                parameters.integer("max_age_ms", maxAgeMillis, 1, LONGEST_AGE_MILLIS)));
   }
 
   @Override

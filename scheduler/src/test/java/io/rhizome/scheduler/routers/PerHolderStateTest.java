@@ -11,9 +11,9 @@ class PerHolderStateTest {
   void keepsWhatWasLearntOfEachHolderOfEachModel() {
     PerHolderState<Integer> learnt = new PerHolderState<>(0);
 
-    learnt.learn("a", node(1), known -> known + 1);
-    learnt.learn("a", node(1), known -> known + 1);
-    learnt.learn("b", node(1), known -> known + 5);
+    learnt.update("a", node(1), known -> known + 1);
+    learnt.update("a", node(1), known -> known + 1);
+    learnt.update("b", node(1), known -> known + 5);
 
     assertThat(learnt.of("a", node(1))).isEqualTo(2);
     assertThat(learnt.of("b", node(1))).isEqualTo(5);
@@ -23,12 +23,12 @@ class PerHolderStateTest {
   @Test
   void forgetsThoseThatNothingWasLearntOfForLongest() {
     PerHolderState<Integer> learnt = new PerHolderState<>(0);
-    learnt.learn("first", node(1), known -> 1);
-    learnt.learn("second", node(1), known -> 1);
-    learnt.learn("first", node(1), known -> 2);
+    learnt.update("first", node(1), known -> 1);
+    learnt.update("second", node(1), known -> 1);
+    learnt.update("first", node(1), known -> 2);
 
     for (int i = 0; i < PerHolderState.MAX_HOLDERS - 1; i++) {
-      learnt.learn("m" + i / 1_000, node(i % 1_000), known -> 1);
+      learnt.update("m" + i / 1_000, node(i % 1_000), known -> 1);
     }
 
     assertThat(learnt.of("second", node(1))).isZero();

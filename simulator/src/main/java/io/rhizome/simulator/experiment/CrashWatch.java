@@ -44,7 +44,7 @@ final class CrashWatch implements Population.Watch {
   }
 
   @Override
-  public void noticed(int observer, int subject, SwimEvent event) {
+  public void onEvent(int observer, int subject, SwimEvent event) {
     if (subject == crashed && observers.get(observer)) {
       sampleObserver(observer);
     }

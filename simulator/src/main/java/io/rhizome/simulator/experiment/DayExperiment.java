@@ -73,14 +73,14 @@ public final class DayExperiment implements Experiment {
           for (int i = 0; i < replaced; i++) {
             int[] running = population.running();
             int victim = running[random.nextInt(running.length)];
-            traffic.ends(victim);
+            traffic.onNodeStopped(victim);
             resurrections.crash(victim);
-            traffic.begins(population.startNew(population.runningAfter(victim)));
+            traffic.onNodeStarted(population.startNew(population.runningAfter(victim)));
           }
         });
     List<Quarter> quarters = new ArrayList<>();
     for (int i = 0; i < plan.quarters(); i++) {
-      traffic.startAnew();
+      traffic.reset();
       population.mesh().run(plan.quarter());
       Quarter quarter = new Quarter(meter.liveHeapBytes(), traffic.rates().mean());
       quarters.add(quarter);
@@ -129,7 +129,7 @@ public final class DayExperiment implements Experiment {
     }
 
     @Override
-    public void noticed(int observer, int subject, SwimEvent event) {
+    public void onEvent(int observer, int subject, SwimEvent event) {
       BitSet declaredDead = declaredDeadBy.get(subject);
       Long crashed = crashedNanos.get(subject);
       if (declaredDead == null || crashed == null) {

@@ -33,7 +33,7 @@ final class FalseDeaths implements Population.Watch {
   }
 
   @Override
-  public void noticed(int observer, int subject, SwimEvent event) {
+  public void onEvent(int observer, int subject, SwimEvent event) {
     Pair pair = new Pair(observer, subject);
     if (event instanceof SwimEvent.Died
         && population.isRunning(subject)

@@ -68,7 +68,7 @@ public final class HourExperiment implements Experiment {
         between,
         () -> {
           int victim = draw(population, random);
-          traffic.ends(victim);
+          traffic.onNodeStopped(victim);
           CrashWatch crash = new CrashWatch(population, victim);
           crashes.add(crash);
           population
@@ -78,7 +78,7 @@ public final class HourExperiment implements Experiment {
                   () -> {
                     crash.end();
                     population.restart(victim);
-                    traffic.begins(victim);
+                    traffic.onNodeStarted(victim);
                     progress.accept(
                         "crash %d: avoided by the first after %.2f s, by all after %.2f s, dead to all after %.2f s"
                             .formatted(

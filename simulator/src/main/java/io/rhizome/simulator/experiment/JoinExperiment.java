@@ -38,7 +38,7 @@ public final class JoinExperiment implements Experiment {
     population.startMany(plan.nodes());
     TrafficMeter traffic = new TrafficMeter(population);
     int steps = 0;
-    while (!population.allInUse() && population.nowNanos() < plan.limit().toNanos()) {
+    while (!population.allUsable() && population.nowNanos() < plan.limit().toNanos()) {
       population.mesh().run(STEP);
       if (++steps % 50 == 0) {
         progress.accept(

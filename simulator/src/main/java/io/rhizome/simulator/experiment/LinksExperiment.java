@@ -177,7 +177,7 @@ public final class LinksExperiment implements Experiment {
     }
 
     @Override
-    public void noticed(int eventObserver, int eventSubject, SwimEvent event) {
+    public void onEvent(int eventObserver, int eventSubject, SwimEvent event) {
       if (eventObserver != observer || eventSubject != subject) {
         return;
       }

@@ -52,7 +52,7 @@ public final class PartitionExperiment implements Experiment {
   public List<Reading> run(long seed, Consumer<String> progress) {
     Population population = new Population(seed, config, SIDES);
     population.startMany(plan.nodes());
-    population.awaitAllInUse();
+    population.awaitAllUsable();
     ResidencyLoad load = ResidencyLoad.begin(population);
     population.mesh().run(Duration.ofMinutes(1));
     divide(population);
@@ -114,7 +114,7 @@ public final class PartitionExperiment implements Experiment {
    * Returns true if every node sees every other as usable, with its latest boot epoch and state.
    */
   private static boolean hasConverged(Population population) {
-    if (!population.allInUse()) {
+    if (!population.allUsable()) {
       return false;
     }
     for (int subject : population.running()) {
@@ -162,7 +162,7 @@ public final class PartitionExperiment implements Experiment {
     }
 
     @Override
-    public void noticed(int observer, int subject, SwimEvent event) {
+    public void onEvent(int observer, int subject, SwimEvent event) {
       if (event instanceof SwimEvent.Joined && !population.isRunning(subject)) {
         count++;
       }

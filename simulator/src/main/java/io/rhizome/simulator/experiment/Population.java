@@ -37,7 +37,7 @@ final class Population {
   /** A synchronous listener for membership events. */
   interface Watch {
     /** Called for an event at a running node, after the {@link Population} has applied it. */
-    void noticed(int observer, int subject, SwimEvent event);
+    void onEvent(int observer, int subject, SwimEvent event);
 
     /** Called when a node crashes. */
     default void crashed(int number) {}
@@ -60,7 +60,7 @@ final class Population {
   static Population joined(long seed, GossipConfig config, int nodes) {
     Population population = new Population(seed, config, 1);
     population.startMany(nodes);
-    population.awaitAllInUse();
+    population.awaitAllUsable();
     return population;
   }
 
@@ -109,7 +109,7 @@ final class Population {
   }
 
   /** Returns true if the observer considers the subject usable. */
-  boolean holdsInUse(int observer, int subject) {
+  boolean considersUsable(int observer, int subject) {
     return usable.get(observer).get(subject);
   }
 
@@ -194,18 +194,18 @@ final class Population {
   }
 
   /** Returns true if all running nodes consider each other usable. */
-  boolean allInUse() {
+  boolean allUsable() {
     long nodes = running.cardinality();
     return mutual == nodes * (nodes - 1) / 2;
   }
 
   /**
-   * Advances time until {@link #allInUse} holds. Throws {@link IllegalStateException} after five
+   * Advances time until {@link #allUsable} holds. Throws {@link IllegalStateException} after five
    * minutes.
    */
-  void awaitAllInUse() {
+  void awaitAllUsable() {
     for (long i = 0; i < JOIN_LIMIT.dividedBy(JOIN_STEP); i++) {
-      if (allInUse()) {
+      if (allUsable()) {
         return;
       }
       mesh.run(JOIN_STEP);
@@ -246,7 +246,7 @@ final class Population {
       set(observer, subject, enters);
     }
     for (Watch watch : watches) {
-      watch.noticed(observer, subject, event);
+      watch.onEvent(observer, subject, event);
     }
   }
 

@@ -127,7 +127,7 @@ public final class RapidExperiment implements Experiment {
     }
 
     @Override
-    public void noticed(int observer, int subject, SwimEvent event) {
+    public void onEvent(int observer, int subject, SwimEvent event) {
       if (observer >= healthy || subject < healthy) {
         return;
       }

@@ -49,7 +49,7 @@ public final class SpeedExperiment implements Experiment {
     Population population = new Population(seed, config, 1);
     population.mesh().sealed();
     population.startMany(plan.nodes());
-    population.awaitAllInUse();
+    population.awaitAllUsable();
     progress.accept("joined after %.1f s".formatted(population.nowNanos() / 1e9));
     population.mesh().network().loss(plan.loss());
     ResidencyLoad.begin(population);

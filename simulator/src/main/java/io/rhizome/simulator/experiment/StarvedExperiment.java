@@ -162,7 +162,7 @@ public final class StarvedExperiment implements Experiment {
       all.add(within(crash.deadAllSeconds()));
       each.addAll(crash.deadSeconds());
       population.restart(victim);
-      population.awaitAllInUse();
+      population.awaitAllUsable();
     }
     return new Detection(Quantiles.median(first), Quantiles.median(each), Quantiles.median(all));
   }

@@ -32,28 +32,28 @@ final class TrafficMeter {
   /** Starts measuring. */
   TrafficMeter(Population population) {
     this.population = population;
-    startAnew();
+    reset();
   }
 
   /** Resets the measurement. */
-  void startAnew() {
+  void reset() {
     baselines.clear();
     endedBytes = 0;
     endedSeconds = 0;
     worstEnded = 0;
     for (int number : population.running()) {
-      begins(number);
+      onNodeStarted(number);
     }
   }
 
   /** Starts measuring a node instance. */
-  void begins(int number) {
+  void onNodeStarted(int number) {
     SimNode node = population.node(number);
     baselines.put(node, new Baseline(bytes(node), population.nowNanos()));
   }
 
   /** Adds an instance's traffic to the totals and releases the instance. */
-  void ends(int number) {
+  void onNodeStopped(int number) {
     SimNode node = population.node(number);
     Baseline baseline = baselines.remove(node);
     if (baseline != null) {

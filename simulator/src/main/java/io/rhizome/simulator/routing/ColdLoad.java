@@ -51,7 +51,7 @@ final class ColdLoad {
     loading = true;
     node.mesh.observer().onLoad(node.number);
     long due = node.now() + node.mesh.setup().loadNanos();
-    node.mesh.queue().at(due, () -> node.act(this::ended));
+    node.mesh.queue().at(due, () -> node.runOrDefer(this::ended));
   }
 
   private void ended() {

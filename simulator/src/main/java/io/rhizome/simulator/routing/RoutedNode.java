@@ -78,50 +78,53 @@ final class RoutedNode {
   }
 
   /** Returns the router payload that accompanies a load report for the model, or null. */
-  @Nullable RouterWord word(String model) {
+  @Nullable RouterWord routerPayload(String model) {
     return RouterWord.of(router, now(), model, id);
   }
 
   /** Handles the payload of a peer's router. */
-  void heard(NodeId peer, String model, @Nullable RouterWord word) {
+  void onRouterPayload(NodeId peer, String model, @Nullable RouterWord word) {
     if (word != null) {
       peers.onWord(now(), peer, model, word);
     }
   }
 
   /** Records a broken or timed-out attempt at a peer. */
-  void doubt(int peer, boolean connection) {
+  void onPeerFailure(int peer, boolean connection) {
     boolean unused = peers.onFailure(now(), mesh.node(peer).id, connection);
   }
 
   /** Sends load probes to the nodes that were not probed recently. */
-  void ask(List<NodeId> nodes, String model) {
-    peers.toAsk(now(), nodes).forEach(peer -> ask(peer, model));
+  void probeLoad(List<NodeId> nodes, String model) {
+    peers.toAsk(now(), nodes).forEach(peer -> probeLoad(peer, model));
   }
 
-  private void ask(NodeId node, String model) {
+  private void probeLoad(NodeId node, String model) {
     int peer = RoutingMesh.number(node);
     long askedAt = now();
     mesh.send(
-        this, peer, there -> there.replyToProbe(this, model, askedAt), () -> doubt(peer, false));
+        this,
+        peer,
+        there -> there.replyToProbe(this, model, askedAt),
+        () -> onPeerFailure(peer, false));
   }
 
   private void replyToProbe(RoutedNode asker, String model, long askedAt) {
     Load load = load();
-    RouterWord word = word(model);
+    RouterWord word = routerPayload(model);
     mesh.send(
         this,
         asker.number,
         there -> {
           there.peers.onLoad(there.now(), askedAt, id, model, load);
-          there.heard(id, model, word);
+          there.onRouterPayload(id, model, word);
         },
         () -> {});
   }
 
   /** Runs periodic work. Called several times per second. */
   void tick() {
-    peers.onTick(now()).forEach(peer -> ask(peer, ""));
+    peers.onTick(now()).forEach(peer -> probeLoad(peer, ""));
   }
 
   /** Runs an attempt locally, loading the model first if {@code cold} is set. */
@@ -165,7 +168,7 @@ final class RoutedNode {
   }
 
   /** Runs an action now, or defers it while the node is hung. */
-  void act(Runnable action) {
+  void runOrDefer(Runnable action) {
     if (hung) {
       held.add(action);
     } else {
@@ -190,7 +193,7 @@ final class RoutedNode {
     workers.clear();
     expected.clear();
     for (SimulatedRequest request : List.copyOf(open)) {
-      request.die();
+      request.onNodeKilled();
     }
     open.clear();
   }

@@ -81,7 +81,7 @@ public final class RoutingMesh {
   private void tick(int number) {
     RoutedNode node = nodes[number];
     if (!node.down) {
-      node.act(node::tick);
+      node.runOrDefer(node::tick);
     }
     queue.at(time.nowNanos() + TICK_NANOS, () -> tick(number));
   }
@@ -149,7 +149,7 @@ public final class RoutingMesh {
     if (node.down) {
       observer.onEnded(time.nowNanos(), call, Failure.Kind.REFUSED);
     } else {
-      node.act(() -> SimulatedRequest.begin(node, call));
+      node.runOrDefer(() -> SimulatedRequest.begin(node, call));
     }
   }
 
@@ -191,7 +191,7 @@ public final class RoutingMesh {
 
   /** Sends a message. If the receiver is down, runs {@code refused} at the sender. */
   void send(RoutedNode from, int to, Consumer<RoutedNode> arrival, Runnable refused) {
-    from.act(
+    from.runOrDefer(
         () ->
             links.send(
                 from.number,
@@ -201,7 +201,7 @@ public final class RoutingMesh {
                   if (receiver.down) {
                     reset(receiver, from, refused);
                   } else {
-                    receiver.act(() -> arrival.accept(receiver));
+                    receiver.runOrDefer(() -> arrival.accept(receiver));
                   }
                 }));
   }
@@ -213,7 +213,7 @@ public final class RoutingMesh {
         to.number,
         () -> {
           if (!to.down) {
-            to.act(onReset);
+            to.runOrDefer(onReset);
           }
         });
   }

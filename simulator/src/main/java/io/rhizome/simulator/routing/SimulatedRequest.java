@@ -108,7 +108,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
   @Override
   public void ask(Step.Ask step) {
-    node.ask(step.nodes(), request.model());
+    node.probeLoad(step.nodes(), request.model());
   }
 
   @Override
@@ -118,17 +118,17 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
   @Override
   public void onDoubt(NodeId peer, boolean connection) {
-    node.doubt(RoutingMesh.number(peer), connection);
+    node.onPeerFailure(RoutingMesh.number(peer), connection);
   }
 
   @Override
   public void onWord(NodeId peer, RouterWord word) {
-    node.heard(peer, request.model(), word);
+    node.onRouterPayload(peer, request.model(), word);
   }
 
   @Override
   public Runnable schedule(Runnable task, long atNanos) {
-    node.mesh.queue().at(atNanos, () -> node.act(task));
+    node.mesh.queue().at(atNanos, () -> node.runOrDefer(task));
     return () -> {};
   }
 
@@ -145,7 +145,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
       return;
     }
     Load load = node.load();
-    RouterWord word = node.word(request.model());
+    RouterWord word = node.routerPayload(request.model());
     boolean full = failure != null && failure.kind() == Failure.Kind.OVERLOADED;
     Hearsay other =
         full
@@ -176,7 +176,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
   }
 
   /** Ends the request because its node was killed. */
-  void die() {
+  void onNodeKilled() {
     ended = true;
     driver.end();
     Remote from = sender;
@@ -227,7 +227,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
     }
 
     void answered() {
-      node.act(
+      node.runOrDefer(
           () -> {
             if (driver.onAnswer(this, null)) {
               end(null);

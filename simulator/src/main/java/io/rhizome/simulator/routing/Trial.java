@@ -50,7 +50,7 @@ public record Trial(
   }
 
   /** Returns empty statistics for the measurement window. */
-  public RequestStatistics tally() {
+  public RequestStatistics newStatistics() {
     return new RequestStatistics(warmUpNanos, untilNanos());
   }
 
@@ -67,7 +67,7 @@ public record Trial(
    */
   public RequestStatistics run(
       long demandSeed, long meshSeed, RoutingMesh.RouterSource policy, RequestObserver observer) {
-    RequestStatistics tally = tally();
+    RequestStatistics tally = newStatistics();
     RequestObserver both = new CompositeObserver(tally, observer);
     RoutingMesh mesh = new RoutingMesh(meshSeed, setup, new AccurateKnowledge(setup), policy, both);
     RequestGenerator arrivals = new RequestGenerator(mesh, plan(), demandSeed);

@@ -49,7 +49,7 @@ class PopulationTest {
     assertThat(elsewhere.count()).as("among those that were not cut off").isZero();
 
     population.mesh().network().heal();
-    population.awaitAllInUse();
+    population.awaitAllUsable();
     assertThat(deaths.standing(Duration.ZERO)).isZero();
     assertThat(deaths.refutedSeconds()).hasSize(14).allMatch(seconds -> seconds > 1);
   }
@@ -86,7 +86,7 @@ class PopulationTest {
     assertThat(traffic.rates().mean()).isCloseTo(expected, within(1e-6));
     assertThat(traffic.rates().worst()).isGreaterThanOrEqualTo(traffic.rates().mean());
 
-    traffic.ends(2);
+    traffic.onNodeStopped(2);
     population.crash(2);
     population.mesh().run(Duration.ofSeconds(50));
     assertThat(traffic.rates().mean()).as("one ended").isBetween(expected / 2, expected * 2);
@@ -113,7 +113,7 @@ class PopulationTest {
     assertThat(population.mesh().nodes()).hasSize(3);
     assertThatThrownBy(() -> population.node(2)).hasMessage("n2 was retired");
     assertThat(population.startNew(1)).isEqualTo(4);
-    population.awaitAllInUse();
+    population.awaitAllUsable();
   }
 
   @Test
@@ -156,7 +156,7 @@ class PopulationTest {
   private static boolean holds(Population population, int observer, int subject) {
     Status status = population.node(observer).statusOf(population.node(subject));
     boolean usable = status != null && status.usable();
-    assertThat(population.holdsInUse(observer, subject)).isEqualTo(usable);
+    assertThat(population.considersUsable(observer, subject)).isEqualTo(usable);
     return usable;
   }
 

@@ -90,7 +90,7 @@ class SimulatedRouterPayloadsTest {
   @Test
   void anOversizedPayloadFailsTheRun() {
     assertThatThrownBy(() -> trial().run(1, (mesh, node) -> new Numbering(node, 65, false)))
-        .hasMessageContaining("says 65 bytes; at most 64");
+        .hasMessageContaining("returned a payload of 65 bytes; the limit is 64");
   }
 
   /** Four servers, each an entry. */

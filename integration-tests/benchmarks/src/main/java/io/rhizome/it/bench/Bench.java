@@ -124,8 +124,9 @@ public final class Bench {
     Result result = benchmark.run(checkout);
     System.out.println();
     for (Figure figure : result.allFigures()) {
-      if (!figure.holds()) {
-        System.out.println(figure.name() + " " + figure.text() + " misses " + figure.bar());
+      if (!figure.meetsThresholds()) {
+        System.out.println(
+            figure.name() + " " + figure.text() + " misses " + figure.thresholdText());
       }
     }
     if (result.allFigures().stream().anyMatch(figure -> figure.form() != Figure.Form.SKIPPED)) {
@@ -133,6 +134,6 @@ public final class Bench {
       System.out.println("written to " + checkout.root().relativize(file));
     }
     System.out.println(result.closingLine());
-    return result.holds() ? 0 : 1;
+    return result.meetsThresholds() ? 0 : 1;
   }
 }

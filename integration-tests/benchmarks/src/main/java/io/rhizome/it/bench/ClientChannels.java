@@ -32,7 +32,7 @@ public final class ClientChannels {
   }
 
   /** Waits until all channels are ready, so that no latency includes connection setup. */
-  public static void awaitStanding(List<ManagedChannel> channels) {
+  public static void awaitReady(List<ManagedChannel> channels) {
     Awaitility.await("connections to nodes")
         .atMost(LIMIT)
         .pollInterval(POLL_INTERVAL)

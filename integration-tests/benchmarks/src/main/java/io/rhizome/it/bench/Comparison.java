@@ -45,7 +45,7 @@ final class Comparison {
       return "%d rounds of %d ms windows, medians. Warm-up: 1 s rounds until the JIT compilers"
               .formatted(rounds, window.toMillis())
           + " of all processes use at most %.0f%% of a core, up to %d rounds"
-              .formatted(100 * JitActivity.DONE, warmUps);
+              .formatted(100 * JitActivity.IDLE_CORES, warmUps);
     }
   }
 
@@ -75,7 +75,7 @@ final class Comparison {
   /** Warms every target, then measures all rounds; prints a line for each. */
   void run() throws IOException, InterruptedException {
     new JitActivity(targets.stream().map(Target::pid).toList())
-        .awaitDone(
+        .warmUpUntilIdle(
             timing.warmUps(),
             number -> {
               for (Load load : loads) {

@@ -95,7 +95,7 @@ final class FetchBench implements Benchmark {
     double cpuSeconds = 0;
     long bytes = 0;
     double[] answers = new double[models];
-    try (LocalMesh mesh = LocalMesh.found(checkout, 2, List.of(), PortPlan.free(2, new Random()));
+    try (LocalMesh mesh = LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()));
         TlsCopy copy = tls(mesh.directory())) {
       OperatorKey operator = OperatorKey.read(mesh.operatorKey());
       mesh.startAll();

@@ -69,7 +69,7 @@ public record Figure(
   public static ReportTable table(List<Figure> closing, List<Figure> further) {
     ReportTable table = new ReportTable("figure", "measured", "required");
     for (Figure figure : Stream.concat(closing.stream(), further.stream()).toList()) {
-      table.row(figure.name(), figure.text(), figure.bar());
+      table.row(figure.name(), figure.text(), figure.thresholdText());
     }
     return table;
   }
@@ -80,17 +80,17 @@ public record Figure(
   }
 
   /** Returns true if the figure meets its thresholds, has none, or was skipped. */
-  boolean holds() {
+  boolean meetsThresholds() {
     return form == Form.SKIPPED
         || ((atMost == null || value <= atMost) && (atLeast == null || value >= atLeast));
   }
 
   /** Returns the threshold as text. */
-  public String bar() {
-    return bar(form, atMost, atLeast);
+  public String thresholdText() {
+    return thresholdText(form, atMost, atLeast);
   }
 
-  static String bar(Form form, @Nullable Double atMost, @Nullable Double atLeast) {
+  static String thresholdText(Form form, @Nullable Double atMost, @Nullable Double atLeast) {
     if (atLeast != null) {
       return form == Form.TRUTH ? text(form, atLeast) : "at least " + text(form, atLeast);
     }

@@ -70,8 +70,8 @@ final class FigureTables {
               .formatted(
                   figure.name(),
                   figure.text(),
-                  figure.bar(),
-                  figure.holds() ? "" : ", **missed**"));
+                  figure.thresholdText(),
+                  figure.meetsThresholds() ? "" : ", **missed**"));
     }
     return table.toString();
   }

@@ -88,7 +88,8 @@ final class HopBench implements Benchmark {
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     int tlsPort = PortPlan.freeTcpPort();
-    try (LocalMesh mesh = LocalMesh.found(checkout, 2, List.of(), PortPlan.free(2, new Random()))) {
+    try (LocalMesh mesh =
+        LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()))) {
       mesh.node(HOLDER).start("--set", "api.tlsPort=" + tlsPort);
       mesh.node(OTHER).start();
       mesh.awaitReady();

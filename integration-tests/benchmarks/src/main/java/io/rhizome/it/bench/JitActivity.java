@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class JitActivity {
   /** The compiler load, in cores, at or below which warm-up is complete. */
-  public static final double DONE = 0.1;
+  public static final double IDLE_CORES = 0.1;
 
   private final List<Long> pids;
   private double seconds;
@@ -26,7 +26,7 @@ public final class JitActivity {
   }
 
   /** A workload that triggers JIT compilation. */
-  public interface Spell {
+  public interface WarmUpRound {
     /**
      * Runs one warm-up round.
      *
@@ -37,9 +37,10 @@ public final class JitActivity {
   }
 
   /** Repeats the workload until the compilers are nearly idle, at most {@code maxRounds} times. */
-  public void awaitDone(int maxRounds, Spell warmUp) throws IOException, InterruptedException {
+  public void warmUpUntilIdle(int maxRounds, WarmUpRound warmUp)
+      throws IOException, InterruptedException {
     double cores = 1;
-    for (int i = 1; i <= maxRounds && cores > DONE; i++) {
+    for (int i = 1; i <= maxRounds && cores > IDLE_CORES; i++) {
       String label = warmUp.run(i);
       cores = coresSinceLast();
       System.out.printf("  %s: compilers used %.2f cores%n", label, cores);

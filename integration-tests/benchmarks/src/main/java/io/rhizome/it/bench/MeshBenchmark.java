@@ -56,7 +56,7 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
         }
         System.out.println(row.name() + ":");
         row.method(scale).forEach(line -> System.out.println("  " + line));
-        Optional<String> missing = row.missing(scale);
+        Optional<String> missing = row.skipReason(scale);
         if (missing.isPresent()) {
           System.out.println("  skipped: " + missing.get());
           findings.skip(row.name(), missing.get());
@@ -68,7 +68,7 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
           if (current == null || !current.kind().equals(kind)) {
             close(current);
             current = null;
-            current = new ActiveMesh<>(row.found(checkout, scale), kind);
+            current = new ActiveMesh<>(row.createMesh(checkout, scale), kind);
           }
           Readings readings = row.run(current.mesh(), scale);
           print(readings.values());

@@ -28,7 +28,7 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   List<String> method(Scale scale);
 
   /** Returns the reason to skip the row on this machine or at this scale, if any. */
-  default Optional<String> missing(Scale scale) throws IOException, InterruptedException {
+  default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     return Optional.empty();
   }
 
@@ -36,7 +36,7 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   Object kind(Scale scale);
 
   /** Creates the mesh for this row. */
-  M found(Checkout checkout, Scale scale) throws IOException, InterruptedException;
+  M createMesh(Checkout checkout, Scale scale) throws IOException, InterruptedException;
 
   /** Runs the row and reverts its faults. Prints details that the readings do not contain. */
   Readings run(M mesh, Scale scale) throws IOException, InterruptedException;

@@ -61,7 +61,7 @@ final class PlacementBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closingFigures(Findings found) {
     return List.of(
         found.atMost("herd_ratio", 1.5, "herd_ratio"),
         found.atMost("follow_s", 30, "follow_s"),
@@ -75,7 +75,7 @@ final class PlacementBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> furtherFigures(Findings found) {
     return Stream.concat(
             Stream.of("needless_moves", "missed_moves", "moves_at_rest", "copies_ahead")
                 .map(name -> found.none(name, name)),

@@ -78,7 +78,8 @@ final class RestBench implements Benchmark {
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     ModelInferRequest request = Digits.read(checkout.digitsTest()).rawRequest(0);
-    try (LocalMesh mesh = LocalMesh.found(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh =
+        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
       mesh.startAll();
       mesh.pushDigits(1);
       HttpLoadClient http = http(mesh.node(1).httpPort(), request);
@@ -126,7 +127,7 @@ final class RestBench implements Benchmark {
   private void measure(List<Protocol> protocols, long pid)
       throws IOException, InterruptedException {
     new JitActivity(List.of(pid))
-        .awaitDone(
+        .warmUpUntilIdle(
             timing.warmUps(),
             number -> {
               for (Protocol protocol : protocols) {

@@ -78,8 +78,8 @@ public record Result(
   }
 
   /** Returns true if every figure meets its thresholds. */
-  boolean holds() {
-    return allFigures().stream().allMatch(Figure::holds);
+  boolean meetsThresholds() {
+    return allFigures().stream().allMatch(Figure::meetsThresholds);
   }
 
   /** {@code NAME key=value ... (skipped PART: reason)}: the line that a run ends with. */

@@ -27,17 +27,17 @@ public abstract class RowBenchmark implements Benchmark {
       throws IOException, InterruptedException;
 
   /** The figures of the closing line, in its order. */
-  public abstract List<Figure> closing(Findings findings);
+  public abstract List<Figure> closingFigures(Findings findings);
 
   /** Returns the figures outside the closing line. Their thresholds also apply. */
-  public abstract List<Figure> further(Findings findings);
+  public abstract List<Figure> furtherFigures(Findings findings);
 
   @Override
   public final Result run(Checkout checkout) throws IOException, InterruptedException {
     Findings findings = new Findings();
     run(checkout, rows(), findings);
-    List<Figure> closing = closing(findings);
-    List<Figure> further = further(findings);
+    List<Figure> closing = closingFigures(findings);
+    List<Figure> further = furtherFigures(findings);
     System.out.println();
     System.out.print(Figure.table(closing, further));
     return new Result(

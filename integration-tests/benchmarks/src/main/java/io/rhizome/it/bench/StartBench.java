@@ -56,7 +56,8 @@ final class StartBench implements Benchmark {
     List<Map<String, Object>> rows = new ArrayList<>();
     double[] ready = new double[starts];
     double[] rss = new double[starts];
-    try (LocalMesh mesh = LocalMesh.found(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh =
+        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
       NodeProcess node = mesh.node(1);
       for (int i = -1; i < starts; i++) {
         node.start();

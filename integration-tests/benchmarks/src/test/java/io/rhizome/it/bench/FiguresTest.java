@@ -61,29 +61,30 @@ final class FiguresTest {
 
   @Test
   void aFigureBeyondItsThresholdFails() {
-    assertThat(result(2.0).holds()).isTrue();
-    assertThat(result(2.5).holds()).isTrue();
-    assertThat(result(2.6).holds()).isFalse();
-    assertThat(result(Double.NaN).holds()).isFalse();
-    assertThat(Figure.requiredAtLeast("ratio", 0.4, 0.4).holds()).isTrue();
-    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).holds()).isFalse();
-    assertThat(Figure.requiredAtLeast("ratio", Double.NaN, 0.4).holds()).isFalse();
-    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).bar()).isEqualTo("at least 0.400");
+    assertThat(result(2.0).meetsThresholds()).isTrue();
+    assertThat(result(2.5).meetsThresholds()).isTrue();
+    assertThat(result(2.6).meetsThresholds()).isFalse();
+    assertThat(result(Double.NaN).meetsThresholds()).isFalse();
+    assertThat(Figure.requiredAtLeast("ratio", 0.4, 0.4).meetsThresholds()).isTrue();
+    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).meetsThresholds()).isFalse();
+    assertThat(Figure.requiredAtLeast("ratio", Double.NaN, 0.4).meetsThresholds()).isFalse();
+    assertThat(Figure.requiredAtLeast("ratio", 0.39, 0.4).thresholdText())
+        .isEqualTo("at least 0.400");
   }
 
   @Test
   void formatsCountsAndBooleans() {
     Figure lost = Figure.none("lost", 2);
     assertThat(lost.text()).isEqualTo("2");
-    assertThat(lost.holds()).isFalse();
-    assertThat(lost.bar()).isEqualTo("at most 0");
-    assertThat(Figure.none("lost", 0).holds()).isTrue();
+    assertThat(lost.meetsThresholds()).isFalse();
+    assertThat(lost.thresholdText()).isEqualTo("at most 0");
+    assertThat(Figure.none("lost", 0).meetsThresholds()).isTrue();
     assertThat(Figure.counted("acked", 12_000).text()).isEqualTo("12000");
     Figure truth = Figure.requiredTrue("linearizable", true);
     assertThat(truth.text()).isEqualTo("true");
-    assertThat(truth.bar()).isEqualTo("true");
-    assertThat(truth.holds()).isTrue();
-    assertThat(Figure.requiredTrue("linearizable", false).holds()).isFalse();
+    assertThat(truth.thresholdText()).isEqualTo("true");
+    assertThat(truth.meetsThresholds()).isTrue();
+    assertThat(Figure.requiredTrue("linearizable", false).meetsThresholds()).isFalse();
   }
 
   @Test

@@ -40,8 +40,8 @@ final class FindingsTest {
     assertThat(findings.none("lost", "kill.lost", "relay.lost").text()).isEqualTo("1");
     Figure relay = findings.atMost("gap_relay_ms", 500, "relay.gap_ms");
     assertThat(relay.text()).isEqualTo("skipped");
-    assertThat(relay.bar()).isEqualTo("at most 500.0");
-    assertThat(relay.holds()).isTrue();
+    assertThat(relay.thresholdText()).isEqualTo("at most 500.0");
+    assertThat(relay.meetsThresholds()).isTrue();
   }
 
   @Test
@@ -49,7 +49,7 @@ final class FindingsTest {
     Figure broken = findings.none("lost", "kill.lost", "relay.lost");
 
     assertThat(broken.text()).isEqualTo("NaN");
-    assertThat(broken.holds()).isFalse();
+    assertThat(broken.meetsThresholds()).isFalse();
   }
 
   @Test
@@ -66,6 +66,6 @@ final class FindingsTest {
         .isEqualTo(
             "faults gap_relay_ms=skipped (skipped relay, lossy: there is no tc)"
                 + " (skipped soak: only in a full run)");
-    assertThat(result.holds()).isTrue();
+    assertThat(result.meetsThresholds()).isTrue();
   }
 }

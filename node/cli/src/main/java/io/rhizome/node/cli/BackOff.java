@@ -43,7 +43,7 @@ final class BackOff {
   }
 
   /** Waits and returns true if the call should be retried. Otherwise returns false immediately. */
-  boolean again(Status status) throws InterruptedException {
+  boolean awaitRetry(Status status) throws InterruptedException {
     String reason = String.valueOf(status.getDescription());
     int most = reason.contains(JobException.STARTING) ? MAX_STARTING_TRIES : MAX_TRIES;
     if (status.getCode() != Status.Code.UNAVAILABLE || tries >= most) {

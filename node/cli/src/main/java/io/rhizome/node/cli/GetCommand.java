@@ -89,7 +89,7 @@ final class GetCommand implements Callable<Integer> {
           table.row(
               names.text(resource.key()),
               Long.toString(resource.version()),
-              PolicyLines.when(resource.stampMillis()),
+              PolicyLines.formatTime(resource.stampMillis()),
               names.author(resource.author()));
         }
         table.print(out);

@@ -22,7 +22,7 @@ final class JobFollower {
   }
 
   /** Waits for the end of a job, and returns its last state. */
-  JobInfo follow(String id) throws IOException, StatusException, InterruptedException {
+  JobInfo awaitEnd(String id) throws IOException, StatusException, InterruptedException {
     while (true) {
       try {
         JobInfo last = watch(id);
@@ -31,7 +31,7 @@ final class JobFollower {
         }
         return last;
       } catch (StatusException e) {
-        if (!backOff.again(e.getStatus())) {
+        if (!backOff.awaitRetry(e.getStatus())) {
           throw e;
         }
       }

@@ -101,7 +101,7 @@ final class JobResultsCommand implements Callable<Integer> {
         }
         return;
       } catch (StatusException e) {
-        if (!backOff.again(e.getStatus())) {
+        if (!backOff.awaitRetry(e.getStatus())) {
           throw e;
         }
       }

@@ -42,11 +42,11 @@ final class JobUpload {
         JobSpec now = spec.toBuilder().setFirstItem(resuming ? arrived(spec.getId()) : 0).build();
         return sendOnce(now, input);
       } catch (StatusException e) {
-        if (!backOff.again(e.getStatus())) {
+        if (!backOff.awaitRetry(e.getStatus())) {
           throw e;
         }
       } catch (StatusRuntimeException e) {
-        if (!backOff.again(e.getStatus())) {
+        if (!backOff.awaitRetry(e.getStatus())) {
           throw e;
         }
       }

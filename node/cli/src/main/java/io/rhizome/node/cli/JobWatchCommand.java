@@ -43,7 +43,7 @@ final class JobWatchCommand implements Callable<Integer> {
                     bar.showCount(job.getDone(), job.getItems(), failedSuffix(job));
                   }
                 })
-            .follow(id);
+            .awaitEnd(id);
     if (!json) {
       out.println(JobText.line(last));
     }

@@ -177,7 +177,7 @@ final class JoinCommand implements Callable<Integer> {
     }
     Path policy = dir.resolve("policy");
     new AdmissionFile(policy).save(admissions);
-    FollowerPolicyStore.keep(
+    FollowerPolicyStore.saveCopy(
         new PolicyCopyFile(policy.resolve("copy")),
         response.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),
         PolicyImage.EMPTY);

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.ApiKey;
-import io.rhizome.node.access.ApiKey.By;
+import io.rhizome.node.access.ApiKey.AuthMethod;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.config.ConfigException;
@@ -94,11 +94,11 @@ final class KeyCreateCommand implements Callable<Integer> {
         }
         changes.add(Change.put(owner, "{}", Change.ABSENT));
       }
-      KeyText text = KeyText.draw(new SecureRandom());
+      KeyText text = KeyText.generate(new SecureRandom());
       ApiKey key =
           certificate == null
-              ? key(text, end, By.SECRET, ApiKey.sha256(text.secret()))
-              : key(text, end, By.CERTIFICATE, Bytes.of(keyOf(certificate).bytes()));
+              ? key(text, end, AuthMethod.SECRET, ApiKey.sha256(text.secret()))
+              : key(text, end, AuthMethod.CERTIFICATE, Bytes.of(keyOf(certificate).bytes()));
       changes.add(Change.put(key.key(), key.body(), Change.ABSENT));
       long version = view.propose(changes);
       print(text, version, view);
@@ -110,7 +110,7 @@ final class KeyCreateCommand implements Callable<Integer> {
     return tenant == null ? DEFAULT_TENANT : tenant;
   }
 
-  private ApiKey key(KeyText text, long end, By by, Bytes hash) {
+  private ApiKey key(KeyText text, long end, AuthMethod by, Bytes hash) {
     return new ApiKey(text.id(), name, tenant(), role, origin, end, by, hash);
   }
 

@@ -38,7 +38,7 @@ final class ModelGarbageCommand implements Callable<Integer> {
     try (NodeClient client = target.connect()) {
       CollectGarbageResponse found =
           client
-              .proven(key)
+              .adminWithProof(key)
               .collectGarbage(CollectGarbageRequest.newBuilder().setDryRun(dryRun).build());
       PrintWriter out = spec.commandLine().getOut();
       if (json) {

@@ -60,7 +60,8 @@ final class ModelLoadCommand implements Callable<Integer> {
     LoadModelRequest request =
         LoadModelRequest.newBuilder().setName(model).setVersion(version).setDevice(device).build();
     PrintWriter out = spec.commandLine().getOut();
-    BlockingClientCall<?, LoadModelProgress> progress = client.proven(key).loadModel(request);
+    BlockingClientCall<?, LoadModelProgress> progress =
+        client.adminWithProof(key).loadModel(request);
     ProgressBar bar = ProgressBar.on(spec.commandLine().getErr(), prefix);
     String last = "";
     while (progress.hasNext()) {

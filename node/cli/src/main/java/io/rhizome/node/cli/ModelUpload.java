@@ -35,7 +35,7 @@ final class ModelUpload {
   PushModelResponse send(Manifest manifest, List<Path> files)
       throws IOException, StatusException, InterruptedException {
     BlockingClientCall<PushModelRequest, PushModelResponse> call =
-        client.proven(operator).pushModel();
+        client.adminWithProof(operator).pushModel();
     // write() returns false if the node closed the call; read() then throws the status.
     boolean open = call.write(PushModelRequest.newBuilder().setManifest(signed(manifest)).build());
     long total = manifest.files().stream().mapToLong(Manifest.File::bytes).sum();

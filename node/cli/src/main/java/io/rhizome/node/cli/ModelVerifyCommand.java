@@ -47,7 +47,7 @@ final class ModelVerifyCommand implements Callable<Integer> {
     VerifyModelsRequest request =
         VerifyModelsRequest.newBuilder().setName(model).setVersion(version).build();
     try (NodeClient client = target.connect()) {
-      VerifyModelsResponse verified = client.proven(key).verifyModels(request);
+      VerifyModelsResponse verified = client.adminWithProof(key).verifyModels(request);
       PrintWriter out = spec.commandLine().getOut();
       if (json) {
         out.println(Json.document(Json.of(verified)));

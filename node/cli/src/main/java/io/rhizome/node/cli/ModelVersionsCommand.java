@@ -39,7 +39,7 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
     return target.onEach(
         spec.commandLine().getErr(),
         (client, prefix) -> {
-          int count = apply(client.proven(key), model, version);
+          int count = apply(client.adminWithProof(key), model, version);
           spec.commandLine()
               .getOut()
               .println(prefix + resultFormat.formatted(count, model, client.address()));

@@ -117,7 +117,7 @@ final class NodeClient implements AutoCloseable {
     }
     // An operator-supplied certificate does not carry the node's key.
     NodeId id = NodeId.parse(self.getNodeId());
-    return new NodeAddress(endpoint, NodeAddress.Transport.TLS, trust.saw(id) ? id : null);
+    return new NodeAddress(endpoint, NodeAddress.Transport.TLS, trust.presented(id) ? id : null);
   }
 
   /** Returns a stub for one read-only call, with a short deadline. */
@@ -164,7 +164,7 @@ final class NodeClient implements AutoCloseable {
   }
 
   /** Returns a stub for one call with an operator proof and no deadline. */
-  AdminServiceGrpc.AdminServiceBlockingV2Stub proven(Identity by) {
+  AdminServiceGrpc.AdminServiceBlockingV2Stub adminWithProof(Identity by) {
     return AdminServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
 
@@ -193,7 +193,7 @@ final class NodeClient implements AutoCloseable {
   }
 
   /** Returns a policy stub for one call with an operator proof. */
-  PolicyServiceGrpc.PolicyServiceBlockingStub provenPolicy(Identity by) {
+  PolicyServiceGrpc.PolicyServiceBlockingStub policyWithProof(Identity by) {
     return policy().withInterceptors(proof(by));
   }
 

@@ -48,7 +48,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
   }
 
   /** Returns whether the server presented this key in the last handshake. */
-  boolean saw(NodeId key) {
+  boolean presented(NodeId key) {
     NodeId last = presentedKey;
     return last != null && last.equals(key);
   }

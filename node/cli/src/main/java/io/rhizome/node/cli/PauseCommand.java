@@ -33,7 +33,7 @@ class PauseCommand implements Callable<Integer> {
         (client, prefix) -> {
           var unused =
               client
-                  .proven(operator)
+                  .adminWithProof(operator)
                   .pauseNode(PauseNodeRequest.newBuilder().setPaused(paused()).build());
           String done = paused() ? "paused " : "resumed ";
           spec.commandLine().getOut().println(prefix + done + client.address());

@@ -26,7 +26,7 @@ record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, PolicyNa
   }
 
   /** Formats a commit's timestamp, taken from the leader's clock, to the second. */
-  static String when(long stampMillis) {
+  static String formatTime(long stampMillis) {
     return Instant.ofEpochMilli(stampMillis).truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
@@ -50,7 +50,7 @@ record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, PolicyNa
   private void row(Table table, PolicyRecord record, String what) {
     table.row(
         Long.toString(record.version()),
-        when(record.stampMillis()),
+        formatTime(record.stampMillis()),
         names.author(record.author()),
         what);
   }

@@ -89,7 +89,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
     EpochStatement order = new EpochStatement(mesh, number, id, key.nodeId(), signature);
     try (NodeClient target = node.connectTo(chosen)) {
       return target
-          .provenPolicy(key)
+          .policyWithProof(key)
           .withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS)
           .recover(
               RecoverRequest.newBuilder()

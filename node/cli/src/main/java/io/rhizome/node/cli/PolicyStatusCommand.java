@@ -58,7 +58,7 @@ final class PolicyStatusCommand implements Callable<Integer> {
               + all.name(here.getEpochNode())
               + " alone when a majority was lost");
     }
-    all.trouble().ifPresent(trouble -> out.println("TROUBLE  " + trouble));
+    all.quorumProblem().ifPresent(trouble -> out.println("TROUBLE  " + trouble));
     long newest = all.newest();
     Table table = new Table("NODE", "ID", "ROLE", "VERSION", "LAG", "AGE");
     for (NodeInfo info : all.nodes()) {
@@ -82,7 +82,7 @@ final class PolicyStatusCommand implements Callable<Integer> {
 
   private static Json.Document json(PolicyStatuses all) {
     ObjectNode root = Json.of(all.here());
-    all.trouble().ifPresent(trouble -> root.put("trouble", trouble));
+    all.quorumProblem().ifPresent(trouble -> root.put("trouble", trouble));
     var nodes = root.putArray("nodes");
     for (NodeInfo info : all.nodes()) {
       ObjectNode one = nodes.addObject().put("node_id", info.getNodeId());

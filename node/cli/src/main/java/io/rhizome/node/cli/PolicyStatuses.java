@@ -77,7 +77,7 @@ record PolicyStatuses(
   }
 
   /** Returns a diagnosis and remedy if no majority of the voters responded. */
-  Optional<String> trouble() {
+  Optional<String> quorumProblem() {
     List<String> voters = here.getVotersList();
     List<String> missing = voters.stream().filter(id -> !answers.containsKey(id)).toList();
     if (voters.isEmpty()) {

@@ -55,10 +55,10 @@ final class PolicyView implements AutoCloseable {
     try {
       String mesh =
           client
-              .provenPolicy(operator)
+              .policyWithProof(operator)
               .policyStatus(PolicyStatusRequest.getDefaultInstance())
               .getMesh();
-      var parts = client.provenPolicy(operator).getPolicy(GetPolicyRequest.getDefaultInstance());
+      var parts = client.policyWithProof(operator).getPolicy(GetPolicyRequest.getDefaultInstance());
       ByteArrayOutputStream image = new ByteArrayOutputStream();
       parts.forEachRemaining(part -> image.writeBytes(part.getPart().toByteArray()));
       return new PolicyView(
@@ -95,7 +95,7 @@ final class PolicyView implements AutoCloseable {
   List<NodeInfo> nodes() {
     try {
       return client
-          .proven(operator)
+          .adminWithProof(operator)
           .listNodes(ListNodesRequest.getDefaultInstance())
           .getNodesList();
     } catch (StatusException | StatusRuntimeException e) {
@@ -146,7 +146,7 @@ final class PolicyView implements AutoCloseable {
 
   private boolean waitForFounding(Status status) {
     try {
-      return founding.again(status);
+      return founding.awaitRetry(status);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

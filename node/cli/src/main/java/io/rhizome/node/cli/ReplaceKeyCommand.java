@@ -114,7 +114,8 @@ final class ReplaceKeyCommand implements Callable<Integer> {
 
   /** Resets the node to a follower. Voter status belongs to the old key and is removed with it. */
   private static void resetToFollower(Path policy, List<NodeId> voters) throws IOException {
-    FollowerPolicyStore.keep(new PolicyCopyFile(policy.resolve("copy")), voters, PolicyImage.EMPTY);
+    FollowerPolicyStore.saveCopy(
+        new PolicyCopyFile(policy.resolve("copy")), voters, PolicyImage.EMPTY);
     VoterDirectory votes = VoterDirectory.in(policy);
     if (votes.exists()) {
       votes.delete();

@@ -26,7 +26,7 @@ final class TokenListCommand implements Callable<Integer> {
       PolicyNames names = new PolicyNames(view);
       for (Resource resource : view.snapshot().list(AdmissionKind.TOKEN.text()).values()) {
         TokenBody token = TokenBody.parse(resource.key(), resource.body());
-        String until = PolicyLines.when(token.expiresMillis());
+        String until = PolicyLines.formatTime(token.expiresMillis());
         String labels =
             token.labels().entrySet().stream()
                 .map(label -> label.getKey() + "=" + String.join(",", label.getValue()))

@@ -118,7 +118,7 @@ final class FakeNode {
     shown = shown(operator);
     policy = new InMemoryPolicyStore(identity.nodeId(), this::check, () -> 1_700_000_000_000L);
     proofs = new OperatorProofs(identity.nodeId(), roster, System::nanoTime);
-    Access access = Access.over(policy, "eu", System::nanoTime, System::currentTimeMillis);
+    Access access = Access.watching(policy, "eu", System::nanoTime, System::currentTimeMillis);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Admin())
@@ -130,7 +130,8 @@ final class FakeNode {
                     new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover)))
             .addService(
                 new JobService(
-                    new TenantJobs(jobs, access, ModelNames.over(policy, model -> Holders.NONE)),
+                    new TenantJobs(
+                        jobs, access, ModelNames.watching(policy, model -> Holders.NONE)),
                     () -> FakeNode::soon,
                     ForkJoinPool.commonPool()))
             .addService(health.getHealthService())

@@ -140,7 +140,7 @@ class JobCommandsTest {
                 "",
                 "rhizome: objective: latency, cost or energy, not 'speed' (INVALID_ARGUMENT)\n"));
     assertThat(job("submit", "digits", input, "--id", "d", "--window", "at night").err())
-        .startsWith("rhizome: window: such as '22:00-06:00'");
+        .startsWith("rhizome: window: expected a range such as '22:00-06:00'");
   }
 
   @Test

@@ -77,10 +77,10 @@ class JobUploadTest {
     Status starting = Status.UNAVAILABLE.withDescription(JobException.STARTING);
 
     for (int i = 0; i < 30; i++) {
-      assertThat(backOff.again(starting)).isTrue();
+      assertThat(backOff.awaitRetry(starting)).isTrue();
     }
     assertThat(err.toString()).isEqualTo("waiting: the job store is starting\n");
-    assertThat(backOff.again(Status.UNAVAILABLE.withDescription("no majority"))).isFalse();
+    assertThat(backOff.awaitRetry(Status.UNAVAILABLE.withDescription("no majority"))).isFalse();
   }
 
   @Test

@@ -121,7 +121,7 @@ class KeyCommandsTest {
     String id = viewer.substring(5, 21);
 
     assertThat(proven("key", "delete", id).out()).contains("ApiKey/" + id + " deleted");
-    assertThat(run("status", "--api-key", viewer).err()).contains("opens nothing here");
+    assertThat(run("status", "--api-key", viewer).err()).contains("this API key is not valid");
     assertThat(proven("key", "delete", id).err()).contains("rhizome key list");
     assertThat(proven("key", "list").out()).doesNotContain(id);
   }

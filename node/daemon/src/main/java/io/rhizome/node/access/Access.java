@@ -72,12 +72,12 @@ public final class Access implements AutoCloseable {
    * @param nanoTime the monotonic clock
    * @param wallMillis the wall clock, used only for key expiry
    */
-  public static Access over(
+  public static Access watching(
       PolicyStore store, String region, LongSupplier nanoTime, LongSupplier wallMillis) {
-    return over(store, region, nanoTime, wallMillis, new KeyCheck(ApiKey::sha256));
+    return watching(store, region, nanoTime, wallMillis, new KeyCheck(ApiKey::sha256));
   }
 
-  static Access over(
+  static Access watching(
       PolicyStore store,
       String region,
       LongSupplier nanoTime,
@@ -283,7 +283,7 @@ public final class Access implements AutoCloseable {
 
   /** Returns the policy age for clients: seconds or {@code unknown}; empty if fresh. */
   public Optional<String> policyAge() {
-    return PolicyAge.told(ageNanos());
+    return PolicyAge.headerValue(ageNanos());
   }
 
   private long ageNanos() {

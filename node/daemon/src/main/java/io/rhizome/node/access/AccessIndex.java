@@ -111,7 +111,7 @@ record AccessIndex(
   private static Map<Bytes, ApiKey> byCertificate(Map<String, ApiKey> keys) {
     Map<Bytes, ApiKey> found = new HashMap<>();
     for (ApiKey key : keys.values()) {
-      if (key.by() == ApiKey.By.CERTIFICATE) {
+      if (key.by() == ApiKey.AuthMethod.CERTIFICATE) {
         // If two keys share a certificate, every node must pick the same key.
         found.merge(key.hash(), key, (a, b) -> a.id().compareTo(b.id()) < 0 ? a : b);
       }

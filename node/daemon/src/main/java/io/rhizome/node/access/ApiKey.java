@@ -30,7 +30,7 @@ public record ApiKey(
     Role role,
     String origin,
     long expiresMillis,
-    By by,
+    AuthMethod by,
     Bytes hash) {
   /** The resource kind of API keys. */
   public static final String KIND = "ApiKey";
@@ -41,7 +41,7 @@ public record ApiKey(
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The authentication method of a key. */
-  public enum By {
+  public enum AuthMethod {
     /** The client sends a secret. */
     SECRET("sha256"),
     /** The client presents a TLS certificate. */
@@ -49,7 +49,7 @@ public record ApiKey(
 
     private final String field;
 
-    By(String field) {
+    AuthMethod(String field) {
       this.field = field;
     }
   }
@@ -88,7 +88,8 @@ public record ApiKey(
       throw new IllegalArgumentException("API key " + id + " is not JSON", e);
     }
     String role = fields.path("role").asText();
-    By by = fields.has(By.CERTIFICATE.field) ? By.CERTIFICATE : By.SECRET;
+    AuthMethod by =
+        fields.has(AuthMethod.CERTIFICATE.field) ? AuthMethod.CERTIFICATE : AuthMethod.SECRET;
     return new ApiKey(
         id,
         fields.path("name").asText(),

@@ -35,7 +35,7 @@ final class AuthFailureLimiter {
     }
     synchronized (this) {
       TokenBucket bucket = buckets.get(prefix(from));
-      return bucket != null && !bucket.has(nowNanos);
+      return bucket != null && !bucket.hasToken(nowNanos);
     }
   }
 
@@ -45,7 +45,7 @@ final class AuthFailureLimiter {
     boolean unused =
         buckets
             .computeIfAbsent(prefix(from), prefix -> new TokenBucket(PER_SECOND, BURST, nowNanos))
-            .take(nowNanos);
+            .tryAcquire(nowNanos);
     if (buckets.size() > MAX_ADDRESSES) {
       removeEldest();
     }

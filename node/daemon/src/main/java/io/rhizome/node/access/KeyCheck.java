@@ -23,7 +23,7 @@ final class KeyCheck {
 
   Optional<ApiKey> find(Map<String, ApiKey> keys, KeyText shown) {
     ApiKey known = keys.get(shown.id());
-    if (known != null && known.by() != ApiKey.By.SECRET) {
+    if (known != null && known.by() != ApiKey.AuthMethod.SECRET) {
       known = null;
     }
     byte[] expected = known == null ? DUMMY_HASH : known.hash().toArray();

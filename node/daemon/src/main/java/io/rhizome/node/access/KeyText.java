@@ -29,7 +29,7 @@ public record KeyText(String id, Bytes secret) {
       Pattern.compile("rzk1\\.([a-z2-7]{16})\\.([A-Za-z0-9_-]{43})");
 
   /** Generates a key. The random source must be cryptographically secure. */
-  public static KeyText draw(RandomGenerator random) {
+  public static KeyText generate(RandomGenerator random) {
     StringBuilder id = new StringBuilder(ID_CHARACTERS);
     for (int i = 0; i < ID_CHARACTERS; i++) {
       id.append(ALPHABET.charAt(random.nextInt(ALPHABET.length())));
@@ -62,7 +62,8 @@ public record KeyText(String id, Bytes secret) {
    * @param authorization the {@code authorization} header
    * @param apiKey the {@code x-api-key} header
    */
-  public static @Nullable String shown(@Nullable String authorization, @Nullable String apiKey) {
+  public static @Nullable String fromHeaders(
+      @Nullable String authorization, @Nullable String apiKey) {
     if (authorization != null
         && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
         && authorization.startsWith(MARK, BEARER.length())) {

@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Rules for stale policy. Requests are rejected above a configured age, and the age is reported to
- * clients from {@link #TOLD_NANOS} on.
+ * clients from {@link #REPORTED_FROM_NANOS} on.
  */
 final class PolicyAge {
   /** The minimum age that is reported to clients. */
-  static final long TOLD_NANOS = TimeUnit.SECONDS.toNanos(10);
+  static final long REPORTED_FROM_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final String UNKNOWN = "unknown";
 
@@ -41,11 +41,11 @@ final class PolicyAge {
   }
 
   /** Formats the age for clients: seconds or {@code unknown}; empty if fresh. */
-  static Optional<String> told(long ageNanos) {
+  static Optional<String> headerValue(long ageNanos) {
     if (ageNanos == Long.MAX_VALUE) {
       return Optional.of(UNKNOWN);
     }
-    return ageNanos < TOLD_NANOS
+    return ageNanos < REPORTED_FROM_NANOS
         ? Optional.empty()
         : Optional.of(Long.toString(TimeUnit.NANOSECONDS.toSeconds(ageNanos)));
   }

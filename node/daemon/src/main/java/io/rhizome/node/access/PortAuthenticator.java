@@ -20,7 +20,7 @@ public record PortAuthenticator(Access access, boolean keysByDefault) {
    * Identifies the caller and checks a permission.
    *
    * @param from the client's address; anything but an IP address is rejected
-   * @param shown see {@link KeyText#shown}
+   * @param shown see {@link KeyText#fromHeaders}
    * @param certificate SHA-256 of the client certificate's public key, if any
    */
   public Caller require(

@@ -25,7 +25,7 @@ final class TenantUsage {
               .formatted(tenant, running));
     }
     requests = TokenBucket.of(requests, rules.rate(), rules.burst(), nowNanos);
-    if (requests != null && !requests.take(nowNanos)) {
+    if (requests != null && !requests.tryAcquire(nowNanos)) {
       throw new AccessException(
           Reason.TOO_MANY,
           String.format(
@@ -40,7 +40,7 @@ final class TenantUsage {
   /** Refuses a request for a language model if the tokens of this minute are used up. */
   synchronized void requireTokens(TenantRules rules, long nowNanos) throws AccessException {
     TokenBucket left = tokens(rules, nowNanos);
-    if (left != null && !left.has(nowNanos)) {
+    if (left != null && !left.hasToken(nowNanos)) {
       String why =
           String.format(
               Locale.ROOT,

@@ -35,8 +35,8 @@ final class TokenBucket {
   }
 
   /** Takes a token, if there is one. */
-  boolean take(long nowNanos) {
-    boolean taken = has(nowNanos);
+  boolean tryAcquire(long nowNanos) {
+    boolean taken = hasToken(nowNanos);
     if (taken) {
       tokens--;
     }
@@ -51,13 +51,13 @@ final class TokenBucket {
 
   /** Returns the time until the next token; 0 if one is available or the rate is 0. */
   long waitNanos(long nowNanos) {
-    return has(nowNanos) || perSecond == 0
+    return hasToken(nowNanos) || perSecond == 0
         ? 0
         : (long) Math.ceil((1 - tokens) / perSecond * NANOS_PER_SECOND);
   }
 
   /** Returns whether a token is available. */
-  boolean has(long nowNanos) {
+  boolean hasToken(long nowNanos) {
     refill(nowNanos);
     return tokens >= 1;
   }

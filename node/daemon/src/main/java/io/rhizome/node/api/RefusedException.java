@@ -22,7 +22,7 @@ public final class RefusedException extends Exception {
   }
 
   /** Reserves memory for a request, or rejects the request as overloaded. */
-  public static void unlessRoom(InFlightBytes.Hold hold, long bytes) throws RefusedException {
+  public static void reserveOrThrow(InFlightBytes.Hold hold, long bytes) throws RefusedException {
     if (!hold.grow(bytes)) {
       throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
     }

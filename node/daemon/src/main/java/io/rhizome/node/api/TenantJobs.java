@@ -34,7 +34,7 @@ public final class TenantJobs {
   private final Jobs jobs;
   private final Access access;
   private final ModelNames names;
-  private final JobPlaces places;
+  private final JobQuota places;
 
   /** Separate from request memory, so that readers of results may wait but never starve. */
   private final InFlightBytes resultMemory =
@@ -50,17 +50,17 @@ public final class TenantJobs {
     this.jobs = jobs;
     this.access = access;
     this.names = names;
-    this.places = new JobPlaces(jobs, access);
+    this.places = new JobQuota(jobs, access);
   }
 
   /** A job upload, which counts as one request of its tenant until closed. */
   public static final class Submission implements AutoCloseable {
     private final Jobs.Upload upload;
-    private final JobPlaces.Place place;
+    private final JobQuota.Slot place;
     private final Access.Permit permit;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private Submission(Jobs.Upload upload, JobPlaces.Place place, Access.Permit permit) {
+    private Submission(Jobs.Upload upload, JobQuota.Slot place, Access.Permit permit) {
       this.upload = upload;
       this.place = place;
       this.permit = permit;
@@ -157,7 +157,7 @@ public final class TenantJobs {
     Access.Permit permit = admit(caller, spec);
     try {
       requirePriority(caller, spec.priority());
-      return submit(caller, spec.called(named(caller, spec.id())), firstItem, permit);
+      return submit(caller, spec.withId(named(caller, spec.id())), firstItem, permit);
     } catch (JobException | RuntimeException e) {
       permit.end();
       throw e;
@@ -166,7 +166,7 @@ public final class TenantJobs {
 
   private Submission submit(Caller caller, JobSpec spec, int firstItem, Access.Permit permit)
       throws JobException {
-    JobPlaces.Place place = places.take(caller, spec.id());
+    JobQuota.Slot place = places.reserveSlot(caller, spec.id());
     try {
       return new Submission(jobs.upload(spec, firstItem), place, permit);
     } catch (JobException | RuntimeException e) {
@@ -177,7 +177,7 @@ public final class TenantJobs {
 
   /** Resolves a job name within the caller's tenant. */
   private JobId named(Caller caller, JobId name) {
-    return jobs.named(caller.tenant(), name);
+    return jobs.resolveId(caller.tenant(), name);
   }
 
   private Access.Permit admit(Caller caller, JobSpec spec) throws JobException, AccessException {
@@ -254,7 +254,7 @@ public final class TenantJobs {
   public JobStatus retry(Caller caller, JobId id) throws JobException, AccessException {
     JobSpec spec = status(caller, id).job().spec();
     admit(caller, spec).end();
-    JobPlaces.Place place = places.take(caller, spec.id());
+    JobQuota.Slot place = places.reserveSlot(caller, spec.id());
     try {
       return jobs.retry(spec.id());
     } finally {

@@ -144,8 +144,8 @@ public final class GrpcOtherSites implements OtherSites {
               try {
                 return sending.run(
                     taker -> {
-                      taker.take(first);
-                      items.forEach(item -> taker.take(message(item)));
+                      taker.accept(first);
+                      items.forEach(item -> taker.accept(message(item)));
                     },
                     seconds);
               } catch (IOException e) {

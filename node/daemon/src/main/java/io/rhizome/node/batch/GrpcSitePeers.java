@@ -156,7 +156,7 @@ public final class GrpcSitePeers implements SitePeers {
   }
 
   /** Polls each peer for its store's state. Call about once a second. Does not block. */
-  public void ask() {
+  public void pollPeers() {
     SortedMap<String, NodeId> members = members();
     reports.keySet().retainAll(members.values());
     for (NodeId id : members.values()) {
@@ -230,8 +230,8 @@ public final class GrpcSitePeers implements SitePeers {
       var unused =
           sending.run(
               taker -> {
-                taker.take(first);
-                from.read(entry, piece -> taker.take(message(piece)));
+                taker.accept(first);
+                from.read(entry, piece -> taker.accept(message(piece)));
               },
               seconds(entry.bytes()) + 1);
     } catch (IOException e) {
@@ -252,7 +252,7 @@ public final class GrpcSitePeers implements SitePeers {
       if (!entry.job().id().equals(id)) {
         throw new IOException(peer + " sent a different job instead of " + id);
       }
-      try (Journal.Arrival arrival = into.receive(entry)) {
+      try (Journal.IncomingJob arrival = into.receive(entry)) {
         while (parts.hasNext()) {
           arrival.add(parts.next().getItems().asReadOnlyByteBuffer());
         }
@@ -295,7 +295,7 @@ public final class GrpcSitePeers implements SitePeers {
   }
 
   @Override
-  public void answers(String peer, Collection<JobId> jobs, AnswerFiles.Taker taker)
+  public void answers(String peer, Collection<JobId> jobs, AnswerFiles.DigestConsumer taker)
       throws IOException {
     List<String> ids = jobs.stream().map(JobId::text).toList();
     for (int i = 0; i < ids.size(); i += MAX_JOBS) {
@@ -307,7 +307,7 @@ public final class GrpcSitePeers implements SitePeers {
         Iterator<KeptAnswer> kept = stub(peer, Integer.MAX_VALUE).listAnswers(request);
         while (kept.hasNext()) {
           KeptAnswer next = kept.next();
-          taker.take(new JobId(next.getJob()), Digest.of(next.getDigest().toByteArray()));
+          taker.accept(new JobId(next.getJob()), Digest.of(next.getDigest().toByteArray()));
         }
       } catch (StatusRuntimeException e) {
         throw failure(peer, e);

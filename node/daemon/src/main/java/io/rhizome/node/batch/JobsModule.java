@@ -185,8 +185,8 @@ public final class JobsModule implements AutoCloseable {
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     if (enabled) {
-      clock.trouble().ifPresent(warnings::add);
-      site.trouble().ifPresent(warnings::add);
+      clock.warning().ifPresent(warnings::add);
+      site.warning().ifPresent(warnings::add);
     }
     return warnings;
   }
@@ -206,7 +206,7 @@ public final class JobsModule implements AutoCloseable {
   /** Always runs on the same event loop. */
   private void pollPeers() {
     if (site.isUsed() || ticks++ % IDLE_POLL_TICKS == 0) {
-      peers.ask();
+      peers.pollPeers();
     }
   }
 

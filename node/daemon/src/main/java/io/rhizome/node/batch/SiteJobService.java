@@ -112,7 +112,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   /** Receives one job, one chunk at a time. */
   private final class KeepJobObserver implements StreamObserver<JobPart> {
     private final StreamObserver<KeepJobResponse> observer;
-    private Journal.@Nullable Arrival arrival;
+    private Journal.@Nullable IncomingJob arrival;
     private boolean ended;
 
     KeepJobObserver(StreamObserver<KeepJobResponse> observer) {
@@ -137,7 +137,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     }
 
     private void handleMessage(JobPart message) throws IOException, JobException {
-      Journal.Arrival current = arrival;
+      Journal.IncomingJob current = arrival;
       if (message.hasEntry() == (current != null)) {
         throw new IllegalArgumentException("expected one journal entry, followed by items");
       }
@@ -171,7 +171,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     }
 
     private void close() {
-      Journal.Arrival current = arrival;
+      Journal.IncomingJob current = arrival;
       if (current != null) {
         try {
           current.close();
@@ -190,7 +190,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
 
     @Override
     public void onCompleted() {
-      Journal.Arrival current = arrival;
+      Journal.IncomingJob current = arrival;
       if (ended || current == null) {
         return;
       }

@@ -32,7 +32,7 @@ public final class Membership implements Supplier<MembershipView> {
     this.admitted = admitted;
   }
 
-  public void follow(GossipLoop started) {
+  public void attachGossip(GossipLoop started) {
     gossip = started;
   }
 
@@ -40,7 +40,7 @@ public final class Membership implements Supplier<MembershipView> {
   public void doubt(NodeId id) {
     GossipLoop running = gossip;
     if (running != null) {
-      running.doubt(id);
+      running.probeNow(id);
     }
   }
 
@@ -57,7 +57,7 @@ public final class Membership implements Supplier<MembershipView> {
       return emptyView;
     }
     MembershipView gossiped = running.view();
-    Admissions now = admitted.now();
+    Admissions now = admitted.current();
     Latest known = latest;
     if (known != null
         && known.gossiped() == gossiped.version()

@@ -79,7 +79,7 @@ public final class NodeAdvertisement {
   }
 
   /** Starts publishing changes to gossip and, if enabled, to LAN discovery. */
-  public synchronized void tell(GossipLoop mesh, @Nullable LanDiscovery network) {
+  public synchronized void startPublishing(GossipLoop mesh, @Nullable LanDiscovery network) {
     gossip = mesh;
     lan = network;
     if (config.mesh().advertise().isEmpty() || config.api().advertise().isEmpty()) {
@@ -89,13 +89,13 @@ public final class NodeAdvertisement {
   }
 
   /** Advertises the models that the node holds. */
-  public synchronized void hold(List<Residency> loaded) {
+  public synchronized void setModels(List<Residency> loaded) {
     held = loaded;
     publishToGossip();
   }
 
   /** Advertises the models that the node's engines serve. */
-  public synchronized void attach(List<Residency> served) {
+  public synchronized void setEngineModels(List<Residency> served) {
     attached = served;
     publishToGossip();
   }
@@ -120,7 +120,7 @@ public final class NodeAdvertisement {
       NodeConfig.Listen listen = config.mesh();
       // The address of the interface that listens, not a name for it.
       String host = listen.onAny() ? address.host() : listen.bind();
-      network.at(new Endpoint(host, listen.port()));
+      network.announceAt(new Endpoint(host, listen.port()));
     }
   }
 }

@@ -78,7 +78,7 @@ public final class PortCertificates {
   /**
    * Starts saving the certificates that the mesh's authority issues, and reloading changed files.
    */
-  public void follow(PolicyStore policy, EventLoops loops, Executor blocking) {
+  public void startRenewal(PolicyStore policy, EventLoops loops, Executor blocking) {
     var unused =
         PolicyWatcher.ofKinds(
             policy,

@@ -54,7 +54,7 @@ final class JmdnsMulticast implements Multicast {
       String mesh = info.getPropertyString(MESH);
       String node = info.getPropertyString(NODE);
       if (mesh != null && node != null) {
-        listener.heard(mesh, node, List.of(info.getInetAddresses()), info.getPort());
+        listener.onAnnouncement(mesh, node, List.of(info.getInetAddresses()), info.getPort());
       }
     }
   }

@@ -30,7 +30,7 @@ public final class LanDiscovery implements AutoCloseable {
   private boolean warned;
 
   /**
-   * Creates a discovery that stays idle until {@link #at}.
+   * Creates a discovery that stays idle until {@link #announceAt}.
    *
    * @param mesh the mesh id, which separates meshes on one network
    * @param self this node's id
@@ -62,7 +62,7 @@ public final class LanDiscovery implements AutoCloseable {
   }
 
   /** Starts announcing this node at an IP address, replacing any previous address. */
-  public void at(Endpoint address) {
+  public void announceAt(Endpoint address) {
     run(
         () -> {
           closeSession();

@@ -31,7 +31,8 @@ final class LanSeeds implements Multicast.Listener {
   }
 
   @Override
-  public synchronized void heard(String theirMesh, String node, List<InetAddress> at, int port) {
+  public synchronized void onAnnouncement(
+      String theirMesh, String node, List<InetAddress> at, int port) {
     if (!theirMesh.equals(mesh) || node.equals(self) || at.isEmpty() || port < 1 || port > 65535) {
       return;
     }

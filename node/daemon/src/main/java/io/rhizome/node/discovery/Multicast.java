@@ -17,7 +17,7 @@ interface Multicast {
      * @param at the node's addresses
      * @param port the gossip port
      */
-    void heard(String mesh, String node, List<InetAddress> at, int port);
+    void onAnnouncement(String mesh, String node, List<InetAddress> at, int port);
   }
 
   /**

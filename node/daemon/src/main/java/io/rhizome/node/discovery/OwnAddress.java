@@ -60,11 +60,11 @@ public final class OwnAddress implements AutoCloseable {
     watch = started;
     var unused =
         started.scheduleWithFixedDelay(
-            () -> look(onChange), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+            () -> refresh(onChange), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Checks the address and invokes the callback if it changed. */
-  void look(Runnable onChange) {
+  void refresh(Runnable onChange) {
     try {
       String found = choose().map(InetAddress::getHostAddress).orElse(host);
       if (!found.equals(host)) {

@@ -58,7 +58,7 @@ public final class Nonces {
   }
 
   /** Consumes a nonce that passed {@link #check}. Returns {@code OK} only on first use. */
-  public synchronized Status useUp(byte[] nonce) {
+  public synchronized Status consume(byte[] nonce) {
     long now = nanoClock.getAsLong();
     Iterator<Long> times = used.values().iterator();
     while (times.hasNext()) {

@@ -71,7 +71,7 @@ public final class OperatorProofs {
       return Status.UNAUTHENTICATED.withDescription(
           "the operator's signature does not match this call on this node");
     }
-    return nonces.useUp(nonce);
+    return nonces.consume(nonce);
   }
 
   /** The bytes that an operator signs to prove one call; see {@code Challenge} in admin.proto. */

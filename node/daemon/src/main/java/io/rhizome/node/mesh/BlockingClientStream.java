@@ -30,13 +30,13 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
   /** Produces the messages of a call. */
   public interface Messages<M> {
     /** Passes each message to the sink, in order. */
-    void forEach(Taker<M> sink) throws IOException;
+    void forEach(MessageSink<M> sink) throws IOException;
   }
 
   /** Consumes the messages of a call. */
-  public interface Taker<M> {
+  public interface MessageSink<M> {
     /** Sends the next message. */
-    void take(M message) throws IOException;
+    void accept(M message) throws IOException;
   }
 
   @Override

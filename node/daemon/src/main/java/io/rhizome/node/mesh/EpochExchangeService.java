@@ -25,7 +25,7 @@ public final class EpochExchangeService
 
   @Override
   public void acquaint(AcquaintRequest request, StreamObserver<AcquaintResponse> observer) {
-    epochs.hear(request.getEpoch().toByteArray());
+    epochs.learnEpoch(request.getEpoch().toByteArray());
     PolicyStatus now = status.get();
     AcquaintResponse.Builder answer =
         AcquaintResponse.newBuilder()

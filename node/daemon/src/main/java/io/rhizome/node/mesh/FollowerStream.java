@@ -78,7 +78,7 @@ final class FollowerStream {
     byte[] statement = epoch.epochs().encoded();
     PolicyStatus status = store.status();
     // Checked last, so that the status read above belongs to the statement's epoch.
-    if (status.role() == PolicyStatus.Role.FOLLOWER || epoch.over()) {
+    if (status.role() == PolicyStatus.Role.FOLLOWER || epoch.isSuperseded()) {
       closed = true;
       follower.onError(
           Status.UNAVAILABLE.withDescription("the node is no longer a voter").asRuntimeException());
@@ -94,7 +94,7 @@ final class FollowerStream {
   }
 
   /** Resends the voter set as a heartbeat, from which the follower derives its policy's age. */
-  synchronized void repeat() {
+  synchronized void sendHeartbeat() {
     sentVoters = null;
     send();
   }

@@ -23,7 +23,7 @@ final class FollowerStreams {
   }
 
   /** Sends a heartbeat and any pending updates to every follower. */
-  void repeat() {
-    streams.forEach(FollowerStream::repeat);
+  void sendHeartbeats() {
+    streams.forEach(FollowerStream::sendHeartbeat);
   }
 }

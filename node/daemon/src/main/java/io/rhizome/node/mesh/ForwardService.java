@@ -80,7 +80,7 @@ final class ForwardService {
             .setLimit(load.limit())
             .setQueueNanos(load.queueNanos())
             .setServiceNanos(load.serviceNanos());
-    HopReport.Word word = serving.word(request.getRouter(), request.getModel());
+    HopReport.Payload word = serving.routerPayload(request.getRouter(), request.getModel());
     if (word != null) {
       answer.setWord(word.bytes());
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GossipStream {
   private final Call call;
-  private final Endpoint far;
+  private final Endpoint remoteAddress;
   private final boolean dialled;
   private final Deque<byte[]> waiting = new ArrayDeque<>();
   private int waitingBytes;
@@ -38,7 +38,7 @@ final class GossipStream {
   private GossipStream(
       Call call, Endpoint far, boolean dialled, @Nullable NodeId wanted, @Nullable NodeId peer) {
     this.call = call;
-    this.far = far;
+    this.remoteAddress = far;
     this.dialled = dialled;
     this.wanted = wanted;
     this.peer = peer;
@@ -60,8 +60,8 @@ final class GossipStream {
   }
 
   /** The remote address. */
-  Endpoint far() {
-    return far;
+  Endpoint remoteAddress() {
+    return remoteAddress;
   }
 
   boolean isDialled() {
@@ -128,7 +128,7 @@ final class GossipStream {
     closed = true;
   }
 
-  boolean isOver() {
+  boolean isClosed() {
     return closed;
   }
 }

@@ -96,7 +96,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
 
   @Override
   public synchronized void sendToSeed(Endpoint at, byte[] packet) {
-    latest(stream -> stream.isDialled() && stream.far().equals(at))
+    latest(stream -> stream.isDialled() && stream.remoteAddress().equals(at))
         .or(() -> dial(at, null))
         .ifPresent(stream -> send(stream, packet));
   }
@@ -117,7 +117,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
       return Optional.empty();
     }
     GossipStream stream = dialler.dial(at, wanted);
-    if (stream.isOver()) {
+    if (stream.isClosed()) {
       return Optional.empty();
     }
     register(stream, now);
@@ -138,12 +138,15 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   /** Called when the dialled node has authenticated itself and accepted the stream. */
   synchronized void onOpened(GossipStream stream, NodeId peer) {
     if (peer.equals(self) || !stream.opened(peer)) {
-      log.debug("the address {} belongs to the unexpected node {}", stream.far(), peer.shortName());
-      backOff(stream.far());
+      log.debug(
+          "the address {} belongs to the unexpected node {}",
+          stream.remoteAddress(),
+          peer.shortName());
+      backOff(stream.remoteAddress());
       drop(stream);
       return;
     }
-    backoffs.remove(stream.far());
+    backoffs.remove(stream.remoteAddress());
     stream.flush();
   }
 
@@ -157,8 +160,8 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
     stream.ended();
     streams.remove(stream);
     if (!opened) {
-      log.debug("no stream to {}: {}", stream.far(), why);
-      backOff(stream.far());
+      log.debug("no stream to {}: {}", stream.remoteAddress(), why);
+      backOff(stream.remoteAddress());
     }
   }
 
@@ -170,7 +173,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
       }
       stream.used(nanoClock.getAsLong());
     }
-    receiver.onPacket(peer, stream.far(), packet.getSealed().toByteArray());
+    receiver.onPacket(peer, stream.remoteAddress(), packet.getSealed().toByteArray());
   }
 
   private void drop(GossipStream stream) {

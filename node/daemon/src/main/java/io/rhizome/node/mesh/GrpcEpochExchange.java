@@ -67,7 +67,7 @@ public final class GrpcEpochExchange {
 
     @Override
     public void onNext(AcquaintResponse response) {
-      epochs.hear(response.getEpoch().toByteArray());
+      epochs.learnEpoch(response.getEpoch().toByteArray());
       SortedSet<NodeId> voters = new TreeSet<>();
       try {
         response.getVotersList().stream()

@@ -114,10 +114,10 @@ public final class GrpcForwarder implements Forwarder {
   }
 
   @Override
-  public void ask(NodeId peer, String model, String router, LoadAnswer answer) {
+  public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
     ManagedChannel channel = channels.to(peer);
     if (channel == null) {
-      answer.onSilence("left the mesh");
+      answer.onNoResponse("left the mesh");
       return;
     }
     LoadObserver observer = new LoadObserver(router, answer);
@@ -146,20 +146,20 @@ public final class GrpcForwarder implements Forwarder {
       answer.onLoad(
           new Load(
               load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),
-          HopReport.Word.of(router, load.getWord()));
+          HopReport.Payload.of(router, load.getWord()));
     }
 
     @Override
     public void onError(Throwable error) {
       if (!answered) {
-        answer.onSilence(String.valueOf(error.getMessage()));
+        answer.onNoResponse(String.valueOf(error.getMessage()));
       }
     }
 
     @Override
     public void onCompleted() {
       if (!answered) {
-        answer.onSilence("the peer closed the call without a response");
+        answer.onNoResponse("the peer closed the call without a response");
       }
     }
   }
@@ -220,7 +220,7 @@ public final class GrpcForwarder implements Forwarder {
       if (answer != null) {
         close(answer);
       }
-      tracker.tell(status, trailers, result);
+      tracker.reportFailure(status, trailers, result);
     }
 
     private static void close(InputStream unwanted) {

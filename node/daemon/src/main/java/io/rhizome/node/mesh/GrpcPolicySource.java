@@ -156,7 +156,7 @@ public final class GrpcPolicySource implements PolicySource {
     }
 
     private void onVoting(Voters voters) {
-      if (epochs.hear(voters.getEpoch().toByteArray()) == Epochs.Standing.SAME) {
+      if (epochs.learnEpoch(voters.getEpoch().toByteArray()) == Epochs.Standing.SAME) {
         listener.onVoting(
             new Voting(voters(voters), voters.getCurrent(), voters.getLeadsIn(), newest(voters)));
       } else {

@@ -91,7 +91,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   @Override
   public void getMeshKey(GetMeshKeyRequest request, StreamObserver<GetMeshKeyResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
-    Admissions now = admitted.now();
+    Admissions now = admitted.current();
     Optional<Bytes> key = now.meshKey();
     Optional<String> revocation = now.revocation(caller);
     if (revocation.isPresent()) {

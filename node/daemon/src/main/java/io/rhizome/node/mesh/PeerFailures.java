@@ -37,7 +37,7 @@ class PeerFailures extends ClientStreamTracer.Factory {
     }
   }
 
-  void tell(Status status, Metadata trailers, Failures result) {
+  void reportFailure(Status status, Metadata trailers, Failures result) {
     HopReport report = report(trailers);
     String description = status.getDescription() == null ? "" : status.getDescription();
     if (report != null) {

@@ -39,13 +39,13 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
     this.epoch = epoch;
     var unused =
         thread.scheduleWithFixedDelay(
-            streams::repeat, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
+            streams::sendHeartbeats, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   @Override
   public void follow(FollowPolicyRequest request, StreamObserver<FollowPolicyResponse> observer) {
-    Epochs.Standing standing = epoch.epochs().hear(request.getEpoch().toByteArray());
-    if (store.status().role() == Role.FOLLOWER || epoch.over()) {
+    Epochs.Standing standing = epoch.epochs().learnEpoch(request.getEpoch().toByteArray());
+    if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
       observer.onError(noVote());
       return;
     }
@@ -74,7 +74,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    if (store.status().role() == Role.FOLLOWER || epoch.over()) {
+    if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
       observer.onError(noVote());
       return;
     }

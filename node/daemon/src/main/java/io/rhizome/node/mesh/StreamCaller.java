@@ -105,7 +105,7 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
     if (status.isOk()) {
       result.onCompleted(PeerFailures.report(trailers));
     } else {
-      failures.tell(status, trailers, result);
+      failures.reportFailure(status, trailers, result);
     }
   }
 }

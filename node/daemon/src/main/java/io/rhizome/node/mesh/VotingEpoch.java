@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  */
 public record VotingEpoch(Epochs epochs, Supplier<String> votesIn) {
   /** Returns whether a newer epoch is known. If so, the voter is obsolete even if it still runs. */
-  boolean over() {
+  boolean isSuperseded() {
     return !votesIn.get().equals(epochs.label());
   }
 }

@@ -148,7 +148,7 @@ final class FileFetch {
         CompletableFuture.runAsync(
             () -> {
               try {
-                partial.settle(end);
+                partial.checkpoint(end);
               } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);
               }

@@ -112,7 +112,7 @@ final class Inventory {
   }
 
   /** The models that were loaded when the node last stopped. */
-  List<Digest> wanted() {
+  List<Digest> previouslyLoaded() {
     return served.loaded();
   }
 

@@ -270,7 +270,7 @@ final class ModelFetcher implements AutoCloseable {
     private Optional<SortedSet<NodeId>> attempt(ChunkIndex index, @Nullable NodeId origin)
         throws ModelException, IOException {
       tried.add(index);
-      BitSet here = partial.follow(index);
+      BitSet here = partial.useIndex(index);
       progress.begin(here.stream().mapToLong(i -> index.chunks().get(i).length()).sum());
       Download download =
           new Download(

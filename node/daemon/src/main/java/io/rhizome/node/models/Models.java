@@ -10,7 +10,6 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;
-import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
@@ -322,11 +321,6 @@ public final class Models implements ReadyModels, AutoCloseable {
     return exports;
   }
 
-  /** See {@link ModelExports#index}. */
-  public ChunkIndex index(Digest file) throws IOException {
-    return exports.index(file);
-  }
-
   /** Interrupts and fails pending operations. Loaded models stay in the executor. Blocks. */
   @Override
   public void close() {
@@ -343,7 +337,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private int reload() {
     inventory.publish();
     List<SignedManifest> manifests = new ArrayList<>();
-    for (Digest id : inventory.wanted()) {
+    for (Digest id : inventory.previouslyLoaded()) {
       inventory
           .get(id)
           .ifPresentOrElse(

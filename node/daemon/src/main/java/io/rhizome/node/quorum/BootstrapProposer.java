@@ -48,7 +48,7 @@ public final class BootstrapProposer {
   }
 
   private void tick() {
-    if (admitted.now().policy().version() > 0) {
+    if (admitted.current().policy().version() > 0) {
       return;
     }
     start(); // Reschedule first, so that an exception below does not stop the checks.

@@ -42,7 +42,7 @@ final class PolicySnapshotWriter {
   }
 
   private boolean isDue() {
-    PolicyStatus status = stores.shown().status();
+    PolicyStatus status = stores.active().status();
     return status.role() != PolicyStatus.Role.FOLLOWER && status.version() != written;
   }
 

@@ -26,7 +26,7 @@ final class PolicyStores implements AutoCloseable {
   private final ImageFile copy;
   private final ScheduledExecutorService thread;
   private final LongSupplier elapsedNanos;
-  private final SwitchingPolicyStore shown;
+  private final SwitchingPolicyStore active;
   private volatile FollowerPolicyStore follower;
   private volatile @Nullable VotingPolicyStore voter;
   private volatile String voterEpoch = "";
@@ -51,7 +51,7 @@ final class PolicyStores implements AutoCloseable {
     this.thread = thread;
     this.elapsedNanos = elapsedNanos;
     this.follower = openCopy();
-    this.shown = new SwitchingPolicyStore(follower);
+    this.active = new SwitchingPolicyStore(follower);
   }
 
   private FollowerPolicyStore openCopy() throws IOException {
@@ -59,8 +59,8 @@ final class PolicyStores implements AutoCloseable {
         source, copy, thread, elapsedNanos, new Random(new SecureRandom().nextLong()));
   }
 
-  SwitchingPolicyStore shown() {
-    return shown;
+  SwitchingPolicyStore active() {
+    return active;
   }
 
   /** Returns the follower store, which readers see unless a voter is active. */
@@ -81,7 +81,7 @@ final class PolicyStores implements AutoCloseable {
   /** The newest policy that this node has, whichever store has it. */
   PolicyImage newest() {
     VotingPolicyStore open = voter;
-    return open == null ? shown.image() : newer(shown.image(), open.image());
+    return open == null ? active.image() : newer(active.image(), open.image());
   }
 
   static PolicyImage newer(PolicyImage one, PolicyImage other) {
@@ -91,9 +91,9 @@ final class PolicyStores implements AutoCloseable {
   /** Closes any voter and switches to a follower store with the given voters and image. */
   void follow(List<NodeId> voters, PolicyImage image) throws IOException {
     synchronized (copying) {
-      FollowerPolicyStore.keep(copy, voters, image);
+      FollowerPolicyStore.saveCopy(copy, voters, image);
       follower = openCopy();
-      shown.switchTo(follower);
+      active.switchTo(follower);
     }
     VotingPolicyStore open = voter;
     voter = null;
@@ -109,12 +109,12 @@ final class PolicyStores implements AutoCloseable {
    */
   long copyVoter() throws IOException {
     synchronized (copying) {
-      PolicyStatus status = shown.status();
+      PolicyStatus status = active.status();
       if (status.role() == PolicyStatus.Role.FOLLOWER) {
         return -1;
       }
-      PolicyImage image = shown.image();
-      FollowerPolicyStore.keep(copy, status.voters(), image);
+      PolicyImage image = active.image();
+      FollowerPolicyStore.saveCopy(copy, status.voters(), image);
       return image.snapshot().version();
     }
   }
@@ -137,7 +137,7 @@ final class PolicyStores implements AutoCloseable {
       open = voter;
       voter = null;
     }
-    shown.close();
+    active.close();
     if (open != null) {
       open.close();
     }

@@ -102,7 +102,7 @@ final class QuorumDriver {
   }
 
   private List<NodeId> voters() {
-    return stores.shown().status().voters();
+    return stores.active().status().voters();
   }
 
   /** Advances time. Call on the policy thread. */
@@ -121,7 +121,7 @@ final class QuorumDriver {
     thread.execute(
         () -> {
           try {
-            recovery.check(order, stores.shown().status());
+            recovery.check(order, stores.active().status());
             if (!state.canRecover()) {
               throw new PolicyException(
                   Code.CONFLICT, "this node's vote is changing; try again in some seconds");
@@ -305,7 +305,7 @@ final class QuorumDriver {
     VotingPolicyStore serving = stores.voter();
     if (serving != null) {
       stores
-          .shown()
+          .active()
           .switchOnceCaughtUp(
               serving, thread, () -> stores.voter() == serving && state.state() == State.VOTER);
     }
@@ -362,8 +362,8 @@ final class QuorumDriver {
   private PolicyImage lastImage() {
     VotingPolicyStore voter = stores.voter();
     return voter == null
-        ? stores.shown().image()
-        : PolicyStores.newer(stores.shown().image(), voter.retire().toCompletableFuture().join());
+        ? stores.active().image()
+        : PolicyStores.newer(stores.active().image(), voter.retire().toCompletableFuture().join());
   }
 
   private void resume() {
@@ -408,7 +408,7 @@ final class QuorumDriver {
     inSteps(
         List.of(
             () -> recovery.finish(run.epoch),
-            () -> stores.shown().switchTo(opened)), // Even if the version was higher before.
+            () -> stores.active().switchTo(opened)), // Even if the version was higher before.
         () -> {
           long version = run.image.snapshot().version();
           log.warn("policy is recovered at version {}", version);

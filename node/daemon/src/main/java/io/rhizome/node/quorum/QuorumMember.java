@@ -96,7 +96,7 @@ public final class QuorumMember implements AutoCloseable {
 
   /** Returns this node's view of policy. */
   public PolicyStore store() {
-    return stores.shown();
+    return stores.active();
   }
 
   /** Returns the policy thread, which must not be blocked. */
@@ -124,7 +124,7 @@ public final class QuorumMember implements AutoCloseable {
   }
 
   /** Returns the epoch label of this node's voter. */
-  public String votesIn() {
+  public String voterEpoch() {
     return stores.voterEpoch();
   }
 
@@ -133,7 +133,7 @@ public final class QuorumMember implements AutoCloseable {
    *
    * @return false if the sender is not a known voter
    */
-  public boolean invited(NodeId by, List<NodeId> voters) {
+  public boolean acceptInvitation(NodeId by, List<NodeId> voters) {
     if (!store().status().voters().contains(by)) {
       return false;
     }

@@ -37,7 +37,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
       throw new PolicyException(
           Code.INVALID, "the order is for node " + order.node() + "; this is node " + self);
     }
-    if (!epochs.proven(order)) {
+    if (!epochs.isAuthentic(order)) {
       throw new PolicyException(Code.DENIED, "no operator of this mesh signed the order");
     }
     long known = epochs.current().map(EpochStatement::number).orElse(0L);
@@ -71,7 +71,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
 
   /** Declares the epoch, which permanently fences the previous voters. */
   void declare(EpochStatement order) throws IOException {
-    if (epochs.hear(order) != Epochs.Standing.SAME) {
+    if (epochs.learnEpoch(order) != Epochs.Standing.SAME) {
       throw new IOException("the order cannot be kept on disk, or a newer one is known");
     }
   }

@@ -78,7 +78,7 @@ public final class PolicyRouting implements Routing {
    *
    * @param timeOfDay the current time in UTC
    */
-  public static PolicyRouting over(
+  public static PolicyRouting watching(
       PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
     PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
     var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::applyPolicy);
@@ -123,7 +123,7 @@ public final class PolicyRouting implements Routing {
           name,
           last.isPresent() ? "its previous definition stays in effect" : "its requests are refused",
           e.toString());
-      return last.orElseGet(() -> Route.unread(name, spec));
+      return last.orElseGet(() -> Route.unparsable(name, spec));
     }
   }
 

@@ -71,7 +71,7 @@ record Route(
   }
 
   /** Creates a substitute for an unparsable route, which rejects all matching requests. */
-  static Route unread(String name, JsonNode spec) {
+  static Route unparsable(String name, JsonNode spec) {
     String models = spec.path("models").isTextual() ? spec.path("models").asText() : "*";
     List<String> tenants = texts(spec.path("tenants"));
     return new Route(

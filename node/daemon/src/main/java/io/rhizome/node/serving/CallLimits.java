@@ -121,7 +121,7 @@ public final class CallLimits implements ServerInterceptor {
     @Override
     public void onMessage(Q message) {
       super.onMessage(message);
-      memory.taken();
+      memory.onMessageConsumed();
     }
 
     @Override

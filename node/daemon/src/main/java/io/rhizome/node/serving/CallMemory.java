@@ -116,7 +116,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     }
 
     /** Releases the memory of the stream message that the handler just consumed. */
-    void taken() {
+    void onMessageConsumed() {
       Queue<Long> sizes = unconsumed;
       Long size = sizes == null ? null : sizes.poll();
       if (size != null) {

@@ -28,7 +28,7 @@ final class ColdLoads {
   static final int MAX_WAITING = 1_024;
 
   /** The backoff after a failed load. */
-  static final long REST_NANOS = 5_000_000_000L;
+  static final long BACKOFF_NANOS = 5_000_000_000L;
 
   /** The maximum number of loads submitted to the models thread: one running and one queued. */
   private static final int MAX_UNDER_WAY = 2;
@@ -69,7 +69,7 @@ final class ColdLoads {
     }
 
     boolean isBackoffOver(long nowNanos) {
-      return failure != null && nowNanos - failedNanos >= REST_NANOS;
+      return failure != null && nowNanos - failedNanos >= BACKOFF_NANOS;
     }
   }
 
@@ -116,7 +116,7 @@ final class ColdLoads {
       return new ServingError(
           ErrorCode.UNAVAILABLE,
           "could not load the model " + when + ": " + load.failure,
-          REST_NANOS - ago);
+          BACKOFF_NANOS - ago);
     }
     if (load.waiting.size() >= MAX_WAITING) {
       return new ServingError(
@@ -164,7 +164,7 @@ final class ColdLoads {
   }
 
   /** Removes a waiter. A concurrent callback may still reach it. */
-  void leave(String model, long version, Waiter waiter) {
+  void removeWaiter(String model, long version, Waiter waiter) {
     synchronized (loads) {
       Load load = loads.get(new Key(model, version));
       if (load != null) {
@@ -227,7 +227,8 @@ final class ColdLoads {
     } else {
       log.warn("could not load '{}' version {}: {}", key.model(), key.version(), why);
       ServingError error =
-          new ServingError(ErrorCode.UNAVAILABLE, "could not load the model: " + why, REST_NANOS);
+          new ServingError(
+              ErrorCode.UNAVAILABLE, "could not load the model: " + why, BACKOFF_NANOS);
       waiting.forEach(waiter -> waiter.failed(error));
     }
     if (loaded != null) {

@@ -23,7 +23,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private final long version;
   private final Executor context;
   private final Supplier<@Nullable Cancellable> run;
-  private final LocalRun.End end;
+  private final LocalRun.Listener end;
   private long latestNanos;
   private @Nullable Cancellable timer;
   private @Nullable Cancellable running;
@@ -44,7 +44,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
       long version,
       Executor context,
       Supplier<@Nullable Cancellable> run,
-      LocalRun.End end) {
+      LocalRun.Listener end) {
     this.loads = loads;
     this.inbound = inbound;
     this.version = version;
@@ -115,7 +115,7 @@ final class ColdRun implements ColdLoads.Waiter, Cancellable {
   private void leave() {
     ended = true;
     stopTimer();
-    loads.leave(inbound.request().model(), version, this);
+    loads.removeWaiter(inbound.request().model(), version, this);
   }
 
   private void stopTimer() {

@@ -78,7 +78,7 @@ public interface Forwarder {
    *
    * @param router the name of the router that requests the probe; empty for none
    */
-  void ask(NodeId peer, String model, String router, LoadAnswer answer);
+  void probeLoad(NodeId peer, String model, String router, LoadAnswer answer);
 
   /** Receives the result of a load probe. */
   interface LoadAnswer {
@@ -86,9 +86,9 @@ public interface Forwarder {
     default void onGpus(List<Gpu> gpus) {}
 
     /** Receives the peer's load and the payload of its router, if any. */
-    void onLoad(Load load, HopReport.@Nullable Word payload);
+    void onLoad(Load load, HopReport.@Nullable Payload payload);
 
     /** The peer did not respond. */
-    void onSilence(String why);
+    void onNoResponse(String why);
   }
 }

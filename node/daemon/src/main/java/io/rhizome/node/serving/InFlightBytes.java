@@ -211,7 +211,7 @@ public final class InFlightBytes {
     }
 
     /** Stops the stall timer after the client has read all data. */
-    public void taken() {
+    public void onClientRead() {
       waiting = false;
     }
 

@@ -56,32 +56,32 @@ final class LoadProbes {
   }
 
   /** Probes peers on behalf of a router, except those that were probed recently. */
-  void ask(List<NodeId> wanted, String model, String router) {
-    peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> ask(peer, model, router));
+  void probe(List<NodeId> wanted, String model, String router) {
+    peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> probe(peer, model, router));
   }
 
   /** Probes ejected peers to detect their recovery. Call a few times a second. */
   void tick() {
-    peers.onTick(clock.getAsLong()).forEach(peer -> ask(peer, model, ""));
+    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, ""));
   }
 
-  private void ask(NodeId peer, String model, String router) {
+  private void probe(NodeId peer, String model, String router) {
     long askedAt = clock.getAsLong();
-    forwarder.ask(
+    forwarder.probeLoad(
         peer,
         model,
         router,
         new Forwarder.LoadAnswer() {
           @Override
-          public void onLoad(Load load, HopReport.@Nullable Word payload) {
+          public void onLoad(Load load, HopReport.@Nullable Payload payload) {
             peers.onLoad(clock.getAsLong(), askedAt, peer, model, load);
             if (payload != null) {
-              payloads.heard(peer, model, RouterPayloads.read(payload));
+              payloads.onPayload(peer, model, RouterPayloads.read(payload));
             }
           }
 
           @Override
-          public void onSilence(String why) {
+          public void onNoResponse(String why) {
             log.debug("{} did not answer the load probe: {}", view.nameOf(peer), why);
             boolean unused = peers.onFailure(clock.getAsLong(), peer, false);
           }

@@ -35,7 +35,7 @@ public final class LoadSurvey {
 
   private CompletableFuture<Void> ask(NodeId peer, Map<NodeId, NodeLoad> loads) {
     CompletableFuture<Void> answered = new CompletableFuture<>();
-    forwarder.ask(
+    forwarder.probeLoad(
         peer,
         "",
         "",
@@ -48,13 +48,13 @@ public final class LoadSurvey {
           }
 
           @Override
-          public void onLoad(Load load, HopReport.@Nullable Word payload) {
+          public void onLoad(Load load, HopReport.@Nullable Payload payload) {
             loads.put(peer, new NodeLoad(load, gpus));
             answered.complete(null);
           }
 
           @Override
-          public void onSilence(String why) {
+          public void onNoResponse(String why) {
             answered.complete(null);
           }
         });

@@ -25,14 +25,15 @@ import org.jspecify.annotations.Nullable;
  * An attempt on the local executor: decodes the request, waits for admission, runs the model and
  * encodes the response.
  *
- * <p>Calls exactly one method of its {@link End}, or at most one after cancellation. Thread-safe.
+ * <p>Calls exactly one method of its {@link Listener}, or at most one after cancellation.
+ * Thread-safe.
  */
 final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancellable {
   private static final Marshaller<ModelInferResponse> RESPONSES =
       ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
 
   /** Receives the outcome of the attempt. */
-  interface End {
+  interface Listener {
     void answered(InputStream response);
 
     void failed(ServingError error);
@@ -45,7 +46,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private final Inference inference;
   private final String path;
   private final RunTimer timing;
-  private final End end;
+  private final Listener end;
   private final Ticket<AdmissionDriver.Run> ticket;
   private @Nullable InputStream response;
   private @Nullable Cancellable running;
@@ -59,7 +60,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       InferenceCodec.Decoded decoded,
       String path,
       RunTimer timing,
-      End end) {
+      Listener end) {
     this.node = node;
     this.model = model.manifest();
     this.use = use;
@@ -95,7 +96,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       long version,
       String path,
       Tracing.@Nullable Span span,
-      End end) {
+      Listener end) {
     Optional<ReadyModel> model = node.models().ready(inbound.request().model(), version);
     if (model.isEmpty()) {
       return null;

@@ -93,7 +93,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
   }
 
   /** An attempt on this node's own executor. */
-  private final class Local extends Attempt implements LocalRun.End {
+  private final class Local extends Attempt implements LocalRun.Listener {
     private final Step.RunHere step;
     private Cancellable running = () -> {};
 

@@ -89,7 +89,7 @@ public final class ModelNames {
    *
    * @param holders returns the usable holders of a model
    */
-  public static ModelNames over(PolicyStore store, Function<String, Holders> holders) {
+  public static ModelNames watching(PolicyStore store, Function<String, Holders> holders) {
     ModelNames names = new ModelNames(holders);
     var unused = PolicyWatcher.ofKinds(store, KIND::equals, names::applyPolicy);
     return names;

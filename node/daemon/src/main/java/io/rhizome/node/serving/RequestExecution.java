@@ -126,7 +126,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   @Override
   public final void ask(Step.Ask step) {
-    domain.probes().ask(step.nodes(), request.model(), step.router());
+    domain.probes().probe(step.nodes(), request.model(), step.router());
   }
 
   @Override
@@ -145,7 +145,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   @Override
   public final void onWord(NodeId peer, RouterWord word) {
-    node.payloads().heard(peer, request.model(), word);
+    node.payloads().onPayload(peer, request.model(), word);
   }
 
   @Override
@@ -245,7 +245,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (report == null) {
       return null;
     }
-    HopReport.Word word = report.word();
+    HopReport.Payload word = report.word();
     HopReport.Alternative other = report.alternative();
     return new DispatchDriver.Report(
         new Load(report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()),

@@ -34,12 +34,13 @@ final class RouterPayloads {
   }
 
   /** Returns the first payload that a router of this name has for the model, or null. */
-  HopReport.@Nullable Word of(String router, String model) {
+  HopReport.@Nullable Payload of(String router, String model) {
     if (router.isEmpty()) {
       return null;
     }
     for (Router candidate : routing.routers()) {
-      HopReport.Word payload = candidate.name().equals(router) ? say(candidate, model) : null;
+      HopReport.Payload payload =
+          candidate.name().equals(router) ? payloadOf(candidate, model) : null;
       if (payload != null) {
         return payload;
       }
@@ -48,24 +49,24 @@ final class RouterPayloads {
   }
 
   /** Returns a router's payload for the model, or null if it has none. */
-  HopReport.@Nullable Word say(Router router, String model) {
+  HopReport.@Nullable Payload payloadOf(Router router, String model) {
     try {
       RouterWord payload = RouterWord.of(router, clock.getAsLong(), model, self);
       return payload == null
           ? null
-          : new HopReport.Word(payload.router(), ByteString.copyFrom(payload.bytes()));
+          : new HopReport.Payload(payload.router(), ByteString.copyFrom(payload.bytes()));
     } catch (RuntimeException e) {
       logOnce(router.name(), "failed to create its payload", e);
       return null;
     }
   }
 
-  static RouterWord read(HopReport.Word payload) {
+  static RouterWord read(HopReport.Payload payload) {
     return new RouterWord(payload.router(), payload.bytes().toByteArray());
   }
 
   /** Delivers a peer's payload to the local routers. */
-  void heard(NodeId peer, String model, RouterWord payload) {
+  void onPayload(NodeId peer, String model, RouterWord payload) {
     try {
       peers.onWord(clock.getAsLong(), peer, model, payload);
     } catch (RuntimeException e) {

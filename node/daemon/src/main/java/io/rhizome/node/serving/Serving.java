@@ -95,7 +95,7 @@ public final class Serving {
    * @param streamIdleTimeout the time without progress after which a stream ends
    * @param tracing null if tracing is off
    */
-  public record Parts(
+  public record Dependencies(
       NodeId self,
       Supplier<MembershipView> membership,
       ReadyModels models,
@@ -117,7 +117,7 @@ public final class Serving {
    * @param random supplies the calling thread's random generator
    */
   public Serving(
-      Parts dependencies,
+      Dependencies dependencies,
       ModelAccess access,
       Routing routing,
       AdmissionDriver admission,
@@ -396,13 +396,13 @@ public final class Serving {
    * @param error null if the request succeeded
    */
   public HopReport report(Request request, @Nullable ServingError error, long arrivedNanos) {
-    HopReport.Word payload = payloads.say(router(request), request.model());
+    HopReport.Payload payload = payloads.payloadOf(router(request), request.model());
     Load load = load(request.model());
     if (error == null) {
-      return report(load, HopReport.Outcome.ANSWERED, arrivedNanos, 0).saying(payload);
+      return report(load, HopReport.Outcome.ANSWERED, arrivedNanos, 0).withPayload(payload);
     }
     HopReport.Outcome outcome = error.code().outcome();
-    HopReport report = report(load, outcome, arrivedNanos, error.retryNanos()).saying(payload);
+    HopReport report = report(load, outcome, arrivedNanos, error.retryNanos()).withPayload(payload);
     return outcome == HopReport.Outcome.OVERLOADED ? report.with(alternative(request)) : report;
   }
 
@@ -458,7 +458,7 @@ public final class Serving {
   }
 
   /** Returns the named router's payload for a load probe, or null if it has none. */
-  public HopReport.@Nullable Word word(String router, String model) {
+  public HopReport.@Nullable Payload routerPayload(String router, String model) {
     return payloads.of(router, model);
   }
 

@@ -30,7 +30,7 @@ class AccessTest {
   private long wallMillis = STAMP_MILLIS;
   private int hashed;
   private final Access access =
-      Access.over(
+      Access.watching(
           policy.store(),
           "here",
           () -> nanos,
@@ -112,7 +112,9 @@ class AccessTest {
     refused(
         Reason.NO_KEY,
         "is not valid",
-        () -> onLoopback.require(Permission.INFER, HERE, KeyText.draw(new Random(9)).text(), null));
+        () ->
+            onLoopback.require(
+                Permission.INFER, HERE, KeyText.generate(new Random(9)).text(), null));
     refused(
         Reason.NO_KEY,
         "form",
@@ -185,7 +187,7 @@ class AccessTest {
     String key = stamped.key("acme", Role.CLIENT, "", STAMP_MILLIS + TimeUnit.DAYS.toMillis(30));
     PortAuthenticator authenticator =
         new PortAuthenticator(
-            Access.over(stamped.store(), "here", () -> nanos, () -> wallMillis), true);
+            Access.watching(stamped.store(), "here", () -> nanos, () -> wallMillis), true);
 
     assertThat(authenticator.require(Permission.INFER, HERE, key, null).tenant()).isEqualTo("acme");
   }
@@ -193,7 +195,7 @@ class AccessTest {
   @Test
   void anUnknownIdTakesTheSameStepsAndGetsTheSameAnswerAsAWrongSecret() {
     String key = policy.key("acme", Role.CLIENT);
-    String stranger = KeyText.draw(new Random(9)).text();
+    String stranger = KeyText.generate(new Random(9)).text();
     String wrongSecret = key.substring(0, 22) + stranger.substring(22);
 
     String first = refusal(wrongSecret);
@@ -217,7 +219,7 @@ class AccessTest {
     Random random = new Random(3);
     int waits = 0;
     for (int i = 0; i < 10_000; i++) {
-      if (refusal(KeyText.draw(random).text()).startsWith("TOO_MANY")) {
+      if (refusal(KeyText.generate(random).text()).startsWith("TOO_MANY")) {
         waits++;
       }
     }
@@ -394,17 +396,17 @@ class AccessTest {
 
   @Test
   void aKeyIsShownInEitherHeaderAndOtherCredentialsAreNoKeys() {
-    assertThat(KeyText.shown("Bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
-    assertThat(KeyText.shown("bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
-    assertThat(KeyText.shown(null, "rzk1.a.b")).isEqualTo("rzk1.a.b");
-    assertThat(KeyText.shown("Basic cnprMQ==", "rzk1.a.b")).isEqualTo("rzk1.a.b");
-    assertThat(KeyText.shown("Bearer eyJ", "sk-1")).isNull();
-    assertThat(KeyText.shown(null, null)).isNull();
+    assertThat(KeyText.fromHeaders("Bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
+    assertThat(KeyText.fromHeaders("bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
+    assertThat(KeyText.fromHeaders(null, "rzk1.a.b")).isEqualTo("rzk1.a.b");
+    assertThat(KeyText.fromHeaders("Basic cnprMQ==", "rzk1.a.b")).isEqualTo("rzk1.a.b");
+    assertThat(KeyText.fromHeaders("Bearer eyJ", "sk-1")).isNull();
+    assertThat(KeyText.fromHeaders(null, null)).isNull();
   }
 
   @Test
   void keyTextRoundTripsAndToStringHidesTheSecret() {
-    KeyText key = KeyText.draw(new Random(4));
+    KeyText key = KeyText.generate(new Random(4));
     assertThat(KeyText.parse(key.text())).contains(key);
     assertThat(key.toString()).isEqualTo("rzk1." + key.id());
     assertThat(KeyText.parse(key.text() + "A")).isEmpty();

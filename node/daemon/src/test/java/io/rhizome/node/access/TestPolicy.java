@@ -104,7 +104,7 @@ public final class TestPolicy {
   }
 
   String key(String tenant, Role role, String origin, long expiresMillis) {
-    KeyText text = KeyText.draw(random);
+    KeyText text = KeyText.generate(random);
     ApiKey key =
         new ApiKey(
             text.id(),
@@ -113,7 +113,7 @@ public final class TestPolicy {
             role,
             origin,
             expiresMillis,
-            ApiKey.By.SECRET,
+            ApiKey.AuthMethod.SECRET,
             ApiKey.sha256(text.secret()));
     put(ApiKey.KIND, key.id(), key.body());
     return text.text();
@@ -121,9 +121,9 @@ public final class TestPolicy {
 
   /** Adds a certificate-based key for an existing tenant. */
   void certificate(String tenant, Role role, Bytes hash) {
-    String id = KeyText.draw(random).id();
+    String id = KeyText.generate(random).id();
     ApiKey key =
-        new ApiKey(id, "test", tenant, role, "", ApiKey.NEVER, ApiKey.By.CERTIFICATE, hash);
+        new ApiKey(id, "test", tenant, role, "", ApiKey.NEVER, ApiKey.AuthMethod.CERTIFICATE, hash);
     put(ApiKey.KIND, id, key.body());
   }
 }

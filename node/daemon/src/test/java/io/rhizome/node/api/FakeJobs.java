@@ -142,7 +142,7 @@ public final class FakeJobs implements Jobs {
   }
 
   @Override
-  public JobId named(String tenant, JobId name) {
+  public JobId resolveId(String tenant, JobId name) {
     return name;
   }
 

@@ -62,7 +62,7 @@ class EligibleSitesTest {
   }
 
   private static Optional<String> objection(String zone, RouteRules rules) {
-    ModelNames names = ModelNames.over(new TestPolicy(0).store(), model -> Holders.NONE);
+    ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     return new EligibleSites(() -> new Alone(zone, rules), names, "south", "").objection(SPEC);
   }
 
@@ -127,7 +127,7 @@ class EligibleSitesTest {
             Duration.ofHours(1),
             JobSource.UNKNOWN,
             new JobPlacement(objective, Optional.empty(), false));
-    ModelNames names = ModelNames.over(new TestPolicy(0).store(), model -> Holders.NONE);
+    ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     return new EligibleSites(() -> new Placed(places, List.of(cut)), names, "south", "")
         .avoided(spec, Request.entering("digits", 0, 9));
   }

@@ -70,7 +70,7 @@ class InferenceItemRunnerTest {
   private final InferenceItemRunner items =
       new InferenceItemRunner(
           serving(routing),
-          ModelNames.over(new TestPolicy(0).store(), model -> Holders.NONE),
+          ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE),
           "digits"::equals,
           (spec, request) -> new TreeSet<>(avoided),
           () -> (task, delayNanos) -> () -> {},
@@ -81,7 +81,7 @@ class InferenceItemRunnerTest {
   private static Serving serving(Routing routing) {
     EmptyNode nothing = new EmptyNode();
     return new Serving(
-        new Serving.Parts(
+        new Serving.Dependencies(
             SELF,
             InferenceItemRunnerTest::alone,
             nothing,
@@ -256,7 +256,7 @@ class InferenceItemRunnerTest {
     }
 
     @Override
-    public void ask(NodeId peer, String model, String router, LoadAnswer answer) {
+    public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
       throw new AssertionError("there are no peers");
     }
 

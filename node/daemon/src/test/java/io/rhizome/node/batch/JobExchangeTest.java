@@ -151,7 +151,7 @@ class JobExchangeTest {
         job.items(),
         taker -> {
           for (int i = 0; i < job.items(); i++) {
-            taker.take(new byte[] {(byte) i});
+            taker.accept(new byte[] {(byte) i});
           }
         });
   }
@@ -243,7 +243,7 @@ class JobExchangeTest {
             JOB.items(),
             taker -> {
               for (int i = 0; i < JOB.items(); i++) {
-                taker.take(new byte[] {1});
+                taker.accept(new byte[] {1});
               }
               Awaitility.await().until(() -> jobs.arrived(PART) == JOB.items());
               jobs.fail(JobException.Code.UNAVAILABLE);

@@ -153,7 +153,7 @@ class SiteJobServiceTest {
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(
             () -> {
-              peers.ask();
+              peers.pollPeers();
               assertThat(peers.reached()).containsExactly(other);
             });
   }

@@ -83,7 +83,7 @@ class NodeAdvertisementTest {
               presence.state(),
               List.of(there),
               new NoStreamTransport());
-      presence.tell(moving, null);
+      presence.startPublishing(moving, null);
       await(() -> isAt(other, nodes, OLD));
       await(() -> other.view().reachability(nodes.id(0)).equals(Reachability.NONE));
 

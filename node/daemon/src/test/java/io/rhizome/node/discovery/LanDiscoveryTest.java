@@ -31,8 +31,8 @@ class LanDiscoveryTest {
   void anotherMeshAndThisNodeItselfAreNone() {
     heard("m2", "a", "10.0.0.1");
     heard("m1", "self", "10.0.0.9");
-    seeds.heard("m1", "b", List.of(), 7700);
-    seeds.heard("m1", "b", List.of(address("10.0.0.1")), 0);
+    seeds.onAnnouncement("m1", "b", List.of(), 7700);
+    seeds.onAnnouncement("m1", "b", List.of(address("10.0.0.1")), 0);
     assertThat(told).isEmpty();
   }
 
@@ -58,12 +58,12 @@ class LanDiscoveryTest {
     Multicast echo =
         (mesh, node, at, port, listener) -> {
           opened.add(at.getHostAddress());
-          listener.heard(mesh, "other", List.of(address("10.0.0.1")), port);
+          listener.onAnnouncement(mesh, "other", List.of(address("10.0.0.1")), port);
           return () -> opened.add("closed " + at.getHostAddress());
         };
     try (LanDiscovery lan = new LanDiscovery(echo, "m1", "self", List.of(), told::add)) {
-      lan.at(HERE);
-      lan.at(new Endpoint("10.0.0.10", 7700));
+      lan.announceAt(HERE);
+      lan.announceAt(new Endpoint("10.0.0.10", 7700));
       await("10.0.0.9", "closed 10.0.0.9", "10.0.0.10");
     }
     await("10.0.0.9", "closed 10.0.0.9", "10.0.0.10", "closed 10.0.0.10");
@@ -78,8 +78,8 @@ class LanDiscoveryTest {
           throw new IOException("Operation not permitted");
         };
     try (LanDiscovery lan = new LanDiscovery(blocked, "m1", "self", List.of(), told::add)) {
-      lan.at(HERE);
-      lan.at(HERE);
+      lan.announceAt(HERE);
+      lan.announceAt(HERE);
       await("10.0.0.9", "10.0.0.9");
     }
     assertThat(told).isEmpty();
@@ -93,7 +93,7 @@ class LanDiscoveryTest {
   }
 
   private void heard(String mesh, String node, String address) {
-    seeds.heard(mesh, node, List.of(address(address)), 7700);
+    seeds.onAnnouncement(mesh, node, List.of(address(address)), 7700);
   }
 
   private static InetAddress address(String literal) {

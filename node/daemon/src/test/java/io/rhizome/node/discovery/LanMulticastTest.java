@@ -74,7 +74,7 @@ class LanMulticastTest {
     LanDiscovery discovery =
         new LanDiscovery(multicast, mesh, nodes.id(node).toString(), seeds, loop::seeds);
     discoveries.add(discovery);
-    discovery.at(at);
+    discovery.announceAt(at);
     return loop;
   }
 

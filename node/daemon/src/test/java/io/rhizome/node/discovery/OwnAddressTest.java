@@ -62,10 +62,10 @@ class OwnAddressTest {
   void reportsAnAddressChangeOnce() {
     machine.routed = address("192.168.1.9");
     OwnAddress own = new OwnAddress(machine, false);
-    own.look(() -> changes.add(own.host()));
+    own.refresh(() -> changes.add(own.host()));
     machine.routed = address("192.168.1.50");
-    own.look(() -> changes.add(own.host()));
-    own.look(() -> changes.add(own.host()));
+    own.refresh(() -> changes.add(own.host()));
+    own.refresh(() -> changes.add(own.host()));
     assertThat(changes).containsExactly("192.168.1.50");
   }
 
@@ -74,7 +74,7 @@ class OwnAddressTest {
     machine.routed = address("192.168.1.9");
     OwnAddress own = new OwnAddress(machine, false);
     machine.routed = null;
-    own.look(() -> changes.add(own.host()));
+    own.refresh(() -> changes.add(own.host()));
     assertThat(own.host()).isEqualTo("192.168.1.9");
     assertThat(changes).isEmpty();
   }

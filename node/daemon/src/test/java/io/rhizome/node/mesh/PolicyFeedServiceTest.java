@@ -221,7 +221,7 @@ class PolicyFeedServiceTest {
   @Test
   void whoeverVotesInAnOlderEpochIsNotFollowed() throws IOException {
     Epochs newer = epochs();
-    newer.hear(new EpochStatement("mesh", 1, VOTER, VOTER, Bytes.EMPTY));
+    newer.learnEpoch(new EpochStatement("mesh", 1, VOTER, VOTER, Bytes.EMPTY));
     Epochs older = epochs();
     Server old =
         InProcessServerBuilder.forName("old-epoch")
@@ -255,7 +255,7 @@ class PolicyFeedServiceTest {
   void aFollowerLearnsTheEpochOfTheVoterThatItFollows() throws IOException {
     Epochs known = epochs();
     EpochStatement begun = new EpochStatement("mesh", 1, VOTER, VOTER, Bytes.EMPTY);
-    known.hear(begun);
+    known.learnEpoch(begun);
     Server current =
         InProcessServerBuilder.forName("new-epoch")
             .directExecutor()

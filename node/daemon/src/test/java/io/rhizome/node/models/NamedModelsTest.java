@@ -52,7 +52,7 @@ class NamedModelsTest {
     named =
         new NamedModels(
             models,
-            ModelNames.over(
+            ModelNames.watching(
                 policy.store(), model -> model.equals("prod") ? holdersOfProd : Holders.NONE));
   }
 

@@ -97,14 +97,14 @@ class QuorumMemberTest {
     assertThat(policies.store().status().role()).isEqualTo(Role.FOLLOWER);
     await()
         .atMost(SOON)
-        .until(() -> policies.invited(node(2), List.of(node(2))) && openedIn.size() == 2);
+        .until(() -> policies.acceptInvitation(node(2), List.of(node(2))) && openedIn.size() == 2);
     assertThat(openedIn).containsExactly("", NEWER.label());
   }
 
   @Test
   void whileItsVoterOpens() throws Exception {
     Epochs epochs = epochs();
-    try (QuorumMember policies = policies(epochs, blocking, () -> epochs.hear(NEWER))) {
+    try (QuorumMember policies = policies(epochs, blocking, () -> epochs.learnEpoch(NEWER))) {
       policies.start();
       isFencedAndMayBeAskedAgain(policies);
     }
@@ -117,7 +117,7 @@ class QuorumMemberTest {
     Executor fourth =
         task -> {
           if (tasks.incrementAndGet() == 4) { // Three steps look at the directory.
-            epochs.hear(NEWER);
+            epochs.learnEpoch(NEWER);
           }
           blocking.execute(task);
         };

@@ -67,7 +67,7 @@ class QuorumRecoveryTest {
     assertThat(run.member.store().snapshot().version()).isPositive();
     assertThat(run.member.store().snapshot().version() % 1_000_000).isZero();
     assertThat(run.member.store().snapshot().resources()).containsKey(SITE);
-    assertThat(run.member.votesIn()).isEqualTo(order.label());
+    assertThat(run.member.voterEpoch()).isEqualTo(order.label());
     assertThat(directory.resolve("policy/recovering-" + order.number())).doesNotExist();
   }
 
@@ -91,7 +91,7 @@ class QuorumRecoveryTest {
           if (next.epochs.current().isEmpty()) { // The epoch was not declared yet.
             assertThat(next.member.store().status().voters()).contains(SELF);
             assertThat(next.member.store().snapshot().version()).isEqualTo(7);
-            assertThat(next.member.votesIn()).isEmpty();
+            assertThat(next.member.voterEpoch()).isEmpty();
             var unused = order(next, ORDER);
             next.time.pass(SOON);
           }
@@ -220,7 +220,7 @@ class QuorumRecoveryTest {
   void anEpochThatAnotherNodeBeginsMeanwhileTakesTheVote() throws IOException {
     VirtualMember run = restart();
     var unused = order(run, ORDER);
-    run.time.execute(() -> run.epochs.hear(epoch(2, 2)));
+    run.time.execute(() -> run.epochs.learnEpoch(epoch(2, 2)));
     run.time.pass(SOON);
     assertThat(run.member.store().status().role()).isEqualTo(Role.FOLLOWER);
     assertThat(run.member.store().status().voters()).containsExactly(node(2));

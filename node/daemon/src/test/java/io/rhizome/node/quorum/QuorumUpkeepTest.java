@@ -98,15 +98,17 @@ class QuorumUpkeepTest {
     VirtualMember follower = new VirtualMember(directory, false);
     follower.getsItsVote = false;
     follower.time.pass(SOON);
-    assertThat(follower.member.invited(node(3), List.of(node(3)))).as("by a stranger").isFalse();
-    assertThat(follower.member.invited(node(2), List.of(node(2)))).isTrue();
+    assertThat(follower.member.acceptInvitation(node(3), List.of(node(3))))
+        .as("by a stranger")
+        .isFalse();
+    assertThat(follower.member.acceptInvitation(node(2), List.of(node(2)))).isTrue();
     follower.time.pass(SOON);
     follower.voter().ready.completeExceptionally(new IOException("no vote within 40 s"));
     follower.time.pass(SOON);
     assertThat(directory.resolve("policy/raft")).doesNotExist();
 
     follower.getsItsVote = true;
-    assertThat(follower.member.invited(node(2), List.of(node(2)))).isTrue();
+    assertThat(follower.member.acceptInvitation(node(2), List.of(node(2)))).isTrue();
     follower.time.pass(SOON);
     assertThat(follower.member.store().status().role()).isEqualTo(Role.VOTER);
   }
@@ -115,7 +117,7 @@ class QuorumUpkeepTest {
   void aVoterThatWasAwayLearnsOfItsLostVoteFromALeaderThatIsNew() throws IOException {
     VirtualMember away = new VirtualMember(directory, false);
     away.time.pass(SOON);
-    away.member.invited(node(2), List.of(node(2)));
+    away.member.acceptInvitation(node(2), List.of(node(2)));
     away.time.pass(SOON);
     assertThat(away.member.store().status().role()).isEqualTo(Role.VOTER);
 
@@ -126,6 +128,6 @@ class QuorumUpkeepTest {
     away.time.pass(SOON);
 
     assertThat(away.member.store().status().role()).isEqualTo(Role.FOLLOWER);
-    assertThat(away.member.invited(node(3), now)).isTrue();
+    assertThat(away.member.acceptInvitation(node(3), now)).isTrue();
   }
 }

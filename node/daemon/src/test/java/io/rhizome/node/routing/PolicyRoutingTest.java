@@ -25,7 +25,7 @@ final class PolicyRoutingTest {
   private final TestPolicy policy = new TestPolicy(0);
   private LocalTime now = LocalTime.NOON;
   private final PolicyRouting routing =
-      PolicyRouting.over(policy.store(), new Routers(List.of()), () -> now);
+      PolicyRouting.watching(policy.store(), new Routers(List.of()), () -> now);
 
   private static final Request.Path FORWARDED =
       new Request.Path(List.of(NodeId.ofPublicKey(new byte[] {2})), 3, null);

@@ -45,7 +45,7 @@ class ColdLoadsTest {
     assertThat(waiting().heard)
         .containsExactly("OVERLOADED: 1024 requests are already waiting for the model to load");
 
-    loads.leave("digits", 1, waiters.get(0));
+    loads.removeWaiter("digits", 1, waiters.get(0));
     assertThat(waiting().heard).as("there is room again").isEmpty();
     mesh.endsLoad();
 

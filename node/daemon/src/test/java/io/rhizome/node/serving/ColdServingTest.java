@@ -114,7 +114,7 @@ class ColdServingTest {
     assertThat(second.error().retryNanos()).isPositive();
     assertThat(mesh.loads).hasSize(1);
 
-    mesh.passTime(Duration.ofNanos(ColdLoads.REST_NANOS));
+    mesh.passTime(Duration.ofNanos(ColdLoads.BACKOFF_NANOS));
     mesh.request(List.of());
     assertThat(mesh.loads).hasSize(2);
   }

@@ -31,7 +31,7 @@ final class ModelNamesTest {
       new InMemoryPolicyStore(NodeId.of(new byte[32]), (policy, proposal) -> {}, () -> 0);
   private final Random random = new Random(1);
   private Holders holders = Holders.NONE;
-  private final ModelNames names = ModelNames.over(store, model -> holders);
+  private final ModelNames names = ModelNames.watching(store, model -> holders);
 
   private static SortedMap<Long, List<NodeId>> nodes(Long... versions) {
     SortedMap<Long, List<NodeId>> nodes = new TreeMap<>();

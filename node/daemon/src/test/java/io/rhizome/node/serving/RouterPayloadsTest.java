@@ -72,21 +72,22 @@ class RouterPayloadsTest {
     }
   }
 
-  private static HopReport report(HopReport.Word word) {
-    return new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0).saying(word);
+  private static HopReport report(HopReport.Payload word) {
+    return new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0).withPayload(word);
   }
 
   @Test
   void aRouterWithoutAPayloadAddsNothing() {
     assertThat(mesh.serving.report(REQUEST, null, 0).word()).isNull();
-    assertThat(mesh.serving.word("hot_cold", "digits")).isNull();
+    assertThat(mesh.serving.routerPayload("hot_cold", "digits")).isNull();
   }
 
   @Test
   void attachesThePayloadToResponsesAndRejections() {
     mesh.routing.chooses(router);
     router.payloadBytes = 3;
-    HopReport.Word word = new HopReport.Word("talking", ByteString.copyFrom(new byte[] {6, 6, 6}));
+    HopReport.Payload word =
+        new HopReport.Payload("talking", ByteString.copyFrom(new byte[] {6, 6, 6}));
 
     assertThat(mesh.serving.report(REQUEST, null, 0).word()).isEqualTo(word);
     assertThat(mesh.serving.report(REQUEST, FULL, 0).word()).isEqualTo(word);
@@ -98,10 +99,10 @@ class RouterPayloadsTest {
     mesh.routing.chooses(router);
     router.payloadBytes = 2;
 
-    assertThat(mesh.serving.word("talking", "digits"))
-        .isEqualTo(new HopReport.Word("talking", ByteString.copyFrom(new byte[] {6, 6})));
-    assertThat(mesh.serving.word("another", "digits")).isNull();
-    assertThat(mesh.serving.word("", "digits")).isNull();
+    assertThat(mesh.serving.routerPayload("talking", "digits"))
+        .isEqualTo(new HopReport.Payload("talking", ByteString.copyFrom(new byte[] {6, 6})));
+    assertThat(mesh.serving.routerPayload("another", "digits")).isNull();
+    assertThat(mesh.serving.routerPayload("", "digits")).isNull();
   }
 
   @Test
@@ -125,7 +126,7 @@ class RouterPayloadsTest {
       mesh.sent
           .get(mesh.sent.size() - 1)
           .result()
-          .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Word(name, WORD)));
+          .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload(name, WORD)));
       assertThat(client.response().getModelName()).isEqualTo("a");
     }
 
@@ -142,7 +143,7 @@ class RouterPayloadsTest {
     mesh.sent
         .get(0)
         .result()
-        .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Word("talking", WORD)));
+        .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload("talking", WORD)));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
     assertThat(client.ends()).isEqualTo(1);
@@ -155,7 +156,7 @@ class RouterPayloadsTest {
     mesh.request(List.of());
     assertThat(mesh.askedFor).containsExactly("talking");
 
-    mesh.answers.get(0).onLoad(new Load(0, 8, 0, 1_000), new HopReport.Word("talking", WORD));
+    mesh.answers.get(0).onLoad(new Load(0, 8, 0, 1_000), new HopReport.Payload("talking", WORD));
 
     assertThat(router.heard).containsExactly("digits " + A.shortName() + " 5");
   }

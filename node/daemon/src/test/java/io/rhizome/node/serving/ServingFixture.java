@@ -127,7 +127,7 @@ final class ServingFixture {
     members.put(SELF, member(SELF, "self", Member.Status.ALIVE, List.of()));
     serving =
         new Serving(
-            new Serving.Parts(
+            new Serving.Dependencies(
                 SELF,
                 this::membership,
                 models,
@@ -340,7 +340,7 @@ final class ServingFixture {
     }
 
     @Override
-    public void ask(NodeId peer, String model, String router, LoadAnswer answer) {
+    public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
       asked.add(peer);
       askedFor.add(router);
       answers.add(answer);

@@ -99,7 +99,7 @@ class ServingTest {
   void policyMatchesBothTheAliasAndTheModelName() {
     TestPolicy policy = new TestPolicy(0);
     policy.put("Tenant", "acme", "{\"models\":[\"prod\"]}");
-    mesh.access = Access.over(policy.store(), "", mesh::now, () -> 0)::requireModel;
+    mesh.access = Access.watching(policy.store(), "", mesh::now, () -> 0)::requireModel;
     mesh.holds(A, Status.ALIVE, 3);
     Request byAlias =
         new Target("digits", 3, "prod")

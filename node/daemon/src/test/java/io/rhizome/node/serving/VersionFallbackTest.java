@@ -24,7 +24,7 @@ class VersionFallbackTest {
   private final ServingFixture mesh = new ServingFixture();
   private final TestPolicy policy = new TestPolicy(0);
   private final ModelNames names =
-      ModelNames.over(policy.store(), model -> mesh.serving.holders(model));
+      ModelNames.watching(policy.store(), model -> mesh.serving.holders(model));
 
   VersionFallbackTest() {
     mesh.holds(A, Status.ALIVE, 2);

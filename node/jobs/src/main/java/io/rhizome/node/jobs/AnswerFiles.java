@@ -58,8 +58,8 @@ public final class AnswerFiles {
   }
 
   /** Receives the entries of a listing. */
-  public interface Taker {
-    void take(JobId job, Digest digest) throws IOException;
+  public interface DigestConsumer {
+    void accept(JobId job, Digest digest) throws IOException;
   }
 
   /**
@@ -110,11 +110,11 @@ public final class AnswerFiles {
   }
 
   /** Lists the stored responses of the given jobs, in no particular order. */
-  public void list(Collection<JobId> jobs, Taker taker) throws IOException {
+  public void list(Collection<JobId> jobs, DigestConsumer taker) throws IOException {
     for (JobId job : jobs) {
       if (Files.exists(directory(job))) {
         for (Path file : children(directory(job))) {
-          taker.take(job, Digest.parse(file.getFileName().toString()));
+          taker.accept(job, Digest.parse(file.getFileName().toString()));
         }
       }
     }

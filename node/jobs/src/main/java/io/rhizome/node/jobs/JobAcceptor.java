@@ -200,7 +200,8 @@ final class JobAcceptor {
     private final JobSpec spec;
     private final ItemsFile items;
     private final FutureTask<Optional<Job>> elsewhere;
-    private final JournalRoom.Growth growth = context.journal().room().new Growth();
+    private final JournalRoom.IncrementalCheck growth =
+        context.journal().room().new IncrementalCheck();
     private int skip;
 
     NewUpload(JobSpec spec, ItemsFile items, int skip, FutureTask<Optional<Job>> elsewhere) {
@@ -267,7 +268,7 @@ final class JobAcceptor {
     JobStore store = context.stores().current();
     Job job = entry.job();
     try {
-      replicator.keep(store.site(), entry, context.journal());
+      replicator.replicateJob(store.site(), entry, context.journal());
     } catch (JobException e) {
       // Peers also refuse the job if they already have one with this id.
       if (awaitLookup(elsewhere).isEmpty()) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
-import io.rhizome.node.jobs.Journal.Pieces;
+import io.rhizome.node.jobs.Journal.ChunkConsumer;
 import io.rhizome.store.Digest;
 import java.io.EOFException;
 import java.io.IOException;
@@ -119,10 +119,10 @@ final class JobFile {
   }
 
   /** Reads the byte range [from, end) in chunks of at most 256 KiB. */
-  static void read(FileChannel file, long from, long end, Pieces pieces) throws IOException {
+  static void read(FileChannel file, long from, long end, ChunkConsumer pieces) throws IOException {
     for (long at = from; at < end; ) {
       int length = (int) Math.min(PIECE_BYTES, end - at);
-      pieces.take(read(file, at, length));
+      pieces.accept(read(file, at, length));
       at += length;
     }
   }

@@ -64,7 +64,7 @@ public record JobSpec(
   }
 
   /** Returns a copy with another id. */
-  public JobSpec called(JobId other) {
+  public JobSpec withId(JobId other) {
     return new JobSpec(other, tenant, model, version, priority, expires, source, placement);
   }
 

@@ -79,7 +79,7 @@ public interface JobStore {
   Optional<SliceState> change(Slice slice, SliceChange change) throws JobException;
 
   /** Stores results. An item's existing result is never replaced. */
-  void keep(Slice slice, List<ItemResult> results) throws JobException;
+  void storeResults(Slice slice, List<ItemResult> results) throws JobException;
 
   /** Returns a slice's existing results, ordered by item. */
   List<ItemResult> results(Slice slice) throws JobException;

@@ -10,7 +10,7 @@ import java.util.List;
  */
 public interface Jobs {
   /** Resolves a tenant's job name to the id that the other methods expect. Does not block. */
-  JobId named(String tenant, JobId name);
+  JobId resolveId(String tenant, JobId name);
 
   /**
    * Starts a submission, or resumes one that was interrupted on this node.

@@ -312,20 +312,20 @@ public final class Journal {
   }
 
   /** Starts receiving a job from a peer. */
-  public Arrival receive(JournalEntry entry) throws IOException, JobException {
+  public IncomingJob receive(JournalEntry entry) throws IOException, JobException {
     room.require(entry.job().items(), entry.bytes());
     Path source = Files.createTempFile(incoming, "job-", "");
-    return new Arrival(entry, source, FileChannel.open(source, READ, WRITE));
+    return new IncomingJob(entry, source, FileChannel.open(source, READ, WRITE));
   }
 
   /** A job being received from a peer. Not thread-safe. */
-  public final class Arrival implements AutoCloseable {
+  public final class IncomingJob implements AutoCloseable {
     private final JournalEntry entry;
     private final Path source;
     private final FileChannel channel;
-    private final JournalRoom.Growth growth = room.new Growth();
+    private final JournalRoom.IncrementalCheck growth = room.new IncrementalCheck();
 
-    private Arrival(JournalEntry entry, Path source, FileChannel channel) {
+    private IncomingJob(JournalEntry entry, Path source, FileChannel channel) {
       this.entry = entry;
       this.source = source;
       this.channel = channel;
@@ -376,12 +376,12 @@ public final class Journal {
   }
 
   /** Returns whether a job is missing or corrupt and must be fetched from a peer. */
-  boolean wants(JobId id) {
+  boolean needsFetch(JobId id) {
     return damaged.contains(id) || entry(id).isEmpty();
   }
 
   /** Returns a job's remaining lifetime, which is zero or negative after expiry. */
-  Duration left(Job job) {
+  Duration remainingLifetime(Job job) {
     StoredJob kept = kept(job.id());
     long lived = kept == null ? 0 : runningTime.millis() - kept.sinceMillis();
     return job.spec().expires().minusMillis(lived);
@@ -397,12 +397,12 @@ public final class Journal {
   }
 
   /** Receives the raw bytes of a job's items in chunks. */
-  public interface Pieces {
-    void take(ByteBuffer piece) throws IOException;
+  public interface ChunkConsumer {
+    void accept(ByteBuffer piece) throws IOException;
   }
 
   /** Reads all items of a job, sealed or not, in pieces of at most 256 KiB. */
-  public void read(JournalEntry entry, Pieces pieces) throws IOException {
+  public void read(JournalEntry entry, ChunkConsumer pieces) throws IOException {
     try (FileChannel channel = open(entry.job())) {
       JobFile.read(channel, 0, entry.bytes(), pieces);
     }

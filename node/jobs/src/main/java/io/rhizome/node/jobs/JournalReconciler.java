@@ -114,7 +114,7 @@ public final class JournalReconciler implements AutoCloseable {
         if (context.clock().isPast(job)) {
           store.remove(job);
         }
-      } else if (journal.wants(job.id())) {
+      } else if (journal.needsFetch(job.id())) {
         missing.add(job);
       }
     }
@@ -125,7 +125,7 @@ public final class JournalReconciler implements AutoCloseable {
   }
 
   private void warnIfClockIsWrong() {
-    Optional<String> trouble = context.clock().trouble();
+    Optional<String> trouble = context.clock().warning();
     if (trouble.isPresent() && !wrongClock) {
       log.warn("jobs: {}", trouble.get());
     }
@@ -164,7 +164,7 @@ public final class JournalReconciler implements AutoCloseable {
     journal.uploads().deleteStale(context.clock().nanos());
     for (JournalEntry entry : journal.entries()) {
       Job job = entry.job();
-      if (journal.left(job).compareTo(Duration.ZERO) <= 0) {
+      if (journal.remainingLifetime(job).compareTo(Duration.ZERO) <= 0) {
         expired.put(job.id(), job);
         journal.remove(job.id());
       }

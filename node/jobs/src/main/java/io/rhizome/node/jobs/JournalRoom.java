@@ -101,7 +101,7 @@ final class JournalRoom {
   }
 
   /** Checks the quota for every 64 KiB of an incoming job, because several may arrive at once. */
-  final class Growth {
+  final class IncrementalCheck {
     private static final int STEP_BYTES = 64 * 1024;
 
     private long unchecked;

@@ -51,13 +51,14 @@ final class MajorityReplicator {
    */
   boolean add(JobStore store, JournalEntry entry, Journal journal)
       throws JobException, IOException {
-    keep(store.site(), entry, journal);
+    replicateJob(store.site(), entry, journal);
     return store.add(entry.job());
   }
 
-  /** Seals a job if necessary and replicates it with {@link #spread}. */
-  void keep(Site site, JournalEntry entry, Journal journal) throws JobException, IOException {
-    spread(
+  /** Seals a job if necessary and replicates it with {@link #replicate}. */
+  void replicateJob(Site site, JournalEntry entry, Journal journal)
+      throws JobException, IOException {
+    replicate(
         site,
         "job " + entry.job().id(),
         () -> journal.seal(entry),
@@ -71,7 +72,7 @@ final class MajorityReplicator {
    * @throws JobException {@code UNAVAILABLE} if too few writes succeed
    * @throws IOException if the local write fails; peers may have the data
    */
-  void spread(Site site, String what, LocalWrite local, PeerWrite call)
+  void replicate(Site site, String what, LocalWrite local, PeerWrite call)
       throws JobException, IOException {
     SortedSet<String> reached = peers.reached();
     SortedSet<String> all = new TreeSet<>(site.all());

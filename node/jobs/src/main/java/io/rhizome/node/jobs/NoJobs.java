@@ -6,7 +6,7 @@ import java.util.List;
 /** A node without jobs: every call fails with {@code UNAVAILABLE}. */
 public final class NoJobs implements Jobs {
   @Override
-  public JobId named(String tenant, JobId name) {
+  public JobId resolveId(String tenant, JobId name) {
     return name;
   }
 

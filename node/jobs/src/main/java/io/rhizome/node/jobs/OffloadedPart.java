@@ -50,7 +50,7 @@ record OffloadedPart(
 
   /** Stores all results of a slice and marks it done. */
   void finish(Slice slice, List<ItemResult> results) throws JobException {
-    store.keep(slice, results);
+    store.storeResults(slice, results);
     int failed = (int) results.stream().filter(ItemResult::failed).count();
     change(slice.number(), SliceChange.finish(states.get(slice.number()), failed));
   }

@@ -263,7 +263,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
       JobStore store, JournalEntry items, List<SliceState> states, Offload to, int end)
       throws JobException {
     Job job = items.job();
-    Duration left = context.journal().left(job);
+    Duration left = context.journal().remainingLifetime(job);
     Job child = to.child(job, site, region, end - to.base(), left, context.clock().millis());
     try {
       sites.handOver(
@@ -274,7 +274,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
             for (int number = to.base(); number < end; number++) {
               try (SliceItems slice = context.journal().items(items, number)) {
                 for (int i = 0; i < job.slice(number).count(); i++) {
-                  taker.take(slice.next());
+                  taker.accept(slice.next());
                 }
               }
             }

@@ -39,12 +39,12 @@ public interface OtherSites {
   /** The items to send, read lazily. */
   interface Items {
     /** Passes each item to the consumer, in order. */
-    void forEach(Taker taker) throws IOException;
+    void forEach(ItemConsumer taker) throws IOException;
   }
 
   /** Consumes items. */
-  interface Taker {
-    void take(byte[] item) throws IOException;
+  interface ItemConsumer {
+    void accept(byte[] item) throws IOException;
   }
 
   /** Returns the remote job's progress, or empty if the site does not know the id. */

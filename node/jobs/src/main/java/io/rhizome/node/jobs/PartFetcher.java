@@ -83,7 +83,7 @@ final class PartFetcher {
       throws JobException, IOException {
     return theirs.failed()
         ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
-        : answers.kept(part.store(), part.job(), item, theirs.value());
+        : answers.toResult(part.store(), part.job(), item, theirs.value());
   }
 
   /**

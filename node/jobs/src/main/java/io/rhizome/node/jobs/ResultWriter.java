@@ -35,13 +35,13 @@ final class ResultWriter {
   }
 
   /** Creates an item's result. Replicates a large response first. */
-  ItemResult kept(JobStore store, Job job, int item, byte[] answer)
+  ItemResult toResult(JobStore store, Job job, int item, byte[] answer)
       throws JobException, IOException {
     if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
       return new ItemResult(item, ItemResult.Kind.ANSWER, answer);
     }
     Digest digest = Digest.sha256(answer);
-    replicator.spread(
+    replicator.replicate(
         store.site(),
         "the answer to item " + item,
         () -> files.keep(job.id(), digest, answer),

@@ -64,7 +64,7 @@ public final class SiteClock {
   }
 
   /** Returns a warning for the operator if this node's wall clock is wrong. */
-  public Optional<String> trouble() {
+  public Optional<String> warning() {
     long own = wallMillis.getAsLong();
     if (!isPossible(own)) {
       return Optional.of("this node's clock says %s: set it".formatted(text(own)));

@@ -63,7 +63,7 @@ public final class SiteJobs implements Jobs {
   }
 
   @Override
-  public JobId named(String tenant, JobId name) {
+  public JobId resolveId(String tenant, JobId name) {
     JobId own = JobId.of(tenant, name);
     Journal journal = context.journal();
     if (own.equals(name) || journal.has(own, tenant)) {

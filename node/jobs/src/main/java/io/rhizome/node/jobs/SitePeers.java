@@ -31,7 +31,8 @@ public interface SitePeers {
   void keepAnswer(String peer, JobId id, Digest digest, byte[] answer) throws IOException;
 
   /** Lists a peer's large responses for the given jobs. */
-  void answers(String peer, Collection<JobId> jobs, AnswerFiles.Taker taker) throws IOException;
+  void answers(String peer, Collection<JobId> jobs, AnswerFiles.DigestConsumer taker)
+      throws IOException;
 
   /** Fetches a large response from a peer. */
   Optional<byte[]> answer(String peer, JobId id, Digest digest) throws IOException;

@@ -23,7 +23,7 @@ public final class SliceResults {
   }
 
   /** Returns the successful results. */
-  public static List<ItemResult> good(List<ItemResult> results) {
+  public static List<ItemResult> successful(List<ItemResult> results) {
     return results.stream().filter(result -> !result.failed()).toList();
   }
 

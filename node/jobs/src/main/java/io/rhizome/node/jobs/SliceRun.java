@@ -90,7 +90,7 @@ final class SliceRun {
     }
     if (!results.isEmpty()) {
       // Also rewrite the previous owner's results, which may be missing on some replicas.
-      store.keep(slice, List.copyOf(results.values()));
+      store.storeResults(slice, List.copyOf(results.values()));
     }
     if (!isDone()) {
       var unused = release();
@@ -128,7 +128,7 @@ final class SliceRun {
 
   private void keepNow(ItemResult result) throws JobException {
     results.put(result.item(), result);
-    store.keep(slice, List.of(result));
+    store.storeResults(slice, List.of(result));
   }
 
   private void attempt(int tries) throws JobException, IOException, InterruptedException {
@@ -214,7 +214,7 @@ final class SliceRun {
     ItemResult result;
     if (outcome instanceof Answered answered) {
       memory.onAnswer(slice.job(), answered.answer().length);
-      result = context.answers().kept(store, entry.job(), end.item(), answered.answer());
+      result = context.answers().toResult(store, entry.job(), end.item(), answered.answer());
     } else {
       memory.onAnswer(slice.job(), 0);
       result = ItemResult.error(end.item(), ((Failed) outcome).why());

@@ -164,8 +164,8 @@ final class JournalTest {
     byte[] item = new byte[100_000];
     assertThatThrownBy(
             () -> {
-              JournalRoom.Growth one = small.room().new Growth();
-              JournalRoom.Growth two = small.room().new Growth();
+              JournalRoom.IncrementalCheck one = small.room().new IncrementalCheck();
+              JournalRoom.IncrementalCheck two = small.room().new IncrementalCheck();
               try (ItemsFile first = small.uploads().open(ID, "lab");
                   ItemsFile second = small.uploads().open(ID, "acme")) {
                 while (true) {
@@ -201,20 +201,20 @@ final class JournalTest {
     JournalEntry entry = sealed(journal, 40);
     ByteBuffer all = ByteBuffer.allocate((int) entry.bytes());
     journal.read(entry, all::put);
-    assertThat(journal.wants(ID)).isFalse();
+    assertThat(journal.needsFetch(ID)).isFalse();
     Path file = directory.resolve("jobs/night-1");
     byte[] bytes = Files.readAllBytes(file);
     bytes[5] ^= 1;
     Files.write(file, bytes);
     assertThatThrownBy(() -> journal.items(entry, 0)).isInstanceOf(IOException.class);
-    assertThat(journal.wants(ID)).isTrue();
+    assertThat(journal.needsFetch(ID)).isTrue();
 
-    try (Journal.Arrival arrival = journal.receive(entry)) {
+    try (Journal.IncomingJob arrival = journal.receive(entry)) {
       arrival.add(all.flip());
       arrival.commit();
     }
 
-    assertThat(journal.wants(ID)).isFalse();
+    assertThat(journal.needsFetch(ID)).isFalse();
     assertThat(TestNode.items(journal, entry, 0)).hasSize(16).startsWith(item(0));
     assertThat(open().entries()).containsExactly(entry);
   }
@@ -251,13 +251,13 @@ final class JournalTest {
     Journal other =
         Journal.open(directory.resolve("other"), 1 << 30, System::nanoTime, warnings::add);
     bytes[5] ^= 1;
-    try (Journal.Arrival arrival = other.receive(entry)) {
+    try (Journal.IncomingJob arrival = other.receive(entry)) {
       arrival.add(ByteBuffer.wrap(bytes));
       assertThatThrownBy(arrival::commit).hasMessageContaining("slice 0");
     }
     assertThat(other.entries()).isEmpty();
     bytes[5] ^= 1;
-    try (Journal.Arrival arrival = other.receive(entry)) {
+    try (Journal.IncomingJob arrival = other.receive(entry)) {
       arrival.add(ByteBuffer.wrap(bytes));
       arrival.commit();
     }

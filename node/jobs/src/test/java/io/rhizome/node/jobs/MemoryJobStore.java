@@ -100,7 +100,7 @@ public final class MemoryJobStore implements JobStore {
   }
 
   @Override
-  public synchronized void keep(Slice slice, List<ItemResult> kept) {
+  public synchronized void storeResults(Slice slice, List<ItemResult> kept) {
     results.merge(key(slice), kept, SliceResults::merge);
   }
 
@@ -111,7 +111,7 @@ public final class MemoryJobStore implements JobStore {
 
   @Override
   public synchronized void dropFailed(Slice slice) {
-    results.computeIfPresent(key(slice), (key, all) -> SliceResults.good(all));
+    results.computeIfPresent(key(slice), (key, all) -> SliceResults.successful(all));
   }
 
   @Override

@@ -40,15 +40,15 @@ final class SiteClockTest {
 
   @Test
   void aWrongClockIsNamedWithItsRemedy() {
-    assertThat(clock(NOW, NOW, AHEAD).trouble()).isEmpty();
-    assertThat(clock(NOW, NOW.plusSeconds(500)).trouble()).isEmpty();
-    assertThat(clock(UNSET).trouble())
+    assertThat(clock(NOW, NOW, AHEAD).warning()).isEmpty();
+    assertThat(clock(NOW, NOW.plusSeconds(500)).warning()).isEmpty();
+    assertThat(clock(UNSET).warning())
         .contains("this node's clock says 1970-01-01T00:01:00Z: set it");
     String differ =
         "this node's clock says 2026-06-08T12:00:00Z, and its site's 2026-06-01T12:00:00Z: set the"
             + " one that is wrong";
-    assertThat(clock(AHEAD, NOW, NOW).trouble()).contains(differ);
-    assertThat(clock(AHEAD, NOW).trouble()).contains(differ);
-    assertThat(clock(NOW, AHEAD).trouble()).as("of two nobody knows").isPresent();
+    assertThat(clock(AHEAD, NOW, NOW).warning()).contains(differ);
+    assertThat(clock(AHEAD, NOW).warning()).contains(differ);
+    assertThat(clock(NOW, AHEAD).warning()).as("of two nobody knows").isPresent();
   }
 }

@@ -421,7 +421,7 @@ final class SiteJobsTest {
       assertThatThrownBy(
               () -> {
                 for (int i = 0; i <= TestNode.MAX_BYTES / 300_000; i++) {
-                  uploads.add(one.jobs.upload(SPEC.called(new JobId("j" + i)), 0));
+                  uploads.add(one.jobs.upload(SPEC.withId(new JobId("j" + i)), 0));
                   for (int j = 0; j < 4; j++) {
                     uploads.get(i).add(new byte[100_000]);
                   }
@@ -447,9 +447,9 @@ final class SiteJobsTest {
   @Test
   void tenantsDoNotTakeNamesFromEachOther() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
-    JobId lab = one.jobs.named("lab", SPEC.id());
-    JobId acme = one.jobs.named("acme", SPEC.id());
-    submit(one, SPEC.called(lab), 2);
+    JobId lab = one.jobs.resolveId("lab", SPEC.id());
+    JobId acme = one.jobs.resolveId("acme", SPEC.id());
+    submit(one, SPEC.withId(lab), 2);
     JobSpec other = new JobSpec(acme, "acme", "digits", 0, 0, Duration.ofHours(1));
     assertThat(submit(one, other, 3).job().id().name()).isEqualTo("night-1");
     assertThat(one.jobs.status(lab).job().items()).isEqualTo(2);
@@ -459,15 +459,15 @@ final class SiteJobsTest {
   void aJobFromBeforeTenantsHadNamesOfTheirOwnStaysReachableByItsId() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     submit(one, SPEC, 2);
-    assertThat(one.jobs.named("lab", SPEC.id())).isEqualTo(SPEC.id());
-    assertThat(one.jobs.named("acme", SPEC.id())).isNotEqualTo(SPEC.id());
+    assertThat(one.jobs.resolveId("lab", SPEC.id())).isEqualTo(SPEC.id());
+    assertThat(one.jobs.resolveId("acme", SPEC.id())).isNotEqualTo(SPEC.id());
   }
 
   @Test
   void namesAreTheSitesAsLongAsANodeOfTheFirstReleaseIsThere() {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     site.old = true;
-    assertThat(one.jobs.named("lab", SPEC.id())).isEqualTo(SPEC.id());
+    assertThat(one.jobs.resolveId("lab", SPEC.id())).isEqualTo(SPEC.id());
   }
 
   @Test

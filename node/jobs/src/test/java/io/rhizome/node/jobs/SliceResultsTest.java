@@ -20,7 +20,7 @@ final class SliceResultsTest {
             List.of(answer(1, 1), ItemResult.error(2, "first")),
             List.of(answer(3, 2), answer(2, 2), answer(1, 2)));
     assertThat(merged).containsExactly(answer(1, 1), ItemResult.error(2, "first"), answer(3, 2));
-    assertThat(SliceResults.good(merged)).containsExactly(answer(1, 1), answer(3, 2));
+    assertThat(SliceResults.successful(merged)).containsExactly(answer(1, 1), answer(3, 2));
   }
 
   @Test

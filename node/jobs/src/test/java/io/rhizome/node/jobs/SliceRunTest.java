@@ -96,7 +96,7 @@ final class SliceRunTest {
     bytes[4] ^= 1;
     Files.write(file, bytes);
     one.runner.start();
-    Awaitility.await().atMost(LIMIT).until(() -> one.journal.wants(SPEC.id()));
+    Awaitility.await().atMost(LIMIT).until(() -> one.journal.needsFetch(SPEC.id()));
 
     two.runner.start();
 
@@ -115,7 +115,7 @@ final class SliceRunTest {
     for (int i = 0; i < SliceRun.MAX_CLAIMS; i++) {
       state = store.change(slice, SliceChange.claim("gone", state)).orElseThrow();
     }
-    store.keep(slice, List.of(new ItemResult(0, ItemResult.Kind.ANSWER, new byte[] {0})));
+    store.storeResults(slice, List.of(new ItemResult(0, ItemResult.Kind.ANSWER, new byte[] {0})));
     one.runner.start();
 
     assertThat(awaitDone(one).failed()).isEqualTo(1);

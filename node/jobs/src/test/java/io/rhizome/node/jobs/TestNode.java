@@ -154,7 +154,7 @@ final class TestNode implements AutoCloseable {
       return journal;
     }
 
-    private static void add(ByteBuffer piece, Journal.Arrival arrival) throws IOException {
+    private static void add(ByteBuffer piece, Journal.IncomingJob arrival) throws IOException {
       try {
         arrival.add(piece);
       } catch (JobException e) {
@@ -163,7 +163,7 @@ final class TestNode implements AutoCloseable {
     }
 
     private static void copy(JournalEntry entry, Journal from, Journal to) throws IOException {
-      try (Journal.Arrival arrival = to.receive(JournalEntry.decode(entry.encode()))) {
+      try (Journal.IncomingJob arrival = to.receive(JournalEntry.decode(entry.encode()))) {
         from.read(entry, piece -> add(piece, arrival));
         arrival.commit();
       } catch (JobException e) {
@@ -215,7 +215,7 @@ final class TestNode implements AutoCloseable {
         }
 
         @Override
-        public void answers(String peer, Collection<JobId> jobs, AnswerFiles.Taker taker)
+        public void answers(String peer, Collection<JobId> jobs, AnswerFiles.DigestConsumer taker)
             throws IOException {
           of(peer).answers().list(jobs, taker);
         }

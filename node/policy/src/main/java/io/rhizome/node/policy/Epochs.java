@@ -76,12 +76,12 @@ public final class Epochs {
   }
 
   /** Returns whether an operator of this mesh signed the statement. */
-  public boolean proven(EpochStatement statement) {
+  public boolean isAuthentic(EpochStatement statement) {
     return statement.mesh().equals(mesh) && signed.test(statement);
   }
 
   /** Processes a peer's {@link #encoded} statement. */
-  public Standing hear(byte[] encoded) {
+  public Standing learnEpoch(byte[] encoded) {
     if (Arrays.equals(encoded, encoded())) {
       return Standing.SAME;
     }
@@ -89,16 +89,16 @@ public final class Epochs {
       return Standing.OLDER;
     }
     try {
-      return hear(PolicyCodec.epoch(encoded));
+      return learnEpoch(PolicyCodec.epoch(encoded));
     } catch (IllegalArgumentException e) {
       return Standing.UNPROVEN;
     }
   }
 
   /** Adopts a statement if it is newer and valid. */
-  public Standing hear(EpochStatement received) {
+  public Standing learnEpoch(EpochStatement received) {
     EpochStatement before = current;
-    if ((before == null || received.supersedes(before)) && !proven(received)) {
+    if ((before == null || received.supersedes(before)) && !isAuthentic(received)) {
       log.warn("no operator of this mesh signed epoch {}: ignoring it", received.label());
       return Standing.UNPROVEN;
     }

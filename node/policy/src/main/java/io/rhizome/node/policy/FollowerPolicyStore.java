@@ -72,7 +72,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   }
 
   /** Writes the copy that the next store on this file loads. */
-  public static void keep(ImageFile file, List<NodeId> voters, PolicyImage image)
+  public static void saveCopy(ImageFile file, List<NodeId> voters, PolicyImage image)
       throws IOException {
     file.save(PolicyCodec.encode(new FollowerCopy(voters, image)));
   }
@@ -237,7 +237,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   private void show() {
     confirmed.onVersion(machine.version());
-    feed.show(machine.image());
+    feed.publish(machine.image());
   }
 
   private void stopStream() {

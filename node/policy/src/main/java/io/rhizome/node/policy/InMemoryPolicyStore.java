@@ -29,7 +29,7 @@ public final class InMemoryPolicyStore implements PolicyStore {
       Proposal read = PolicyCodec.proposal(PolicyCodec.encode(proposal));
       guard.check(snapshot(), read);
       long version = committed(read);
-      feed.show(machineImage());
+      feed.publish(machineImage());
       return CompletableFuture.completedFuture(version);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.failedFuture(

@@ -19,7 +19,7 @@ public final class PolicyFeed {
   }
 
   /** Publishes a state if it is newer than the current one. */
-  public void show(PolicyImage next) {
+  public void publish(PolicyImage next) {
     synchronized (this) {
       if (next.snapshot().version() <= image.snapshot().version()) {
         return;

@@ -58,8 +58,8 @@ class EpochsTest {
     List<EpochStatement> told = new ArrayList<>();
     epochs.onNewer(told::add);
 
-    assertThat(epochs.hear(PolicyCodec.encode(signed(1, 2)))).isEqualTo(Standing.SAME);
-    assertThat(epochs.hear(PolicyCodec.encode(signed(1, 2)))).isEqualTo(Standing.SAME);
+    assertThat(epochs.learnEpoch(PolicyCodec.encode(signed(1, 2)))).isEqualTo(Standing.SAME);
+    assertThat(epochs.learnEpoch(PolicyCodec.encode(signed(1, 2)))).isEqualTo(Standing.SAME);
 
     assertThat(told).containsExactly(signed(1, 2));
     assertThat(epochs().current()).contains(signed(1, 2));
@@ -69,21 +69,21 @@ class EpochsTest {
   @Test
   void aPeerWithAnEarlierStatementIsOlder() throws IOException {
     Epochs epochs = epochs();
-    assertThat(epochs.hear(new byte[0])).isEqualTo(Standing.SAME);
-    epochs.hear(signed(2, 1));
+    assertThat(epochs.learnEpoch(new byte[0])).isEqualTo(Standing.SAME);
+    epochs.learnEpoch(signed(2, 1));
 
-    assertThat(epochs.hear(new byte[0])).isEqualTo(Standing.OLDER);
-    assertThat(epochs.hear(signed(1, 3))).isEqualTo(Standing.OLDER);
+    assertThat(epochs.learnEpoch(new byte[0])).isEqualTo(Standing.OLDER);
+    assertThat(epochs.learnEpoch(signed(1, 3))).isEqualTo(Standing.OLDER);
     assertThat(epochs.current()).contains(signed(2, 1));
   }
 
   @Test
   void allNodesBreakAnEpochTieTheSameWay() throws IOException {
     Epochs epochs = epochs();
-    epochs.hear(signed(1, 2));
+    epochs.learnEpoch(signed(1, 2));
 
-    assertThat(epochs.hear(signed(1, 1))).isEqualTo(Standing.OLDER);
-    assertThat(epochs.hear(signed(1, 3))).isEqualTo(Standing.SAME);
+    assertThat(epochs.learnEpoch(signed(1, 1))).isEqualTo(Standing.OLDER);
+    assertThat(epochs.learnEpoch(signed(1, 3))).isEqualTo(Standing.SAME);
     assertThat(epochs.current()).contains(signed(1, 3));
   }
 
@@ -93,9 +93,9 @@ class EpochsTest {
     EpochStatement forged = new EpochStatement("mesh", 1, node(1), node(9), Bytes.EMPTY);
     EpochStatement others = new EpochStatement("another", 1, node(1), node(9), SIGNATURE);
 
-    assertThat(epochs.hear(forged)).isEqualTo(Standing.UNPROVEN);
-    assertThat(epochs.hear(others)).isEqualTo(Standing.UNPROVEN);
-    assertThat(epochs.hear(new byte[] {1, 2, 3})).isEqualTo(Standing.UNPROVEN);
+    assertThat(epochs.learnEpoch(forged)).isEqualTo(Standing.UNPROVEN);
+    assertThat(epochs.learnEpoch(others)).isEqualTo(Standing.UNPROVEN);
+    assertThat(epochs.learnEpoch(new byte[] {1, 2, 3})).isEqualTo(Standing.UNPROVEN);
     assertThat(epochs.current()).isEmpty();
   }
 
@@ -103,7 +103,7 @@ class EpochsTest {
   void ignoresAnEpochThatCannotBeSaved() throws IOException {
     saved.full = true;
     Epochs epochs = epochs();
-    assertThat(epochs.hear(signed(1, 1))).isEqualTo(Standing.UNPROVEN);
+    assertThat(epochs.learnEpoch(signed(1, 1))).isEqualTo(Standing.UNPROVEN);
     assertThat(epochs.current()).isEmpty();
   }
 

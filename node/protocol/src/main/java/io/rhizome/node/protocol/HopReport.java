@@ -45,7 +45,7 @@ public record HopReport(
     long elapsedNanos,
     long retryNanos,
     @Nullable Alternative alternative,
-    @Nullable Word word) {
+    @Nullable Payload word) {
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
@@ -54,7 +54,7 @@ public record HopReport(
       Metadata.Key.of(NAME, Metadata.BINARY_BYTE_MARSHALLER);
 
   /** The maximum size of a router payload. */
-  public static final int MAX_WORD_BYTES = 64;
+  public static final int MAX_PAYLOAD_BYTES = 64;
 
   private static final byte FORMAT = 1;
   private static final int MIN_SIZE = 1 + 1 + 4 + 4 + 8 + 8 + 8;
@@ -76,17 +76,19 @@ public record HopReport(
    * @param router the router's name, at most 255 bytes
    * @param bytes 1 to 64 bytes, opaque to nodes
    */
-  public record Word(String router, ByteString bytes) {
-    public Word {
-      if (bytes.isEmpty() || bytes.size() > MAX_WORD_BYTES) {
+  public record Payload(String router, ByteString bytes) {
+    public Payload {
+      if (bytes.isEmpty() || bytes.size() > MAX_PAYLOAD_BYTES) {
         throw new IllegalArgumentException(
             "a router payload must have 1 to 64 bytes, not " + bytes.size());
       }
     }
 
     /** Wraps received bytes. Returns null if their size is invalid. */
-    public static @Nullable Word of(String router, ByteString bytes) {
-      return bytes.isEmpty() || bytes.size() > MAX_WORD_BYTES ? null : new Word(router, bytes);
+    public static @Nullable Payload of(String router, ByteString bytes) {
+      return bytes.isEmpty() || bytes.size() > MAX_PAYLOAD_BYTES
+          ? null
+          : new Payload(router, bytes);
     }
   }
 
@@ -109,7 +111,7 @@ public record HopReport(
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
-  public HopReport saying(@Nullable Word payload) {
+  public HopReport withPayload(@Nullable Payload payload) {
     return payload == null
         ? this
         : new HopReport(
@@ -160,7 +162,7 @@ public record HopReport(
   /** The trailer's value. */
   public byte[] encode() {
     Alternative other = alternative;
-    Word payload = word;
+    Payload payload = word;
     byte[] name = payload == null ? null : payload.router.getBytes(StandardCharsets.UTF_8);
     int payloadSize = payload == null || name == null ? 0 : 2 + name.length + payload.bytes.size();
     ByteBuffer out =
@@ -227,10 +229,10 @@ public record HopReport(
     return node.equals(NO_NODE) ? null : other;
   }
 
-  private static @Nullable Word word(ByteBuffer in) {
+  private static @Nullable Payload word(ByteBuffer in) {
     ByteString router = readLengthPrefixed(in);
     ByteString bytes = router == null ? null : readLengthPrefixed(in);
-    return router == null || bytes == null ? null : Word.of(router.toStringUtf8(), bytes);
+    return router == null || bytes == null ? null : Payload.of(router.toStringUtf8(), bytes);
   }
 
   /** Reads length-prefixed bytes. Returns null if they are truncated. */

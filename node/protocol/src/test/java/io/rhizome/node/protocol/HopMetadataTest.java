@@ -77,8 +77,9 @@ class HopMetadataTest {
 
   @Test
   void aReportCarriesARouterPayloadWithOrWithoutAnAlternative() throws Exception {
-    HopReport.Word longest = new HopReport.Word("q_routing", bytes(HopReport.MAX_WORD_BYTES));
-    HopReport report = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4).saying(longest);
+    HopReport.Payload longest =
+        new HopReport.Payload("q_routing", bytes(HopReport.MAX_PAYLOAD_BYTES));
+    HopReport report = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4).withPayload(longest);
     HopReport pointing = report.with(new HopReport.Alternative(A, 1, 2, 3, 4, 5));
 
     assertThat(HopReport.decode(report.encode())).isEqualTo(report);
@@ -90,17 +91,17 @@ class HopMetadataTest {
   void anAbsentRouterPayloadAddsNoBytes() {
     HopReport report = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
 
-    assertThat(report.saying(null)).isSameAs(report);
+    assertThat(report.withPayload(null)).isSameAs(report);
     assertThat(report.encode()).hasSize(42);
   }
 
   @Test
   void ignoresAnInvalidRouterPayloadButKeepsTheReport() throws Exception {
     HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
-    byte[] value = plain.saying(new HopReport.Word("q", bytes(3))).encode();
+    byte[] value = plain.withPayload(new HopReport.Payload("q", bytes(3))).encode();
     int length = value.length - 4;
     byte[] tooLong = longer(value.clone(), 100);
-    tooLong[length] = HopReport.MAX_WORD_BYTES + 1;
+    tooLong[length] = HopReport.MAX_PAYLOAD_BYTES + 1;
     byte[] beyond = value.clone();
     beyond[length] = 4;
     byte[] nothing = value.clone();
@@ -112,7 +113,7 @@ class HopMetadataTest {
     for (byte[] wrong : List.of(tooLong, beyond, nothing, name, cut)) {
       assertThat(HopReport.decode(wrong)).isEqualTo(plain);
     }
-    assertThatThrownBy(() -> new HopReport.Word("q", bytes(65))).hasMessageContaining("not 65");
+    assertThatThrownBy(() -> new HopReport.Payload("q", bytes(65))).hasMessageContaining("not 65");
   }
 
   @Property

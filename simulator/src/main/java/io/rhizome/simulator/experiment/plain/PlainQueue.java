@@ -38,7 +38,7 @@ final class PlainQueue {
    * Returns the updates that fit into a packet. An update is dropped after {@code limit}
    * transmissions.
    */
-  List<PlainMessage> take(int freeBytes, int limit) {
+  List<PlainMessage> pollUpdates(int freeBytes, int limit) {
     List<Item> taken = new ArrayList<>();
     int left = freeBytes;
     for (Item item : order) {

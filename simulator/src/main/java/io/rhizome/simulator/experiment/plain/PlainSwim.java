@@ -243,7 +243,7 @@ final class PlainSwim {
 
   private void gossip(long now, Output out) {
     for (int member : sample(config.gossipFanout(), m -> receivesGossip(now, m))) {
-      List<PlainMessage> packet = queue.take(PlainMessage.PACKET_BYTES, limit());
+      List<PlainMessage> packet = queue.pollUpdates(PlainMessage.PACKET_BYTES, limit());
       if (packet.isEmpty()) {
         return;
       }
@@ -346,7 +346,7 @@ final class PlainSwim {
   private List<PlainMessage> withPiggyback(PlainMessage message) {
     List<PlainMessage> packet = new ArrayList<>();
     packet.add(message);
-    packet.addAll(queue.take(PlainMessage.PACKET_BYTES - message.bytes(), limit()));
+    packet.addAll(queue.pollUpdates(PlainMessage.PACKET_BYTES - message.bytes(), limit()));
     return packet;
   }
 

@@ -17,10 +17,10 @@ final class PlainQueueTest {
     queue.add(old);
     queue.add(newer);
 
-    assertThat(queue.take(newer.bytes(), 2)).containsExactly(newer);
-    assertThat(queue.take(old.bytes() + newer.bytes(), 2)).containsExactly(old, newer);
-    assertThat(queue.take(1_000, 2)).containsExactly(old);
-    assertThat(queue.take(1_000, 2)).isEmpty();
+    assertThat(queue.pollUpdates(newer.bytes(), 2)).containsExactly(newer);
+    assertThat(queue.pollUpdates(old.bytes() + newer.bytes(), 2)).containsExactly(old, newer);
+    assertThat(queue.pollUpdates(1_000, 2)).containsExactly(old);
+    assertThat(queue.pollUpdates(1_000, 2)).isEmpty();
   }
 
   @Test
@@ -30,6 +30,6 @@ final class PlainQueueTest {
     queue.add(suspect);
     queue.add(dead);
 
-    assertThat(queue.take(1_000, 2)).containsExactly(dead);
+    assertThat(queue.pollUpdates(1_000, 2)).containsExactly(dead);
   }
 }

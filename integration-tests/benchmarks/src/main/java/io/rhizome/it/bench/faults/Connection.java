@@ -28,7 +28,7 @@ final class Connection implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       connections.add(new Connection(port));
     }
-    ClientChannels.awaitStanding(connections.stream().map(Connection::channel).toList());
+    ClientChannels.awaitReady(connections.stream().map(Connection::channel).toList());
     return connections;
   }
 

@@ -62,16 +62,16 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** Starts the mesh and waits until the entry node knows both holders. */
-  static FaultMesh found(Checkout checkout, MeshEnvironment environment)
+  static FaultMesh create(Checkout checkout, MeshEnvironment environment)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
     NamespaceNetwork network =
         environment == MeshEnvironment.LINKS ? NamespaceNetwork.open(NODES) : null;
     try {
-      LocalMesh mesh = LocalMesh.found(checkout, NODES, List.of(), ports);
+      LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
       try {
         SlowRuns slowRuns =
-            environment == MeshEnvironment.PLAIN && NativeLibrary.possible()
+            environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
                 ? SlowRuns.build(checkout, mesh.directory())
                 : null;
         FaultMesh made = new FaultMesh(environment, mesh, ports, network, slowRuns);

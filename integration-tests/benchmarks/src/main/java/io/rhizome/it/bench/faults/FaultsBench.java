@@ -63,7 +63,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   }
 
   @Override
-  public List<Figure> closing(Findings findings) {
+  public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.none("failed", failures()),
         findings.atMost("gap_kill_ms", 250, "kill.gap_ms"),
@@ -82,7 +82,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   }
 
   @Override
-  public List<Figure> further(Findings findings) {
+  public List<Figure> furtherFigures(Findings findings) {
     return List.of(
         findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
         findings.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),

@@ -13,7 +13,7 @@ interface FaultsRow extends MeshRow<FaultMesh> {
   MeshEnvironment environment();
 
   @Override
-  default Optional<String> missing(Scale scale) throws IOException, InterruptedException {
+  default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     return environment() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
   }
 
@@ -23,7 +23,8 @@ interface FaultsRow extends MeshRow<FaultMesh> {
   }
 
   @Override
-  default FaultMesh found(Checkout checkout, Scale scale) throws IOException, InterruptedException {
-    return FaultMesh.found(checkout, environment());
+  default FaultMesh createMesh(Checkout checkout, Scale scale)
+      throws IOException, InterruptedException {
+    return FaultMesh.create(checkout, environment());
   }
 }

@@ -38,10 +38,10 @@ final class OutageRow implements FaultsRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return fault == Fault.SLOW && !NativeLibrary.possible()
+  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+    return fault == Fault.SLOW && !NativeLibrary.isCompilerAvailable()
         ? Optional.of("there is no C compiler `cc`")
-        : FaultsRow.super.missing(scale);
+        : FaultsRow.super.skipReason(scale);
   }
 
   private static int rounds(Scale scale) {

@@ -62,7 +62,7 @@ final class OverloadRow implements FaultsRow {
         .formatted(
             capacity,
             warmUp(scale).toSeconds(),
-            100 * JitActivity.DONE,
+            100 * JitActivity.IDLE_CORES,
             maxWarmUps(scale),
             alone(scale).toSeconds(),
             scale.seed(),
@@ -98,7 +98,7 @@ final class OverloadRow implements FaultsRow {
       var unused = load.stop();
     }
     mesh.compilers()
-        .awaitDone(
+        .warmUpUntilIdle(
             maxWarmUps(scale),
             number -> {
               var unused =

@@ -30,8 +30,10 @@ final class SoakRow implements FaultsRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
-    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : FaultsRow.super.missing(scale);
+  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+    return scale.quick()
+        ? Optional.of(RowBenchmark.ONLY_IN_FULL)
+        : FaultsRow.super.skipReason(scale);
   }
 
   @Override

@@ -113,7 +113,7 @@ public final class GossipBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> closing(Findings findings) {
+  public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atLeast("fp_ratio", 50, "fp_ratio"),
         findings.atMost("detect_ratio", 1.1, "detect_ratio"),
@@ -132,7 +132,7 @@ public final class GossipBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> further(Findings findings) {
+  public List<Figure> furtherFigures(Findings findings) {
     return List.of(
         findings.reported("fp_lifeguard", "fp_lifeguard"),
         findings.atLeast("fp_baseline", 100, "fp_baseline"),

@@ -51,7 +51,7 @@ final class DiskRow implements JobsRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory("rhizome-disk-");
     try {
       SmallDisk.mount(directory, "size=1m").unmount();
@@ -64,12 +64,12 @@ final class DiskRow implements JobsRow {
   }
 
   @Override
-  public boolean shares() {
+  public boolean sharesMesh() {
     return true;
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
 

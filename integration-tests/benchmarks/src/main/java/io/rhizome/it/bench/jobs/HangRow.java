@@ -43,12 +43,12 @@ final class HangRow implements JobsRow {
   }
 
   @Override
-  public boolean shares() {
+  public boolean sharesMesh() {
     return true;
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
 

@@ -56,7 +56,7 @@ final class IdleRow implements JobsRow {
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, 1);
   }
 

@@ -63,7 +63,7 @@ final class JobRateRow implements JobsRow {
         """
         .formatted(
             JobSizes.items(scale),
-            100 * JitActivity.DONE,
+            100 * JitActivity.IDLE_CORES,
             maxWarmUps(scale),
             JobSizes.PACED,
             warmUpLength(scale).toSeconds(),
@@ -76,12 +76,12 @@ final class JobRateRow implements JobsRow {
   }
 
   @Override
-  public boolean shares() {
+  public boolean sharesMesh() {
     return true;
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
 
@@ -147,12 +147,16 @@ final class JobRateRow implements JobsRow {
 
   /** Repeats a workload alongside small jobs until the JIT compilers are nearly idle. */
   private static void warm(
-      JobsMesh mesh, String prefix, double itemsPerSecond, int maxRounds, JitActivity.Spell warmUp)
+      JobsMesh mesh,
+      String prefix,
+      double itemsPerSecond,
+      int maxRounds,
+      JitActivity.WarmUpRound warmUp)
       throws IOException, InterruptedException {
     double jobsPerSecond = itemsPerSecond / JobSizes.PACED;
     try (PacedSubmitter submitter =
         PacedSubmitter.of(mesh.clients(), prefix, JobSizes.PACED, jobsPerSecond)) {
-      new JitActivity(mesh.pids()).awaitDone(maxRounds, warmUp);
+      new JitActivity(mesh.pids()).warmUpUntilIdle(maxRounds, warmUp);
       submitter.stop();
     }
     mesh.awaitAllDone(ENTRY);

@@ -64,7 +64,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   }
 
   @Override
-  public List<Figure> closing(Findings findings) {
+  public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
         findings.none("duplicates", ofAllChecked("duplicates")),
@@ -79,7 +79,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   }
 
   @Override
-  public List<Figure> further(Findings findings) {
+  public List<Figure> furtherFigures(Findings findings) {
     return List.of(
         findings.atMost("hang_back_s", BACK_SECONDS, "hang.back_s"),
         findings.atLeast("majority_done", 1, "partition.majority_done"),

@@ -74,7 +74,7 @@ final class JobsMesh implements MeshRow.Mesh {
   static JobsMesh onLoopback(Checkout checkout, int nodes)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(nodes, new Random());
-    return new JobsMesh(LocalMesh.found(checkout, nodes, ONE_SITE, ports), ports, ONE_SITE, null);
+    return new JobsMesh(LocalMesh.create(checkout, nodes, ONE_SITE, ports), ports, ONE_SITE, null);
   }
 
   /**
@@ -88,7 +88,7 @@ final class JobsMesh implements MeshRow.Mesh {
     PortPlan ports = PortPlan.free(nodes, new Random());
     NamespaceNetwork links = NamespaceNetwork.open(host(nodes));
     try {
-      return new JobsMesh(LocalMesh.found(checkout, nodes, sites, ports), ports, sites, links);
+      return new JobsMesh(LocalMesh.create(checkout, nodes, sites, ports), ports, sites, links);
     } catch (Throwable e) {
       links.close();
       throw e;

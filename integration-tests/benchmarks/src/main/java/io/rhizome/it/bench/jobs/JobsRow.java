@@ -13,21 +13,22 @@ import java.io.IOException;
  */
 interface JobsRow extends MeshRow<JobsMesh> {
   /** Creates the row's mesh, without starting it. */
-  JobsMesh found(Checkout checkout) throws IOException, InterruptedException;
+  JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException;
 
   /** Returns true if the row can share a mesh. All such rows must create identical meshes. */
-  default boolean shares() {
+  default boolean sharesMesh() {
     return false;
   }
 
   @Override
   default Object kind(Scale scale) {
-    return scale.quick() && shares() ? "shared" : this;
+    return scale.quick() && sharesMesh() ? "shared" : this;
   }
 
   @Override
-  default JobsMesh found(Checkout checkout, Scale scale) throws IOException, InterruptedException {
-    JobsMesh mesh = found(checkout);
+  default JobsMesh createMesh(Checkout checkout, Scale scale)
+      throws IOException, InterruptedException {
+    JobsMesh mesh = createMesh(checkout);
     if (scale.quick()) {
       mesh.useQuickJit();
     }

@@ -40,12 +40,12 @@ final class PartitionRow implements JobsRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     return NamespaceNetwork.missing();
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLinks(checkout, JobSizes.NODES, JobsMesh.ONE_SITE);
   }
 

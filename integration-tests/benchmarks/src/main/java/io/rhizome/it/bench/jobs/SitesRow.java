@@ -43,12 +43,12 @@ final class SitesRow implements JobsRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : NamespaceNetwork.missing();
   }
 
   @Override
-  public JobsMesh found(Checkout checkout) throws IOException, InterruptedException {
+  public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLinks(checkout, EAST.size() + WEST.size(), SITES);
   }
 

@@ -48,7 +48,7 @@ final class JoinPart implements AutoCloseable {
     this.joins = joins;
     this.digits = Digits.read(checkout.digitsTest());
     this.ports = PortPlan.free(INITIAL_NODES + joins, new Random());
-    this.mesh = LocalMesh.found(checkout, INITIAL_NODES, List.of(), ports);
+    this.mesh = LocalMesh.create(checkout, INITIAL_NODES, List.of(), ports);
     try {
       mesh.startAll();
       mesh.awaitMembers();

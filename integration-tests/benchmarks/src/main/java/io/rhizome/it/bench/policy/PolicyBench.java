@@ -115,7 +115,7 @@ public final class PolicyBench implements Benchmark {
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    try (PolicyMesh mesh = PolicyMesh.found(checkout, VOTERS, followers(), this::prepare)) {
+    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), this::prepare)) {
       put(mesh);
       mesh.useQuickJit();
       mesh.startFollowers();
@@ -234,7 +234,7 @@ public final class PolicyBench implements Benchmark {
 
   private void power(Checkout checkout, int voters) throws IOException, InterruptedException {
     printHeading("power cuts, voters: " + voters);
-    if (!NativeLibrary.possible()) {
+    if (!NativeLibrary.isCompilerAvailable()) {
       skipped.put("power cuts", "there is no C compiler `cc`");
       return;
     }
@@ -246,7 +246,7 @@ public final class PolicyBench implements Benchmark {
             loss.attach(mesh.node(i));
           }
         };
-    try (PolicyMesh mesh = PolicyMesh.found(checkout, voters, 0, attach)) {
+    try (PolicyMesh mesh = PolicyMesh.create(checkout, voters, 0, attach)) {
       PowerPart.run(mesh, POWER_ROUNDS);
       row("power", "voters", voters, "rounds", POWER_ROUNDS);
       audit(mesh);

@@ -97,11 +97,11 @@ final class PolicyMesh implements AutoCloseable {
    *
    * @param followers the number of nodes that {@link #startFollowers} starts later
    */
-  static PolicyMesh found(Checkout checkout, int voters, int followers, Preparation preparation)
+  static PolicyMesh create(Checkout checkout, int voters, int followers, Preparation preparation)
       throws IOException, InterruptedException {
     int all = voters + followers + 1;
     PortPlan ports = PortPlan.free(all, new Random());
-    LocalMesh mesh = LocalMesh.found(checkout, all, List.of(), ports);
+    LocalMesh mesh = LocalMesh.create(checkout, all, List.of(), ports);
     try {
       preparation.prepare(mesh);
       return new PolicyMesh(mesh, ports, voters, followers);

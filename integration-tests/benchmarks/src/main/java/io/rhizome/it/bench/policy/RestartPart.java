@@ -56,7 +56,9 @@ final class RestartPart {
     String before = log(mesh.node(torn));
     mesh.start(mesh.all());
     write(mesh);
-    return log(mesh.node(torn)).substring(before.length()).contains("was not written whole");
+    return log(mesh.node(torn))
+        .substring(before.length())
+        .contains("dropping an incomplete policy log entry");
   }
 
   /**

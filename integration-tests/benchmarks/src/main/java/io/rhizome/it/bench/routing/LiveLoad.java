@@ -44,7 +44,7 @@ final class LiveLoad implements AutoCloseable {
       for (int port : ports) {
         load.channels.add(ClientChannels.to(port, load.loop));
       }
-      ClientChannels.awaitStanding(load.channels);
+      ClientChannels.awaitReady(load.channels);
       return load;
     } catch (RuntimeException e) {
       load.close();
@@ -60,7 +60,7 @@ final class LiveLoad implements AutoCloseable {
   RequestStatistics run(Trial trial, long seed) throws InterruptedException {
     RequestGenerator.Plan plan = trial.plan();
     Demand demand = new Demand(seed, plan, trial.setup().serviceNanos(), 0);
-    RequestStatistics statistics = trial.tally();
+    RequestStatistics statistics = trial.newStatistics();
     Phaser open = new Phaser(1);
     long start = System.nanoTime();
     for (Demand.Item item = demand.next(); item != null; item = demand.next()) {

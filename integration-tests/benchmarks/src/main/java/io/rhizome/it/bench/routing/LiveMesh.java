@@ -43,7 +43,7 @@ final class LiveMesh implements AutoCloseable {
   /** Starts the mesh and waits until every node knows all holders. */
   static LiveMesh start(Checkout checkout, LivePlan plan) throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(plan.nodes(), new Random());
-    LocalMesh mesh = LocalMesh.found(checkout, plan.nodes(), List.of(), ports);
+    LocalMesh mesh = LocalMesh.create(checkout, plan.nodes(), List.of(), ports);
     try {
       LiveMesh made = new LiveMesh(mesh);
       made.launch(plan);

@@ -90,7 +90,7 @@ public final class RoutingBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> closing(Findings findings) {
+  public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atMost("stale_err", 0.05, "stale_err"),
         findings.atMost(
@@ -107,7 +107,7 @@ public final class RoutingBench extends SimulatedBenchmark {
   }
 
   @Override
-  public List<Figure> further(Findings findings) {
+  public List<Figure> furtherFigures(Findings findings) {
     List<Figure> figures = new ArrayList<>();
     for (String load : List.of("_70", "_90")) {
       String row = "disturbed" + load + ".";

@@ -69,12 +69,13 @@ final class CrowdedRow implements ServeRow {
   }
 
   @Override
-  public Optional<String> missing(Scale scale) {
+  public Optional<String> skipReason(Scale scale) {
     return MemoryLimit.missing();
   }
 
   @Override
-  public ServeMesh found(Checkout checkout, Scale scale) throws IOException, InterruptedException {
+  public ServeMesh createMesh(Checkout checkout, Scale scale)
+      throws IOException, InterruptedException {
     return ServeMesh.start(checkout, Optional.of(MemoryLimit.of(memory(scale))));
   }
 

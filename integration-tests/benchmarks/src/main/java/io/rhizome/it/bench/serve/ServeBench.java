@@ -28,7 +28,7 @@ public final class ServeBench extends MeshBenchmark<ServeMesh> {
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closingFigures(Findings found) {
     return List.of(
         found.atLeast("cosine", 0.9999, "minilm.cosine"),
         found.atMost("minilm_cpu_ratio", 1.05, "minilm.cpu_ratio"),
@@ -40,7 +40,7 @@ public final class ServeBench extends MeshBenchmark<ServeMesh> {
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> furtherFigures(Findings found) {
     return List.of(found.none("crowded_unexplained", "crowded.unexplained"));
   }
 }

@@ -39,7 +39,7 @@ final class ServeMesh implements MeshRow.Mesh {
   /** Starts the node; within a limit of memory, if there is one, which is closed with the mesh. */
   static ServeMesh start(Checkout checkout, Optional<MemoryLimit> limit)
       throws IOException, InterruptedException {
-    LocalMesh mesh = LocalMesh.found(checkout, 1, List.of(), PortPlan.free(1, new Random()));
+    LocalMesh mesh = LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()));
     ServeMesh started = new ServeMesh(mesh, limit);
     try {
       mesh.node(1).runWithin(limit.map(MemoryLimit::command).orElse(List.of()));

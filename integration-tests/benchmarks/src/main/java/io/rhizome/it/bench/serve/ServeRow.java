@@ -15,7 +15,8 @@ interface ServeRow extends MeshRow<ServeMesh> {
   }
 
   @Override
-  default ServeMesh found(Checkout checkout, Scale scale) throws IOException, InterruptedException {
+  default ServeMesh createMesh(Checkout checkout, Scale scale)
+      throws IOException, InterruptedException {
     return ServeMesh.start(checkout, Optional.empty());
   }
 }

@@ -70,7 +70,7 @@ final class SpeedComparison {
   void warmUp() throws IOException, InterruptedException {
     for (ModelInferRequest warming : List.of(mesh.digitsRequest(), request)) {
       new JitActivity(List.of(mesh.node().pid()))
-          .awaitDone(
+          .warmUpUntilIdle(
               MAX_WARM_UPS,
               number ->
                   "warm-up %d, %.0f requests/s".formatted(number, throughput(warming, CLIENTS)));

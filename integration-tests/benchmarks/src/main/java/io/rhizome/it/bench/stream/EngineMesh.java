@@ -32,7 +32,7 @@ final class EngineMesh implements MeshRow.Mesh {
 
   static EngineMesh found(Checkout checkout) throws IOException, InterruptedException {
     LocalMesh mesh =
-        LocalMesh.found(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+        LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
     try {
       mesh.startAll();
       mesh.awaitMembers();

@@ -41,7 +41,7 @@ final class FirstTokenRow implements StreamRow {
       int[] ports = {engine.port(), mesh.port(ENGINE_NODE), mesh.port(EngineMesh.ENTRY)};
       List<Samples> samples = samples();
       mesh.compilers(engine)
-          .awaitDone(
+          .warmUpUntilIdle(
               WARM_UPS,
               number -> {
                 List<Samples> warm = samples();

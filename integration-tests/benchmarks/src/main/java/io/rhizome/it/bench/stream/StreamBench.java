@@ -40,7 +40,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
   }
 
   @Override
-  public List<Figure> closing(Findings found) {
+  public List<Figure> closingFigures(Findings found) {
     return List.of(
         found.atMost("ttft_added_ms", 2, "ttft_added_ms"),
         found.atLeast("token_rate_ratio", 0.98, "token_rate_ratio"),
@@ -51,7 +51,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
   }
 
   @Override
-  public List<Figure> further(Findings found) {
+  public List<Figure> furtherFigures(Findings found) {
     return List.of(
         found.none("silent_ends", "silent_ends"),
         found.atLeast("broken_streams", 1, "broken_streams"),

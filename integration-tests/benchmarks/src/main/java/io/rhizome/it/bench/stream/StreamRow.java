@@ -14,7 +14,7 @@ interface StreamRow extends MeshRow<EngineMesh> {
   }
 
   @Override
-  default EngineMesh found(Checkout checkout, Scale scale)
+  default EngineMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
     return EngineMesh.found(checkout);
   }

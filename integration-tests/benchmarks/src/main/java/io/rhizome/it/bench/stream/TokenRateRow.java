@@ -48,7 +48,7 @@ final class TokenRateRow implements StreamRow {
       mesh.attach(ENGINE_NODE, engine, MODEL);
       int hop = mesh.port(EngineMesh.ENTRY);
       mesh.compilers(engine)
-          .awaitDone(
+          .warmUpUntilIdle(
               WARM_UPS,
               number -> "warm-up %d: %.0f tokens/s".formatted(number, rate(mesh, hop, LEAD_IN)));
       double[] direct = new double[rounds(scale)];

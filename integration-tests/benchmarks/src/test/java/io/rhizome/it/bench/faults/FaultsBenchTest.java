@@ -22,7 +22,7 @@ final class FaultsBenchTest {
       readings.put(reading, 1.0);
       findings.add(row, readings);
     }
-    return bench.closing(findings).stream()
+    return bench.closingFigures(findings).stream()
         .filter(figure -> figure.name().equals(name))
         .map(Figure::text)
         .findFirst()
@@ -38,6 +38,6 @@ final class FaultsBenchTest {
 
   @Test
   void aRunWithoutReadingsMissesEveryThreshold() {
-    assertThat(bench.closing(new Findings())).extracting(Figure::text).containsOnly("NaN");
+    assertThat(bench.closingFigures(new Findings())).extracting(Figure::text).containsOnly("NaN");
   }
 }

@@ -14,7 +14,7 @@ final class JobsBenchTest {
   private final Findings findings = new Findings();
 
   private Figure figure(String name) {
-    return bench.closing(findings).stream()
+    return bench.closingFigures(findings).stream()
         .filter(figure -> figure.name().equals(name))
         .findFirst()
         .orElseThrow();
@@ -34,7 +34,7 @@ final class JobsBenchTest {
     findings.add("kill", Map.of("results", 5_000.0));
 
     assertThat(figure("results").text()).isEqualTo("5000");
-    assertThat(figure("results").bar()).isEqualTo("at least 5000");
+    assertThat(figure("results").thresholdText()).isEqualTo("at least 5000");
   }
 
   @Test

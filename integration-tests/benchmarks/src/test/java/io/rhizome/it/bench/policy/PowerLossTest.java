@@ -27,7 +27,7 @@ final class PowerLossTest {
 
   @BeforeEach
   void prepare() throws IOException, InterruptedException {
-    assumeTrue(NativeLibrary.possible(), "there is no C compiler");
+    assumeTrue(NativeLibrary.isCompilerAvailable(), "there is no C compiler");
     var unused = PowerLoss.prepare(Checkout.find(), directory);
     policy = directory.toRealPath().resolve("policy");
     raft = Files.createDirectories(policy.resolve("raft"));

@@ -21,19 +21,19 @@ class RoutingBenchTest {
     findings.add("disturbed_70", Map.of("omniscient_ratio_70", 1.2));
     findings.add("disturbed_90", Map.of("omniscient_ratio_90", 1.1));
 
-    assertThat(new RoutingBench(FULL).closing(findings).get(1).value()).isEqualTo(1.2);
+    assertThat(new RoutingBench(FULL).closingFigures(findings).get(1).value()).isEqualTo(1.2);
   }
 
   @Test
   void figuresOfAnAbortedExperimentKeepTheirThresholds() {
     for (RowBenchmark bench : List.of(new RoutingBench(FULL), new GossipBench(FULL))) {
-      assertThat(bench.closing(new Findings()))
+      assertThat(bench.closingFigures(new Findings()))
           .allSatisfy(
               figure -> {
                 assertThat(figure.text()).as(figure.name()).isEqualTo("NaN");
-                assertThat(figure.bar()).as(figure.name()).isNotEqualTo("reported");
+                assertThat(figure.thresholdText()).as(figure.name()).isNotEqualTo("reported");
               });
-      assertThat(bench.further(new Findings())).extracting(Figure::text).containsOnly("NaN");
+      assertThat(bench.furtherFigures(new Findings())).extracting(Figure::text).containsOnly("NaN");
     }
   }
 }

@@ -59,7 +59,7 @@ public final class AccessGuard implements ServerInterceptor {
           authenticator.require(
               permission.get(),
               call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-              KeyText.shown(headers.get(AUTHORIZATION), headers.get(API_KEY)),
+              KeyText.fromHeaders(headers.get(AUTHORIZATION), headers.get(API_KEY)),
               certificate(call));
     } catch (AccessException e) {
       if (operators.wouldCheck(call.getMethodDescriptor(), headers)) {

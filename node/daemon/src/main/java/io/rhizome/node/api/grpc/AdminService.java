@@ -227,7 +227,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       return;
     }
     LoadReport report = new LoadReport((ServerCallStreamObserver<LoadModelProgress>) observer);
-    ModelResponses.follow(
+    ModelResponses.onCompletion(
         named.load(request.getName(), request.getVersion(), device, report::onProgress),
         loaded -> report.end(null),
         report::end);

@@ -151,7 +151,7 @@ public final class ApiServer implements AutoCloseable {
   /** Stops accepting calls and ends job watches. Other running calls continue. */
   public void shutdown() {
     health.enterTerminalState();
-    jobs.leave();
+    jobs.endWatches();
     servers.forEach(Server::shutdown);
   }
 

@@ -47,8 +47,8 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   }
 
   /** Ends all watches at their next poll, so that clients move to another node. */
-  void leave() {
-    watches.leave();
+  void endWatches() {
+    watches.endAll();
   }
 
   private static Caller caller() {
@@ -59,7 +59,7 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   public StreamObserver<SubmitJobRequest> submitJob(StreamObserver<JobInfo> observer) {
     JobUploadStream submit =
         new JobUploadStream(jobs, caller(), (ServerCallStreamObserver<JobInfo>) observer);
-    submit.watch(timers.get(), blocking);
+    submit.scheduleIdleCheck(timers.get(), blocking);
     return submit;
   }
 

@@ -85,14 +85,14 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
   }
 
   /** Schedules the idle check on the blocking executor; reschedules it if the executor is full. */
-  void watch(Timers timers, Executor blocking) {
+  void scheduleIdleCheck(Timers timers, Executor blocking) {
     idleTimer =
         timers.schedule(
             () -> {
               try {
                 blocking.execute(() -> checkIdle(timers, blocking));
               } catch (RejectedExecutionException e) {
-                watch(timers, blocking);
+                scheduleIdleCheck(timers, blocking);
               }
             },
             SILENCE_NANOS);
@@ -104,7 +104,7 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
     }
     if (receivedSinceCheck) {
       receivedSinceCheck = false;
-      watch(timers, blocking);
+      scheduleIdleCheck(timers, blocking);
     } else {
       refuse(
           new JobException(

@@ -59,7 +59,7 @@ final class JobWatches {
   }
 
   /** Ends each watch at its next poll. */
-  void leave() {
+  void endAll() {
     leaving = true;
   }
 

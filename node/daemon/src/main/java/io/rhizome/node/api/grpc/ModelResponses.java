@@ -22,7 +22,7 @@ final class ModelResponses {
   /** Completes a unary call with an operation's result. */
   static <T, M> void answer(
       CompletableFuture<T> operation, Function<T, M> message, StreamObserver<M> observer) {
-    follow(
+    onCompletion(
         operation,
         result -> {
           observer.onNext(message.apply(result));
@@ -32,7 +32,7 @@ final class ModelResponses {
   }
 
   /** Invokes one of the two callbacks when the operation completes. */
-  static <T> void follow(
+  static <T> void onCompletion(
       CompletableFuture<T> operation, Consumer<T> onDone, Consumer<StatusException> onFailed) {
     var unused =
         operation.whenComplete(

@@ -71,7 +71,7 @@ final class ResultSender implements Runnable {
   public synchronized void run() {
     try {
       while (!ended && out.isReady()) {
-        memory.taken();
+        memory.onClientRead();
         memory.shrink(pageBytes);
         pageBytes = pages.mostBytes();
         if (!memory.growInTurn(pageBytes)) {

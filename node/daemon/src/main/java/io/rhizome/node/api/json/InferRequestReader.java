@@ -80,7 +80,7 @@ public final class InferRequestReader {
     }
     // Decoding needs memory for the characters, too.
     long most = 4L * jsonBytes;
-    RefusedException.unlessRoom(hold, most);
+    RefusedException.reserveOrThrow(hold, most);
     byte[] utf8;
     try {
       utf8 = TextEncoding.decode(body, jsonBytes).getBytes(StandardCharsets.UTF_8);
@@ -241,7 +241,7 @@ public final class InferRequestReader {
       if (type != null) {
         // A parser keeps a string as characters of two bytes.
         long text = type == Datatype.BYTES ? 2L * jsonBytes : 0;
-        RefusedException.unlessRoom(hold, text);
+        RefusedException.reserveOrThrow(hold, text);
         RawTensor raw = new RawTensor(where + ".data", type, maxBytes, hold);
         raw.add(json);
         hold.shrink(text);

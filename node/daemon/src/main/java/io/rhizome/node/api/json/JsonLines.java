@@ -21,7 +21,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
 
   private static final byte[] NOTHING = {};
 
-  private final Line<E> line;
+  private final LineConsumer<E> line;
   private final SizeLimit limit;
   private final InFlightBytes.Hold hold;
 
@@ -50,13 +50,13 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
    *
    * @param <E> an additional exception that it may throw
    */
-  public interface Line<E extends Exception> {
+  public interface LineConsumer<E extends Exception> {
     /** Consumes a line. Line numbers start at 1. */
-    void take(int number, byte[] line) throws MalformedException, RefusedException, E;
+    void accept(int number, byte[] line) throws MalformedException, RefusedException, E;
   }
 
   /** Creates a splitter for lines up to {@code limit}; {@code hold} accounts for the memory. */
-  public JsonLines(Line<E> line, SizeLimit limit, InFlightBytes.Hold hold) {
+  public JsonLines(LineConsumer<E> line, SizeLimit limit, InFlightBytes.Hold hold) {
     this.line = line;
     this.limit = limit;
     this.hold = hold;
@@ -127,7 +127,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
   /** Resizes the buffer. Both arrays count against the budget during the copy. */
   private void resize(int size) throws RefusedException {
     int before = bytes.length;
-    RefusedException.unlessRoom(hold, size);
+    RefusedException.reserveOrThrow(hold, size);
     bytes = Arrays.copyOf(bytes, size);
     hold.shrink(before);
   }
@@ -152,7 +152,7 @@ public final class JsonLines<E extends Exception> implements AutoCloseable {
     length = 0;
     try {
       if (!blank(whole)) {
-        line.take(number, whole);
+        line.accept(number, whole);
       }
     } finally {
       if (bytes.length == 0) {

@@ -144,7 +144,7 @@ final class RawTensor {
       long doubled = Math.max(FIRST_BYTES, 2L * raw.capacity());
       int grown = (int) Math.min(maxBytes, Math.max(wanted, doubled));
       int before = raw.capacity();
-      RefusedException.unlessRoom(hold, grown);
+      RefusedException.reserveOrThrow(hold, grown);
       raw = ByteBuffer.allocate(grown).order(ByteOrder.LITTLE_ENDIAN).put(raw.flip());
       hold.shrink(before);
     }

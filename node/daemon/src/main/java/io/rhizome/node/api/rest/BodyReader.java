@@ -148,7 +148,7 @@ final class BodyReader implements Subscriber<HttpObject> {
   /** Resizes the buffer. Both arrays count against the budget during the copy. */
   private void resize(int size) throws RefusedException {
     int before = bytes.length;
-    RefusedException.unlessRoom(hold, size);
+    RefusedException.reserveOrThrow(hold, size);
     bytes = Arrays.copyOf(bytes, size);
     hold.shrink(before);
   }

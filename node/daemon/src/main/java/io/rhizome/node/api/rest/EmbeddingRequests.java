@@ -30,9 +30,9 @@ final class EmbeddingRequests {
   /** The memory of a vector's JSON, compared with its floats. */
   private static final int JSON_FACTOR = 4;
 
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
 
-  EmbeddingRequests(InferEndpoint.Parts parts) {
+  EmbeddingRequests(InferEndpoint.Dependencies parts) {
     this.parts = parts;
   }
 
@@ -121,7 +121,7 @@ final class EmbeddingRequests {
     public void answer(InputStream response) {
       InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
       try (response) {
-        RefusedException.unlessRoom(hold, (long) response.available() * JSON_FACTOR);
+        RefusedException.reserveOrThrow(hold, (long) response.available() * JSON_FACTOR);
         ModelInferResponse message = ModelInferResponse.parseFrom(response);
         parts.blocking().execute(() -> write(message, hold));
       } catch (IOException | RefusedException | RejectedExecutionException e) {

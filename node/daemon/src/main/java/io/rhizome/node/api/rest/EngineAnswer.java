@@ -69,7 +69,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
       List.of("openai-", "anthropic-", "x-ratelimit-", "rhizome-");
 
   private final EngineEndpoint endpoint;
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
   private final String path;
@@ -89,7 +89,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
 
   EngineAnswer(
       EngineEndpoint endpoint,
-      InferEndpoint.Parts parts,
+      InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
       RequestHeaders headers) {
     this.endpoint = endpoint;

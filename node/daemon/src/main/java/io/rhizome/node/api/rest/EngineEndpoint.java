@@ -15,10 +15,10 @@ import io.rhizome.node.serving.StreamReply;
  * has the model answers them, on whichever node.
  */
 final class EngineEndpoint implements HttpService {
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
   private final EmbeddingRequests embeddings;
 
-  EngineEndpoint(InferEndpoint.Parts parts) {
+  EngineEndpoint(InferEndpoint.Dependencies parts) {
     this.parts = parts;
     this.embeddings = new EmbeddingRequests(parts);
   }

@@ -36,7 +36,7 @@ final class EngineInference implements StreamReply {
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", InferEndpoint.JSON_BYTES.toString(), SERVED_BY, PATH);
 
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
   private final Target target;
@@ -45,7 +45,10 @@ final class EngineInference implements StreamReply {
   private volatile EngineCall call = EngineCall.NONE;
 
   EngineInference(
-      InferEndpoint.Parts parts, ServiceRequestContext ctx, RequestHeaders headers, Target target) {
+      InferEndpoint.Dependencies parts,
+      ServiceRequestContext ctx,
+      RequestHeaders headers,
+      Target target) {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;

@@ -56,7 +56,7 @@ final class InferCall implements Reply {
   private static final int MAX_JSON_ON_LOOP = 64 << 10;
   private static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
   private final String model;
@@ -69,7 +69,7 @@ final class InferCall implements Reply {
   private boolean cancelled;
 
   InferCall(
-      InferEndpoint.Parts parts,
+      InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
       RequestHeaders headers,
       String model,
@@ -242,7 +242,7 @@ final class InferCall implements Reply {
       throw RefusedException.tooLarge(
           "the request has more than %d bytes (%s)".formatted(maxBytes, parts.body().by()));
     }
-    RefusedException.unlessRoom(hold, named.getSerializedSize());
+    RefusedException.reserveOrThrow(hold, named.getSerializedSize());
     byte[] message = named.toByteArray();
     Request request =
         RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
@@ -291,7 +291,7 @@ final class InferCall implements Reply {
   }
 
   /** Cancels the request because the client disconnected. */
-  synchronized void giveUp() {
+  synchronized void cancel() {
     cancelled = true;
     if (running != null) {
       running.cancel();
@@ -315,7 +315,7 @@ final class InferCall implements Reply {
     PieceSender sender = new PieceSender(ctx, parts.blocking(), parts.serving().inFlightBytes());
     boolean taken = false;
     try {
-      RefusedException.unlessRoom(sender.hold(), response.available());
+      RefusedException.reserveOrThrow(sender.hold(), response.available());
       ModelInferResponse message = RESPONSES.parse(response);
       parts.blocking().execute(() -> write(() -> large(message, sender)));
       taken = true;

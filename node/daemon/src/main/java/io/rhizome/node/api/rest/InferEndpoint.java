@@ -30,7 +30,7 @@ final class InferEndpoint implements HttpService {
   /** The response header with the age of this node's policy, sent only if it is stale. */
   static final AsciiString POLICY_AGE = AsciiString.cached("rhizome-policy-age-seconds");
 
-  private final Parts parts;
+  private final Dependencies parts;
 
   /**
    * The dependencies of inference calls.
@@ -41,7 +41,7 @@ final class InferEndpoint implements HttpService {
    * @param defaultTimeoutNanos the timeout for requests without a deadline
    * @param body the size limit of a body and of the encoded request
    */
-  record Parts(
+  record Dependencies(
       Access access,
       Serving serving,
       ServedModels served,
@@ -51,7 +51,7 @@ final class InferEndpoint implements HttpService {
       long defaultTimeoutNanos,
       SizeLimit body) {}
 
-  InferEndpoint(Parts parts) {
+  InferEndpoint(Dependencies parts) {
     this.parts = parts;
   }
 
@@ -85,7 +85,7 @@ final class InferEndpoint implements HttpService {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    call.giveUp();
+                    call.cancel();
                   }
                 });
     return response;

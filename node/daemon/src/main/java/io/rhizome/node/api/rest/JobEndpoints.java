@@ -35,7 +35,7 @@ final class JobEndpoints {
   private static final MediaType LINES = MediaType.parse("application/jsonl");
 
   private final RestGuard guard;
-  private final Parts parts;
+  private final Dependencies parts;
 
   /**
    * The dependencies of job calls.
@@ -44,14 +44,14 @@ final class JobEndpoints {
    * @param body the size limit of a line and of an encoded item
    * @param blocking runs all job calls
    */
-  record Parts(
+  record Dependencies(
       TenantJobs jobs,
       InFlightBytes inFlight,
       SizeLimit body,
       RestErrors errors,
       Executor blocking) {}
 
-  JobEndpoints(RestGuard guard, Parts parts) {
+  JobEndpoints(RestGuard guard, Dependencies parts) {
     this.guard = guard;
     this.parts = parts;
   }
@@ -94,7 +94,7 @@ final class JobEndpoints {
   private void add(ServerBuilder server, HttpMethod method, String path, Answer answer) {
     HttpService service = (ctx, request) -> onThread(ctx, answer);
     RestServer.at(server, path, method)
-        .build(RestServer.packing(guard.of(Permission.INFER, service)));
+        .build(RestServer.compressing(guard.of(Permission.INFER, service)));
   }
 
   private HttpResponse onThread(ServiceRequestContext ctx, Answer answer) {

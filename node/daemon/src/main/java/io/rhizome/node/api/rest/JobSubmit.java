@@ -34,7 +34,7 @@ import org.reactivestreams.Subscription;
 final class JobSubmit implements Subscriber<HttpObject> {
   private static final Duration SILENCE_LIMIT = Duration.ofMinutes(1);
 
-  private final JobEndpoints.Parts parts;
+  private final JobEndpoints.Dependencies parts;
   private final ServiceRequestContext ctx;
   private final InFlightBytes.Hold hold;
   private final JsonLines<JobException> lines;
@@ -47,7 +47,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
   private @Nullable Subscription subscription;
   private TenantJobs.@Nullable Submission submission;
 
-  JobSubmit(JobEndpoints.Parts parts, ServiceRequestContext ctx) {
+  JobSubmit(JobEndpoints.Dependencies parts, ServiceRequestContext ctx) {
     this.parts = parts;
     this.ctx = ctx;
     this.hold = parts.inFlight().receiving(this::onEvicted);
@@ -118,7 +118,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
         throw RefusedException.tooLarge(
             "an item has more than %d bytes (%s)".formatted(most, parts.body().by()));
       }
-      RefusedException.unlessRoom(made, bytes);
+      RefusedException.reserveOrThrow(made, bytes);
       begun().add(request.toByteArray());
     } catch (MalformedException e) {
       throw new MalformedException("line " + number + ": " + e.getMessage(), e);

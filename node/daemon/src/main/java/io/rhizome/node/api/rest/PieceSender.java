@@ -85,7 +85,7 @@ final class PieceSender {
           out.whenConsumed()
               .thenRun(
                   () -> {
-                    hold.taken();
+                    hold.onClientRead();
                     schedule(pieces);
                   });
     }

@@ -38,7 +38,8 @@ final class RestGuard {
             authenticator.require(
                 permission,
                 ctx.remoteAddress(),
-                KeyText.shown(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)),
+                KeyText.fromHeaders(
+                    headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)),
                 null);
         ctx.setAttr(CALLER, caller);
       } catch (AccessException e) {

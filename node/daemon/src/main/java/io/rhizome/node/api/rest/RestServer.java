@@ -105,8 +105,8 @@ public final class RestServer implements AutoCloseable {
     RestErrors errors = new RestErrors(limit);
     ServerBuilder builder = base(address, settings, loops).errorHandler(errors);
     RestGuard guard = new RestGuard(authenticator);
-    InferEndpoint.Parts parts =
-        new InferEndpoint.Parts(
+    InferEndpoint.Dependencies parts =
+        new InferEndpoint.Dependencies(
             authenticator.access(),
             serving,
             served,
@@ -118,7 +118,7 @@ public final class RestServer implements AutoCloseable {
     InferEndpoint infer = new InferEndpoint(parts);
     for (String version : new String[] {"", "/versions/{version}"}) {
       at(builder, "/v2/models/{model}" + version + "/infer", HttpMethod.POST)
-          .build(packing(guard.of(Permission.INFER, infer)));
+          .build(compressing(guard.of(Permission.INFER, infer)));
     }
     HttpService vision = new VisionEndpoint(guard, parts);
     for (String path : new String[] {"detection", "custom/{model}"}) {
@@ -141,10 +141,11 @@ public final class RestServer implements AutoCloseable {
     new ModelEndpoints(guard, served, control, ready, serving.inFlightBytes(), errors)
         .addTo(builder);
     new JobEndpoints(
-            guard, new JobEndpoints.Parts(jobs, serving.inFlightBytes(), limit, errors, jobThreads))
+            guard,
+            new JobEndpoints.Dependencies(jobs, serving.inFlightBytes(), limit, errors, jobThreads))
         .addTo(builder);
     at(builder, "/metrics", HttpMethod.GET, HttpMethod.HEAD)
-        .build(packing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
+        .build(compressing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
     OriginGuard.addTo(
         builder,
         settings.corsOrigins(),
@@ -174,7 +175,7 @@ public final class RestServer implements AutoCloseable {
         .gracefulShutdownTimeout(QUIET, STOP_LIMIT)
         // A no-op registry per server: two nodes in one process would collide in a shared one.
         .meterRegistry(new CompositeMeterRegistry())
-        .decorator(RestServer::unpacking);
+        .decorator(RestServer::decompressing);
   }
 
   /** Starts a route that also matches with a trailing slash, which proxies and users add. */
@@ -186,7 +187,7 @@ public final class RestServer implements AutoCloseable {
    * Compresses long answers for clients that accept it. Only for services whose answers may be
    * large: Triton's asynchronous client accepts compressed metadata, but cannot read it.
    */
-  static HttpService packing(HttpService service) {
+  static HttpService compressing(HttpService service) {
     return EncodingService.builder()
         .encoderFactories(StreamEncoderFactories.GZIP, StreamEncoderFactories.DEFLATE)
         .encodableContentTypes(type -> true)
@@ -195,7 +196,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   /** Decompresses bodies, except on routes of unlimited length, which decompress their own. */
-  private static HttpService unpacking(HttpService service) {
+  private static HttpService decompressing(HttpService service) {
     HttpService unpacking =
         DecodingService.newDecorator(StreamDecoderFactory.gzip(), StreamDecoderFactory.deflate())
             .apply(service);

@@ -45,10 +45,10 @@ final class VisionEndpoint implements HttpService {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final RestGuard guard;
-  private final InferEndpoint.Parts parts;
+  private final InferEndpoint.Dependencies parts;
   private final InferEndpoint infer;
 
-  VisionEndpoint(RestGuard guard, InferEndpoint.Parts parts) {
+  VisionEndpoint(RestGuard guard, InferEndpoint.Dependencies parts) {
     this.guard = guard;
     this.parts = parts;
     this.infer = new InferEndpoint(parts);

@@ -81,7 +81,7 @@ public final class JoinHandler {
       }
     }
     if (status.isOk()) {
-      status = nonces.useUp(nonce);
+      status = nonces.consume(nonce);
     }
     if (!status.isOk()) {
       return CompletableFuture.failedFuture(status.asRuntimeException());

@@ -15,16 +15,16 @@ import java.util.function.Consumer;
 /** The current membership according to this node's policy. Thread-safe and non-blocking. */
 public final class PolicyAdmittedMembers implements AdmittedMembers {
   private final List<Consumer<Admissions>> listeners = new CopyOnWriteArrayList<>();
-  private volatile Admissions now;
+  private volatile Admissions current;
 
   /** Starts from the saved membership. */
   public PolicyAdmittedMembers(Admissions known) {
-    this.now = known;
+    this.current = known;
   }
 
   /** Returns the current membership. */
-  public Admissions now() {
-    return now;
+  public Admissions current() {
+    return current;
   }
 
   /** Adds a listener, which runs on the policy watcher's thread and must not block. */
@@ -33,7 +33,7 @@ public final class PolicyAdmittedMembers implements AdmittedMembers {
   }
 
   /** Starts watching a policy store. */
-  public void follow(PolicyStore store) {
+  public void watchPolicy(PolicyStore store) {
     var unused =
         PolicyWatcher.ofKinds(
             store, kind -> AdmissionKind.of(kind).isPresent(), this::applySnapshot);
@@ -41,37 +41,37 @@ public final class PolicyAdmittedMembers implements AdmittedMembers {
 
   /** Applies a snapshot, unless it is older than the saved membership, as at startup. */
   private synchronized void applySnapshot(PolicySnapshot policy) {
-    if (policy.version() <= now.policy().version()
+    if (policy.version() <= current.policy().version()
         || !policy.resources().containsKey(AdmissionKind.FOUNDING.only())) {
       return;
     }
-    Admissions next = now.after(policy);
-    now = next;
+    Admissions next = current.after(policy);
+    current = next;
     listeners.forEach(listener -> listener.accept(next));
   }
 
   @Override
   public boolean isNode(NodeId id) {
-    return now.isNode(id);
+    return current.isNode(id);
   }
 
   @Override
   public boolean isOperator(NodeId id) {
-    return now.isOperator(id);
+    return current.isOperator(id);
   }
 
   @Override
   public Optional<String> name(NodeId node) {
-    return now.name(node);
+    return current.name(node);
   }
 
   @Override
   public SortedMap<String, String> labels(NodeId node) {
-    return now.labels(node);
+    return current.labels(node);
   }
 
   @Override
   public boolean verify(NodeId signer, byte[] message, byte[] signature) {
-    return now.verify(signer, message, signature);
+    return current.verify(signer, message, signature);
   }
 }

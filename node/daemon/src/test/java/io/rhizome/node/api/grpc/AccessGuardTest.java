@@ -69,7 +69,8 @@ class AccessGuardTest {
     Identity identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Roster roster =
         new Roster(List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())), List.of());
-    Access access = Access.over(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
+    Access access =
+        Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
         new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
     server =

@@ -92,7 +92,8 @@ class JobServiceTest {
     Identity identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Roster roster =
         new Roster(List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())), List.of());
-    Access access = Access.over(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
+    Access access =
+        Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
         new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
     Timers manual =
@@ -102,7 +103,8 @@ class JobServiceTest {
         };
     service =
         new JobService(
-            new TenantJobs(jobs, access, ModelNames.over(policy.store(), model -> Holders.NONE)),
+            new TenantJobs(
+                jobs, access, ModelNames.watching(policy.store(), model -> Holders.NONE)),
             () -> manual,
             task -> {
               if (busy) {
@@ -482,7 +484,7 @@ class JobServiceTest {
     BlockingClientCall<?, JobInfo> watch = as(acme).watchJob(named("a"));
     assertThat(read(watch).getId()).isEqualTo("a");
 
-    service.leave();
+    service.endWatches();
     passTime();
 
     refused(Status.Code.UNAVAILABLE, "draining", watch::read);

@@ -158,7 +158,7 @@ class PolicyServiceTest {
             () -> recover(new EpochStatement("mesh", 1, NodeId.of(other), SELF, Bytes.EMPTY)))
         .hasMessageContaining("ABORTED: not this node");
     assertThatThrownBy(() -> service().recover(RecoverRequest.getDefaultInstance()))
-        .hasMessageContaining("INVALID_ARGUMENT: epoch: it ends too early");
+        .hasMessageContaining("INVALID_ARGUMENT: epoch: the data ends too early");
   }
 
   private long recover(EpochStatement order) {

@@ -135,8 +135,11 @@ class JobEndpointsTest {
     refused(submit("model=echo&id=a&priority=10", ITEM), 400, "priority");
     refused(submit("model=echo&id=a&expires=soon", ITEM), 400, "expires");
     refused(submit("model=echo&id=a&objective=speed", ITEM), 400, "objective: latency, cost or");
-    refused(submit("model=echo&id=a&window=22-06", ITEM), 400, "window: such as");
-    refused(submit("model=echo&id=a&window=22:00-06:00%20Atlantis", ITEM), 400, "window: no zone");
+    refused(submit("model=echo&id=a&window=22-06", ITEM), 400, "window: expected a range such as");
+    refused(
+        submit("model=echo&id=a&window=22:00-06:00%20Atlantis", ITEM),
+        400,
+        "window: unknown time zone");
     refused(submit("model=echo&id=a&on_mains=yes", ITEM), 400, "on_mains");
     refused(submit("model=echo&id=a&first_item=-1", ITEM), 400, "first_item");
     refused(submit("model=echo&id=a&first_item=9", ITEM), 400, "first_item");

@@ -104,7 +104,7 @@ final class RestFixture implements AutoCloseable {
   final FakeJobs jobs = new FakeJobs();
 
   private final Access access =
-      Access.over(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
+      Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
 
   /** The memory that requests take. */
   final InFlightBytes memory = new InFlightBytes(MAX_IN_FLIGHT_BYTES, System::nanoTime);
@@ -130,7 +130,7 @@ final class RestFixture implements AutoCloseable {
     NoPeers none = new NoPeers();
     serving =
         new Serving(
-            new Serving.Parts(
+            new Serving.Dependencies(
                 SELF,
                 none::membership,
                 none,
@@ -150,7 +150,7 @@ final class RestFixture implements AutoCloseable {
         new ServedModels(
             none,
             new ManifestResolver(none, none, (signer, id, signature) -> true, none::membership, 1),
-            ModelNames.over(policy.store(), model -> Holders.NONE),
+            ModelNames.watching(policy.store(), model -> Holders.NONE),
             none::membership,
             serving.counters(),
             "1.2.3");
@@ -267,7 +267,7 @@ final class RestFixture implements AutoCloseable {
     }
 
     @Override
-    public void ask(NodeId peer, String model, String router, Forwarder.LoadAnswer answer) {
+    public void probeLoad(NodeId peer, String model, String router, Forwarder.LoadAnswer answer) {
       throw new AssertionError("there are no peers");
     }
 

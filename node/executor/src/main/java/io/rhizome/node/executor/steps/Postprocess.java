@@ -82,10 +82,10 @@ public final class Postprocess {
     ProcessingStep topk = steps.get(last);
     StepArguments arguments = new StepArguments(LIST, last, topk, "topk(K,LABEL...)");
     long classes = output.shape().get(1);
-    int k = arguments.whole(0, "k", 1, (int) Math.min(classes, MAX_K));
+    int k = arguments.integer(0, "k", 1, (int) Math.min(classes, MAX_K));
     List<String> labels = topk.arguments().subList(1, topk.arguments().size());
     if (!labels.isEmpty() && labels.size() != classes) {
-      throw arguments.wrong(
+      throw arguments.invalidField(
           "labels", classes + " of them, as classes, or none", String.valueOf(labels.size()));
     }
     return new Postprocess(scale, k, labels);

@@ -78,11 +78,11 @@ public final class Preprocess {
     }
     Preprocess compiled = new Preprocess(compiler, scaling);
     long batch = Math.max(1, input.shape().get(0));
-    List<Long> shape = compiled.shape(batch, scaling.most());
-    if (compiled.elementBytes(scaling.most()) > MAX_REQUEST_BYTES) {
+    List<Long> shape = compiled.shape(batch, scaling.maxSize());
+    if (compiled.elementBytes(scaling.maxSize()) > MAX_REQUEST_BYTES) {
       throw new IllegalArgumentException(
           "preprocess gives images of %d bytes, at most %d are allowed"
-              .formatted(compiled.elementBytes(scaling.most()), MAX_REQUEST_BYTES));
+              .formatted(compiled.elementBytes(scaling.maxSize()), MAX_REQUEST_BYTES));
     }
     if (input.datatype() != Datatype.FP32 || !input.accepts(shape)) {
       throw new IllegalArgumentException(
@@ -120,7 +120,7 @@ public final class Preprocess {
    */
   private int maxImages() {
     return (int)
-        Math.max(1, Math.min(MAX_IMAGES, MAX_REQUEST_BYTES / elementBytes(scaling.most())));
+        Math.max(1, Math.min(MAX_IMAGES, MAX_REQUEST_BYTES / elementBytes(scaling.maxSize())));
   }
 
   /**
@@ -161,7 +161,7 @@ public final class Preprocess {
 
   /** Returns the size after scaling and cropping, which must be equal for all images. */
   private ImageSize seen(List<ImageSize> images) throws ImageException {
-    ImageSize first = scaling.most();
+    ImageSize first = scaling.maxSize();
     for (int i = 0; i < images.size(); i++) {
       ImageSize scaled = scaling.scaled(images.get(i));
       if (elementBytes(scaled) > MAX_REQUEST_BYTES) {
@@ -169,7 +169,7 @@ public final class Preprocess {
                 images.get(i) + ", which is too long and narrow for this model: crop it")
             .ofImage(i);
       }
-      ImageSize seen = scaling.seen(scaled);
+      ImageSize seen = scaling.croppedSize(scaled);
       first = i == 0 ? seen : first;
       if (!seen.equals(first)) {
         throw new ImageException(
@@ -219,7 +219,7 @@ public final class Preprocess {
   }
 
   private void put(float[][] channels, ImageSize scaled, Orientation saved, ByteBuffer into) {
-    ImageSize seen = scaling.seen(scaled);
+    ImageSize seen = scaling.croppedSize(scaled);
     int top = (scaled.height() - seen.height()) / 2;
     int left = (scaled.width() - seen.width()) / 2;
     int outer = channelsFirst ? channels.length : 1;
@@ -280,14 +280,14 @@ public final class Preprocess {
 
     private void size(StepArguments arguments, Function<StepArguments, Scaling> reading) {
       if (scaling != null) {
-        throw arguments.wrong("step", "one resize", "a second");
+        throw arguments.invalidField("step", "one resize", "a second");
       }
       scaling = reading.apply(arguments);
     }
 
     private void crop(StepArguments arguments) {
       if (scaling == null || scaling.crop() != null) {
-        throw arguments.wrong("step", "to come once, after resize", "another order");
+        throw arguments.invalidField("step", "to come once, after resize", "another order");
       }
       scaling = scaling.crop(arguments);
     }
@@ -308,7 +308,7 @@ public final class Preprocess {
         double mean = arguments.number(c, "mean");
         double deviation = arguments.number(channels + c, "std");
         if (deviation <= 0) {
-          throw arguments.wrong("std", "a number above 0", String.valueOf(deviation));
+          throw arguments.invalidField("std", "a number above 0", String.valueOf(deviation));
         }
         factors[c] /= deviation;
         offsets[c] = (offsets[c] - mean) / deviation;
@@ -318,7 +318,7 @@ public final class Preprocess {
     private void layout(StepArguments arguments, boolean last) {
       arguments.requireCount(1);
       if (!last) {
-        throw arguments.wrong("step", "to be the last", "steps after it");
+        throw arguments.invalidField("step", "to be the last", "steps after it");
       }
       channelsFirst = arguments.oneOf(0, "order", List.of("CHW", "HWC")).equals("CHW");
     }

@@ -22,18 +22,18 @@ record Scaling(
   static Scaling resize(StepArguments arguments) {
     int sides = sides(arguments);
     if (sides == 1) {
-      int shortest = arguments.whole(0, "shortest", 1, MAX_SIDE);
+      int shortest = arguments.integer(0, "shortest", 1, MAX_SIDE);
       return new Scaling(0, 0, shortest, 0, filter(arguments, 1), null);
     }
-    int height = arguments.whole(0, "height", 1, MAX_SIDE);
-    int width = arguments.whole(1, "width", 1, MAX_SIDE);
+    int height = arguments.integer(0, "height", 1, MAX_SIDE);
+    int width = arguments.integer(1, "width", 1, MAX_SIDE);
     return new Scaling(height, width, 0, 0, filter(arguments, 2), null);
   }
 
   /** Reads {@code fit(SHORTEST,LONGEST[,FILTER])}. */
   static Scaling fit(StepArguments arguments) {
-    int shortest = arguments.whole(0, "shortest", 1, MAX_SIDE);
-    int longest = arguments.whole(1, "longest", shortest, MAX_LONGEST);
+    int shortest = arguments.integer(0, "shortest", 1, MAX_SIDE);
+    int longest = arguments.integer(1, "longest", shortest, MAX_LONGEST);
     return new Scaling(0, 0, shortest, longest, filter(arguments, 2), null);
   }
 
@@ -56,10 +56,10 @@ record Scaling(
   Scaling crop(StepArguments arguments) {
     arguments.requireCount(2);
     if (longest > 0) {
-      throw arguments.wrong("step", "to come after resize", "after fit");
+      throw arguments.invalidField("step", "to come after resize", "after fit");
     }
-    int rows = arguments.whole(0, "height", 1, Math.max(shortest, height));
-    int columns = arguments.whole(1, "width", 1, Math.max(shortest, width));
+    int rows = arguments.integer(0, "height", 1, Math.max(shortest, height));
+    int columns = arguments.integer(1, "width", 1, Math.max(shortest, width));
     return new Scaling(height, width, shortest, longest, filter, new ImageSize(rows, columns));
   }
 
@@ -85,12 +85,12 @@ record Scaling(
   }
 
   /** Returns the size of a scaled image after cropping. */
-  ImageSize seen(ImageSize scaled) {
+  ImageSize croppedSize(ImageSize scaled) {
     return crop == null ? scaled : crop;
   }
 
   /** Returns the largest possible size after scaling and cropping. */
-  ImageSize most() {
+  ImageSize maxSize() {
     if (crop != null) {
       return crop;
     }

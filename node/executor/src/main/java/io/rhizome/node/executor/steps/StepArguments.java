@@ -34,11 +34,11 @@ final class StepArguments {
 
   void requireCount(int count) {
     if (step.arguments().size() != count) {
-      throw wrong("arguments", count + " of them", String.valueOf(step.arguments().size()));
+      throw invalidField("arguments", count + " of them", String.valueOf(step.arguments().size()));
     }
   }
 
-  int whole(int index, String field, int least, int most) {
+  int integer(int index, String field, int least, int most) {
     String text = text(index, field);
     String range = "a whole number from " + least + " to " + most;
     try {
@@ -47,9 +47,9 @@ final class StepArguments {
         return value;
       }
     } catch (NumberFormatException e) {
-      throw wrong(field, range, text, e);
+      throw invalidField(field, range, text, e);
     }
-    throw wrong(field, range, text);
+    throw invalidField(field, range, text);
   }
 
   /** A decimal, or a fraction such as {@code 1/255}; finite. */
@@ -64,10 +64,10 @@ final class StepArguments {
               : Double.parseDouble(text.substring(0, slash))
                   / Double.parseDouble(text.substring(slash + 1));
     } catch (NumberFormatException e) {
-      throw wrong(field, "a number, or a fraction as in 1/255", text, e);
+      throw invalidField(field, "a number, or a fraction as in 1/255", text, e);
     }
     if (!Double.isFinite(value)) {
-      throw wrong(field, "a finite number", text);
+      throw invalidField(field, "a finite number", text);
     }
     return value;
   }
@@ -75,24 +75,24 @@ final class StepArguments {
   String oneOf(int index, String field, List<String> known) {
     String text = text(index, field);
     if (!known.contains(text)) {
-      throw wrong(field, "one of " + known, text);
+      throw invalidField(field, "one of " + known, text);
     }
     return text;
   }
 
   private String text(int index, String field) {
     if (index >= step.arguments().size()) {
-      throw wrong(field, "a value", "nothing");
+      throw invalidField(field, "a value", "nothing");
     }
     return step.arguments().get(index);
   }
 
   /** Returns the exception for an invalid field. */
-  IllegalArgumentException wrong(String field, String expected, String got) {
+  IllegalArgumentException invalidField(String field, String expected, String got) {
     return new IllegalArgumentException(message(field, expected, got));
   }
 
-  private IllegalArgumentException wrong(
+  private IllegalArgumentException invalidField(
       String field, String expected, String got, Exception cause) {
     return new IllegalArgumentException(message(field, expected, got), cause);
   }

@@ -225,7 +225,7 @@ final class IgniteJobStore implements JobStore {
   }
 
   @Override
-  public void keep(Slice slice, List<ItemResult> kept) throws JobException {
+  public void storeResults(Slice slice, List<ItemResult> kept) throws JobException {
     change(slice, ResultsChange.add(kept));
   }
 

@@ -100,7 +100,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   }
 
   /** The reason that the store is closed; empty if it is open. Thread-safe. */
-  public Optional<String> trouble() {
+  public Optional<String> warning() {
     Current now = current;
     return used && now.store() == null ? Optional.of(now.reason()) : Optional.empty();
   }

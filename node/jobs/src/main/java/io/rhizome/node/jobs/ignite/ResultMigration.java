@@ -142,7 +142,7 @@ final class ResultMigration {
   }
 
   private static void add(Slice slice, List<ItemResult> results, JobStore to) throws JobException {
-    to.keep(slice, results);
+    to.storeResults(slice, results);
     // The next claimant skips items with results. A complete slice is finished right here.
     List<ItemResult> all = to.results(slice);
     SliceState seen = SliceState.NEW;

@@ -34,7 +34,7 @@ public final class ResultsChange implements EntryProcessor<String, byte[], Boole
     List<ItemResult> before = stored == null ? List.of() : SliceResults.decode(stored);
     List<ItemResult> after =
         added == null
-            ? SliceResults.good(before)
+            ? SliceResults.successful(before)
             : SliceResults.merge(before, SliceResults.decode(added));
     boolean changed = after.size() != before.size();
     if (changed || added != null) {

@@ -65,8 +65,8 @@ final class IgniteSiteTest {
     SliceState seen = store.slices(JOB).get(5);
     SliceState mine = store.change(last, SliceChange.claim("a", seen)).orElseThrow();
     assertThat(store.change(last, SliceChange.claim("b", seen))).isEmpty();
-    store.keep(last, results(last, "first"));
-    store.keep(last, results(last, "second"));
+    store.storeResults(last, results(last, "first"));
+    store.storeResults(last, results(last, "second"));
     assertThat(store.change(last, SliceChange.finish(mine, 1))).isPresent();
     site.stop("a");
 
@@ -258,7 +258,7 @@ final class IgniteSiteTest {
     Slice slice = JOB.slice(number);
     SliceState seen = store.slices(JOB).get(number);
     SliceState mine = store.change(slice, SliceChange.claim("test", seen)).orElseThrow();
-    store.keep(slice, results(slice, value));
+    store.storeResults(slice, results(slice, value));
     assertThat(store.change(slice, SliceChange.finish(mine, 1))).isPresent();
   }
 

@@ -42,7 +42,7 @@ final class ResultMigrationTest {
     from.add(job);
     Slice slice = job.slice(0);
     from.change(slice, SliceChange.claim("a", SliceState.NEW));
-    from.keep(slice, results(job));
+    from.storeResults(slice, results(job));
   }
 
   private ResultMigration.Added carry() throws Exception {

@@ -58,7 +58,7 @@ public final class FencedTransport implements VoterTransport {
     try {
       ByteBuffer in = ByteBuffer.wrap(answer);
       boolean answered = in.get() == ANSWERED;
-      Epochs.Standing standing = epochs.hear(statement(in));
+      Epochs.Standing standing = epochs.learnEpoch(statement(in));
       if (answered && standing == Epochs.Standing.SAME && !isFenced()) {
         return CompletableFuture.completedFuture(rest(in));
       }
@@ -80,7 +80,7 @@ public final class FencedTransport implements VoterTransport {
     byte[] body;
     try {
       ByteBuffer in = ByteBuffer.wrap(call);
-      Epochs.Standing standing = epochs.hear(statement(in));
+      Epochs.Standing standing = epochs.learnEpoch(statement(in));
       if (standing != Epochs.Standing.SAME || isFenced()) {
         return CompletableFuture.completedFuture(answer(FENCED, new byte[0]));
       }

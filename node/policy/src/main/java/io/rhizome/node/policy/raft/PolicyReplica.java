@@ -127,7 +127,7 @@ final class PolicyReplica implements PrimitiveType {
     }
     PolicyRecord record = ((Decision.Commit) decision).record();
     machine.replay(record);
-    feed.show(machine.image());
+    feed.publish(machine.image());
     return ProposalResult.version(record.version());
   }
 
@@ -142,7 +142,7 @@ final class PolicyReplica implements PrimitiveType {
     if (all.isPresent()) {
       PolicyImage image = PolicyCodec.image(all.get());
       machine.restore(image);
-      feed.show(image);
+      feed.publish(image);
     }
     return ProposalResult.version(machine.version());
   }
@@ -161,7 +161,7 @@ final class PolicyReplica implements PrimitiveType {
       PolicyImage image = PolicyCodec.image(bytes(input));
       parts.restore(bytes(input));
       machine.restore(image);
-      feed.show(image);
+      feed.publish(image);
       knownIndex = snapshotIndex.getAsLong();
     } catch (RuntimeException e) {
       failure.fail(new IllegalStateException("a snapshot of policy cannot be installed", e));

@@ -49,7 +49,7 @@ class RecoveryTest {
     EpochStatement statement = SignedEpochs.signed(epoch, survivor);
     PolicyImage last = old.retire().toCompletableFuture().get(10, TimeUnit.SECONDS);
     PolicyImage begun = statement.begin(last, new ProposalId(epoch, 0), 5);
-    assertThat(voters.epochs(survivor).hear(statement)).isEqualTo(Standing.SAME);
+    assertThat(voters.epochs(survivor).learnEpoch(statement)).isEqualTo(Standing.SAME);
     voters.stop(survivor);
     setAside(survivor);
     voters.labels.put(survivor, statement.label());
@@ -61,7 +61,7 @@ class RecoveryTest {
 
   private void joinsTheEpochOf(NodeId survivor, NodeId joiner) {
     EpochStatement statement = SignedEpochs.signed(1, survivor);
-    voters.epochs(joiner).hear(statement);
+    voters.epochs(joiner).learnEpoch(statement);
     voters.labels.put(joiner, statement.label());
   }
 
@@ -228,7 +228,7 @@ class RecoveryTest {
   void aForgedEpochStopsNobody() throws Exception {
     voters.grow(3);
 
-    assertThat(voters.epochs(node(1)).hear(SignedEpochs.forged(1, node(3))))
+    assertThat(voters.epochs(node(1)).learnEpoch(SignedEpochs.forged(1, node(3))))
         .isEqualTo(Standing.UNPROVEN);
 
     assertThat(voters.write(node(1), "still")).isEqualTo(1);

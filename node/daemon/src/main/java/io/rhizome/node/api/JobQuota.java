@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Enforces each tenant's limit on unfinished jobs per site. An upload to this node reserves a slot
  * when it starts, so concurrent uploads cannot exceed the limit. Blocks like {@link Jobs#list}.
  */
-final class JobPlaces {
+final class JobQuota {
   private final Jobs jobs;
   private final Access access;
 
@@ -26,7 +26,7 @@ final class JobPlaces {
   private final Map<String, List<JobId>> uploading = new ConcurrentHashMap<>();
 
   /** A slot reserved for a job during its upload. */
-  interface Place extends AutoCloseable {
+  interface Slot extends AutoCloseable {
     /** Throws if jobs accepted by other nodes have since used up the limit. */
     void check() throws JobException;
 
@@ -35,23 +35,23 @@ final class JobPlaces {
     void close();
   }
 
-  JobPlaces(Jobs jobs, Access access) {
+  JobQuota(Jobs jobs, Access access) {
     this.jobs = jobs;
     this.access = access;
   }
 
   /** Reserves a slot; fails with {@code FULL} if the tenant is at its limit. */
-  Place take(Caller caller, JobId id) throws JobException {
+  Slot reserveSlot(Caller caller, JobId id) throws JobException {
     List<JobId> reserved = uploading.computeIfAbsent(caller.tenant(), tenant -> new ArrayList<>());
     synchronized (reserved) {
       check(caller, id, reserved);
       reserved.add(id);
     }
-    return new Place() {
+    return new Slot() {
       @Override
       public void check() throws JobException {
         synchronized (reserved) {
-          JobPlaces.this.check(caller, id, reserved);
+          JobQuota.this.check(caller, id, reserved);
         }
       }
 
