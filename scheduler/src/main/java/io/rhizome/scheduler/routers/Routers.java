@@ -24,11 +24,8 @@ public final class Routers {
   /** The name of the default router. */
   public static final String DEFAULT = "hot_cold";
 
-  /**
-   * The name of the default router for engines, whose requests are long. It uses slow engines
-   * before the fast ones are saturated.
-   */
-  public static final String ENGINE_DEFAULT = "c3";
+  /** The name of the default router for engines. */
+  public static final String ENGINE_DEFAULT = "first_token";
 
   private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_]{0,62}");
 
@@ -42,6 +39,7 @@ public final class Routers {
    */
   public Routers(Iterable<? extends Supplier<? extends Router>> found) {
     add(C3::new);
+    add(FirstToken::new);
     add(HotCold::new);
     add(LeastRequest::new);
     add(PeakEwma::new);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class RoutersTest {
   private static final String[] BUILT_IN = {
     "c3",
+    "first_token",
     "hot_cold",
     "least_request",
     "peak_ewma",

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The built-in routers other than hot_cold, with the parameter grids used to tune them. */
+/** The built-in routers that compete with hot_cold, with the parameter grids used to tune them. */
 final class BaselineRouters {
   private BaselineRouters() {}
 

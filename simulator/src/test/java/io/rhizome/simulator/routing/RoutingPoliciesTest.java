@@ -53,7 +53,7 @@ class RoutingPoliciesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "hotcold|there is no policy 'hotcold'; there are c3, hot_cold, least_loaded,",
+        "hotcold|there is no policy 'hotcold'; there are c3, first_token, hot_cold, least_loaded,",
         "prequal:probes|'probes' is not a parameter; write for example prequal:probes=5",
         "prequal:prober=5|prober",
         "omniscient:eyes=2|'omniscient' has no parameters",

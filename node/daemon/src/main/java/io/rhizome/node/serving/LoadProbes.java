@@ -57,15 +57,16 @@ final class LoadProbes {
 
   /** Probes peers on behalf of a router, except those that were probed recently. */
   void probe(List<NodeId> wanted, String model, String router) {
-    peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> probe(peer, model, router));
+    peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> probe(peer, model, router, () -> {}));
   }
 
   /** Probes ejected peers to detect their recovery. Call a few times a second. */
   void tick() {
-    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, ""));
+    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, "", () -> {}));
   }
 
-  private void probe(NodeId peer, String model, String router) {
+  /** Probes one peer now, and runs {@code done} after its report or its failure is recorded. */
+  void probe(NodeId peer, String model, String router, Runnable done) {
     long askedAt = clock.getAsLong();
     forwarder.probeLoad(
         peer,
@@ -78,12 +79,14 @@ final class LoadProbes {
             if (payload != null) {
               payloads.onPayload(peer, model, RouterPayloads.read(payload));
             }
+            done.run();
           }
 
           @Override
           public void onNoResponse(String why) {
             log.debug("{} did not answer the load probe: {}", view.nameOf(peer), why);
             boolean unused = peers.onFailure(clock.getAsLong(), peer, false);
+            done.run();
           }
         });
   }

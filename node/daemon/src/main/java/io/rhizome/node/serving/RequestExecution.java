@@ -87,7 +87,12 @@ abstract class RequestExecution implements DispatchDriver.Port {
   abstract void fail(ServingError error);
 
   void start() {
-    context.execute(driver::start);
+    context.execute(
+        () -> {
+          if (!ended) {
+            driver.start();
+          }
+        });
   }
 
   /** Cancels the request on behalf of the client. */

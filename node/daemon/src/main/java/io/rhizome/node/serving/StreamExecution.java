@@ -61,8 +61,11 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     lastProgressNanos = node.clock().getAsLong();
     if (inbound.request().isEntering()) {
       context.execute(this::watchIdle);
+      LoadRefresh.run(
+          node.domains().of(inbound.request().model()), inbound, lastProgressNanos, super::start);
+    } else {
+      super.start();
     }
-    super.start();
   }
 
   /** Schedules the idle timeout, counted from the last progress. */

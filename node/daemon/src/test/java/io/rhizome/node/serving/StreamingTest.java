@@ -147,7 +147,7 @@ class StreamingTest {
   void triesAnotherHolderUntilAnAnswerBegins() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
-    StreamClient client = mesh.stream();
+    StreamClient client = streamWithUnansweredProbes(mesh);
     client.call.request(5);
     mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.OVERLOADED));
     mesh.streamed.get(0).result.onBroken("connection reset", true);
@@ -166,13 +166,13 @@ class StreamingTest {
   void tellsTheClientIfNoEngineCanTakeTheRequest() {
     mesh.holds(A, Status.ALIVE, 1);
     ServingError objection = new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
-    StreamClient client = mesh.stream();
+    StreamClient client = streamWithUnansweredProbes(mesh);
     mesh.engines.calls.get(0).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));
     mesh.streamed.get(0).result.onFailure(objection, report(Outcome.REFUSED));
 
     assertThat(client.error()).isEqualTo(objection);
 
-    StreamClient other = mesh.stream();
+    StreamClient other = streamWithUnansweredProbes(mesh);
     mesh.engines.calls.get(1).reply.onFailed(failure(EngineFailure.Kind.UNSUITABLE));
     mesh.streamed.get(1).result.onBroken("connection reset", false);
 
@@ -182,7 +182,7 @@ class StreamingTest {
   @Test
   void failsAtOnceWhenAnAnswerBreaksOff() {
     mesh.holds(A, Status.ALIVE, 1);
-    StreamClient client = mesh.stream();
+    StreamClient client = streamWithUnansweredProbes(mesh);
     client.call.request(5);
     FakeEngines.Call engine = mesh.engines.calls.get(0);
     engine.reply.onHead(200, Map.of());
@@ -221,16 +221,46 @@ class StreamingTest {
     ServingFixture others = new ServingFixture();
     others.attaches(A);
     others.attaches(B);
-    others.stream();
+    streamWithUnansweredProbes(others);
     ServingFixture.Streamed first = others.streamed.get(0);
     long second = Duration.ofSeconds(1).toNanos();
     first.result.onHead(200, Map.of());
     first.result.onCompleted(new HopReport(Outcome.ANSWERED, 9, 1, 9 * second, second, 0, 0));
 
-    others.stream();
+    streamWithUnansweredProbes(others);
 
     assertThat(others.streamed.get(1).to).isNotEqualTo(first.to);
     assertThat(node(others, first.to).load()).isEqualTo(Load.UNKNOWN);
+  }
+
+  @Test
+  void routesByTheLoadThatHoldersReportForThisRequest() {
+    ServingFixture entry = new ServingFixture();
+    entry.attaches(A);
+    entry.attaches(B);
+    entry.stream();
+    assertThat(entry.streamed).isEmpty();
+    entry
+        .answers
+        .get(entry.asked.lastIndexOf(A))
+        .onLoad(new Load(9, 1, 9_000_000_000L, 1_000_000), null);
+    entry.answers.get(entry.asked.lastIndexOf(B)).onLoad(new Load(0, 1, 0, 2_000_000), null);
+    assertThat(entry.streamed).extracting(sent -> sent.to).containsExactly(B);
+  }
+
+  @Test
+  void sendsNothingForAClientThatLeavesDuringTheProbes() {
+    mesh.holds(A, Status.ALIVE, 1);
+    mesh.stream().call.cancel();
+    mesh.passTime(Duration.ofSeconds(1));
+    assertThat(mesh.engines.calls).isEmpty();
+    assertThat(mesh.streamed).isEmpty();
+  }
+
+  private static StreamClient streamWithUnansweredProbes(ServingFixture entry) {
+    StreamClient client = entry.stream();
+    entry.passTime(Duration.ofMillis(20));
+    return client;
   }
 
   private static EngineFailure failure(EngineFailure.Kind kind) {
