@@ -190,6 +190,24 @@ final class EnginesIT {
   }
 
   @Test
+  void clientsSeeAndUseTheOwnNameOfARenamedModel() throws IOException, InterruptedException {
+    try (MockEngine engine = MockEngine.start("models=Qwen/Qwen3-8B")) {
+      mesh.operate(1, "engine", "add", engine.url(), "--name", "qwen=Qwen/Qwen3-8B");
+      HttpRequest list =
+          HttpRequest.newBuilder(URI.create(url() + "/models")).header("x-api-key", key).build();
+      Awaitility.await()
+          .atMost(LIMIT)
+          .untilAsserted(
+              () ->
+                  assertThat(https.send(list, BodyHandlers.ofString()).body())
+                      .contains("\"aliases\":[\"Qwen/Qwen3-8B\"]"));
+      String body = chat(1, false).replace(MODEL, "Qwen/Qwen3-8B");
+      assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).statusCode())
+          .isEqualTo(200);
+    }
+  }
+
+  @Test
   void aLongPromptGoesToTheEngineWithTheLongContext() throws IOException, InterruptedException {
     String body = chat(1, false).replace("Count.", "Count. ".repeat(10_000));
     HttpResponse<String> answer = send("/v1/chat/completions", body, BodyHandlers.ofString());

@@ -7,7 +7,10 @@ import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.openai.Embeddings;
 import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.ModelNaming;
+import io.rhizome.node.serving.EngineNames;
 import io.rhizome.node.serving.ModelNames.Target;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,11 +22,26 @@ import java.util.concurrent.CompletableFuture;
 public final class LanguageModels {
   private final ServedModels served;
   private final Access access;
+  private final EngineNames engineNames;
 
   /** Lists the served models; {@code access} says which of them a tenant may use. */
-  public LanguageModels(ServedModels served, Access access) {
+  public LanguageModels(ServedModels served, Access access, EngineNames engineNames) {
     this.served = served;
     this.access = access;
+    this.engineNames = engineNames;
+  }
+
+  /** Returns the mesh name for the name that a client sent. Mesh names win over engines' own. */
+  public String meshName(String asked) {
+    String name = ModelNaming.meshName(asked);
+    boolean taken =
+        served.isOfEngine(name) || served.isStored(name) || served.names().aliases().contains(name);
+    return taken ? name : engineNames.meshName(asked).orElse(name);
+  }
+
+  /** Returns the engines' own names for a model, as far as they differ from its mesh name. */
+  public List<String> aliases(String model) {
+    return engineNames.ownNames(model).stream().filter(name -> !name.equals(model)).toList();
   }
 
   /** Returns whether some node has an engine with a model. */

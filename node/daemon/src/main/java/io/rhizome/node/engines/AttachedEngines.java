@@ -40,6 +40,11 @@ public interface AttachedEngines {
     return Set.of();
   }
 
+  /** The names that the engines use for a model of the mesh. */
+  default List<String> ownNames(String model) {
+    return List.of();
+  }
+
   /**
    * Sends a request to the engine that answers soonest of those that serve the model and can take
    * the request.

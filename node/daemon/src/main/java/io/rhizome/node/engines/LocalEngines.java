@@ -220,6 +220,11 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   }
 
   @Override
+  public List<String> ownNames(String model) {
+    return offers(model).stream().map(offer -> offer.model().ownName()).distinct().toList();
+  }
+
+  @Override
   public Set<String> sites(String model) {
     return offers(model).stream()
         .map(offer -> offer.engine().settings.site())

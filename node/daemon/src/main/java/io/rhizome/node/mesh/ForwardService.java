@@ -76,6 +76,7 @@ final class ForwardService {
     Load load = serving.load(request.getModel());
     GetLoadResponse.Builder answer =
         GetLoadResponse.newBuilder()
+            .addAllEngineNames(serving.engineNames().local(request.getModel()))
             .setInFlight(load.inFlight())
             .setLimit(load.limit())
             .setQueueNanos(load.queueNanos())

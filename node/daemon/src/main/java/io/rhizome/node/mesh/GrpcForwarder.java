@@ -143,6 +143,7 @@ public final class GrpcForwarder implements Forwarder {
     public void onNext(GetLoadResponse load) {
       answered = true;
       answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
+      answer.onEngineNames(load.getEngineNamesList());
       answer.onLoad(
           new Load(
               load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),

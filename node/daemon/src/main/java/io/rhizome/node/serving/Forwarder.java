@@ -85,6 +85,9 @@ public interface Forwarder {
     /** The peer has these GPUs. Called before {@link #onLoad} if no model was named. */
     default void onGpus(List<Gpu> gpus) {}
 
+    /** Receives the names that the peer's engines use for the model, before {@link #onLoad}. */
+    default void onEngineNames(List<String> names) {}
+
     /** Receives the peer's load and the payload of its router, if any. */
     void onLoad(Load load, HopReport.@Nullable Payload payload);
 

@@ -65,6 +65,7 @@ public final class Serving {
   private final ClusterViewBuilder view;
   private final RouterPayloads payloads;
   private final LoadDomains domains;
+  private final EngineNames engineNames;
   private final AdmissionDriver admission;
   private final ReadyModels models;
   private final Executor executor;
@@ -147,6 +148,7 @@ public final class Serving {
             clock.getAsLong());
     this.payloads = new RouterPayloads(self, routing, peers, clock);
     this.membership = dependencies.membership();
+    this.engineNames = new EngineNames(dependencies.engines(), dependencies.forwarder());
     this.domains =
         new LoadDomains(
             domain("", peers, admission::load, dependencies.doubt()),
@@ -377,6 +379,12 @@ public final class Serving {
   /** Updates the load domains and probes ejected peers. Call a few times a second. */
   public void tick() {
     domains.tick(membership.get());
+    engineNames.tick(membership.get());
+  }
+
+  /** The names that engines use for their models. */
+  public EngineNames engineNames() {
+    return engineNames;
   }
 
   /** Reads the caller's trace context. Returns null if there is none or tracing is off. */

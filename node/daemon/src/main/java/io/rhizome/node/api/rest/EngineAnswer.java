@@ -22,7 +22,6 @@ import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.JsonRequestBody;
-import io.rhizome.node.engines.ModelNaming;
 import io.rhizome.node.engines.RequestBody;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
@@ -181,7 +180,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
                 () ->
                     new MalformedException(
                         "field 'model' is missing or empty; GET /v1/models has all"));
-    String name = ModelNaming.meshName(asked);
+    String name = endpoint.meshName(asked);
     return parts
         .served()
         .names()

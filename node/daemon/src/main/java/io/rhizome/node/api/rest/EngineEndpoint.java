@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.InboundStream;
@@ -16,11 +17,17 @@ import io.rhizome.node.serving.StreamReply;
  */
 final class EngineEndpoint implements HttpService {
   private final InferEndpoint.Dependencies parts;
+  private final LanguageModels models;
   private final EmbeddingRequests embeddings;
 
-  EngineEndpoint(InferEndpoint.Dependencies parts) {
+  EngineEndpoint(InferEndpoint.Dependencies parts, LanguageModels models) {
+    this.models = models;
     this.parts = parts;
     this.embeddings = new EmbeddingRequests(parts);
+  }
+
+  String meshName(String asked) {
+    return models.meshName(asked);
   }
 
   /** Starts serving a request: by an engine, unless nodes run the model themselves. */

@@ -14,7 +14,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.LanguageModels;
-import io.rhizome.node.engines.ModelNaming;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
 import java.util.SortedMap;
@@ -52,7 +51,7 @@ final class LanguageModelEndpoints {
         .route()
         .path("/v1/models/{*model}")
         .methods(HttpMethod.GET, HttpMethod.HEAD)
-        .build(of(LanguageModelEndpoints::openAiModel));
+        .build(of(this::openAiModel));
   }
 
   private HttpService of(Listing listing) {
@@ -67,17 +66,16 @@ final class LanguageModelEndpoints {
     RestServer.at(server, path, HttpMethod.GET, HttpMethod.HEAD).build(service);
   }
 
-  private static HttpResponse openAiList(SortedMap<String, Residency> usable) {
+  private HttpResponse openAiList(SortedMap<String, Residency> usable) {
     ObjectNode list = JSON.createObjectNode().put("object", "list");
     ArrayNode data = list.putArray("data");
     usable.keySet().forEach(name -> data.add(openAi(name)));
     return json(list.toString());
   }
 
-  private static HttpResponse openAiModel(
-      ServiceRequestContext ctx, SortedMap<String, Residency> usable) {
+  private HttpResponse openAiModel(ServiceRequestContext ctx, SortedMap<String, Residency> usable) {
     String asked = String.valueOf(ctx.pathParam("model"));
-    String name = ModelNaming.meshName(asked);
+    String name = models.meshName(asked);
     return usable.containsKey(name)
         ? json(openAi(name).toString())
         : RestErrors.respond(
@@ -86,12 +84,15 @@ final class LanguageModelEndpoints {
                 ErrorCode.UNKNOWN_MODEL, "no model '" + asked + "'; GET /v1/models has all"));
   }
 
-  private static ObjectNode openAi(String name) {
-    return JSON.createObjectNode()
-        .put("id", name)
-        .put("object", "model")
-        .put("created", 0)
-        .put("owned_by", "rhizome");
+  private ObjectNode openAi(String name) {
+    ObjectNode model =
+        JSON.createObjectNode()
+            .put("id", name)
+            .put("object", "model")
+            .put("created", 0)
+            .put("owned_by", "rhizome");
+    models.aliases(name).forEach(alias -> model.withArrayProperty("aliases").add(alias));
+    return model;
   }
 
   private static HttpResponse ollamaList(SortedMap<String, Residency> usable, boolean loadedOnly) {

@@ -118,14 +118,16 @@ public final class RestServer implements AutoCloseable {
     InferEndpoint infer = new InferEndpoint(parts);
     for (String version : new String[] {"", "/versions/{version}"}) {
       at(builder, "/v2/models/{model}" + version + "/infer", HttpMethod.POST)
-          .build(compressing(guard.of(Permission.INFER, infer)));
+          .build(compressing(guard.of(Permission.INFER, new DisconnectWatcher(infer))));
     }
     HttpService vision = new VisionEndpoint(guard, parts);
     for (String path : new String[] {"detection", "custom/{model}"}) {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
-    LanguageModels models = new LanguageModels(served, authenticator.access());
-    HttpService engines = guard.of(Permission.INFER, new EngineEndpoint(parts));
+    LanguageModels models =
+        new LanguageModels(served, authenticator.access(), serving.engineNames());
+    HttpService engines =
+        guard.of(Permission.INFER, new DisconnectWatcher(new EngineEndpoint(parts, models)));
     builder
         .route()
         .pathPrefix("/v1/")

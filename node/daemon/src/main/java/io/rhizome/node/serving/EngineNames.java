@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.AttachedEngines;
+import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.scheduler.Load;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names that the engines of the whole mesh use for their models. Gossip carries only mesh
+ * names, so this class asks each advertising node once. Thread-safe.
+ */
+public final class EngineNames {
+  private static final int MAX_QUERIES_PER_TICK = 16;
+  private static final int MAX_NAMES = 16;
+  private static final int MAX_NAME_LENGTH = 256;
+
+  private final AttachedEngines engines;
+  private final Forwarder forwarder;
+  private final Map<Advertisement, List<String>> known = new ConcurrentHashMap<>();
+  private final Queue<Advertisement> unknown = new ConcurrentLinkedQueue<>();
+  private long seenVersion = -1;
+
+  /** An advertised model. The digest changes with the engine's own name. */
+  private record Advertisement(NodeId node, String model, String digest) {}
+
+  EngineNames(AttachedEngines engines, Forwarder forwarder) {
+    this.engines = engines;
+    this.forwarder = forwarder;
+  }
+
+  /** Returns the names that this node's engines use for a model. */
+  public List<String> local(String model) {
+    return engines.ownNames(model);
+  }
+
+  /** Returns the names that any engine uses for a model, sorted. */
+  public List<String> ownNames(String model) {
+    return known.entrySet().stream()
+        .filter(entry -> entry.getKey().model().equals(model))
+        .flatMap(entry -> entry.getValue().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** Returns the mesh name of the model that an engine calls {@code ownName}. */
+  public Optional<String> meshName(String ownName) {
+    return known.entrySet().stream()
+        .filter(entry -> entry.getValue().contains(ownName))
+        .map(entry -> entry.getKey().model())
+        .min(String::compareTo);
+  }
+
+  /** Follows the membership and sends due queries. Never call it concurrently. */
+  void tick(MembershipView members) {
+    if (members.version() != seenVersion) {
+      seenVersion = members.version();
+      Set<Advertisement> advertised = advertisements(members);
+      known.keySet().retainAll(advertised);
+      advertised.stream()
+          .filter(each -> known.putIfAbsent(each, List.of()) == null)
+          .forEach(unknown::add);
+    }
+    for (int i = Math.min(MAX_QUERIES_PER_TICK, unknown.size()); i > 0; i--) {
+      Advertisement next = unknown.remove();
+      if (next.node().equals(members.self())) {
+        known.replace(next, local(next.model()));
+      } else if (known.containsKey(next)) {
+        forwarder.probeLoad(next.node(), next.model(), "", new Query(next));
+      }
+    }
+  }
+
+  private static Set<Advertisement> advertisements(MembershipView members) {
+    Set<Advertisement> advertised = new HashSet<>();
+    for (Member member : members.members().values()) {
+      for (Residency held : member.state().models()) {
+        if (member.status().usable() && EngineResidency.isEngineModel(held)) {
+          advertised.add(new Advertisement(member.id(), held.model(), held.manifest()));
+        }
+      }
+    }
+    return advertised;
+  }
+
+  private final class Query implements Forwarder.LoadAnswer {
+    private final Advertisement asked;
+
+    Query(Advertisement asked) {
+      this.asked = asked;
+    }
+
+    @Override
+    public void onEngineNames(List<String> names) {
+      known.replace(
+          asked,
+          names.stream()
+              .filter(name -> name.length() <= MAX_NAME_LENGTH)
+              .limit(MAX_NAMES)
+              .toList());
+    }
+
+    @Override
+    public void onLoad(Load load, HopReport.@Nullable Payload payload) {}
+
+    @Override
+    public void onNoResponse(String why) {
+      unknown.add(asked);
+    }
+  }
+}
