@@ -28,12 +28,21 @@ public final class DiskReserve {
 
   /** Throws {@link IOException} if writing this many bytes would use the reserve. */
   public void require(long bytes) throws IOException {
-    long reserve = Math.min(MOST_BYTES, disk.getTotalSpace() / SHARE);
+    long reserve = reservedBytes();
     long free = disk.getUsableSpace();
     if (free - bytes < reserve) {
       throw new IOException(
           "no space left: %d MiB are free, %d MiB are wanted and %d MiB are kept free for policy; delete files on this disk"
               .formatted(free >> 20, (bytes + (1 << 20) - 1) >> 20, reserve >> 20));
     }
+  }
+
+  /** The free space beyond the reserve. */
+  public long spareBytes() throws IOException {
+    return Math.max(0, disk.getUsableSpace() - reservedBytes());
+  }
+
+  private long reservedBytes() throws IOException {
+    return Math.min(MOST_BYTES, disk.getTotalSpace() / SHARE);
   }
 }

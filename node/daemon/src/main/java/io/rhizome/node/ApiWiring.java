@@ -12,6 +12,7 @@ import io.rhizome.node.api.grpc.ApiServer;
 import io.rhizome.node.api.grpc.EngineService;
 import io.rhizome.node.api.grpc.InferenceService;
 import io.rhizome.node.api.grpc.JobService;
+import io.rhizome.node.api.grpc.PlacementService;
 import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
 import io.rhizome.node.api.grpc.RouteExplainer;
@@ -23,6 +24,7 @@ import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelsConfig;
+import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.LoadSurvey;
@@ -77,7 +79,7 @@ final class ApiWiring {
     jobs = new TenantJobs(site.jobs(), policy.access, requests.names);
   }
 
-  ApiServer startGrpc(NodeStatus status) throws IOException {
+  ApiServer startGrpc(NodeStatus status, PlacementControl placement) throws IOException {
     InferenceService inference =
         new InferenceService(
             policy.access,
@@ -93,6 +95,7 @@ final class ApiWiring {
                 inference.definition(),
                 adminService(status),
                 new EngineService(requests.engines),
+                new PlacementService(placement, named),
                 new PolicyService(
                     cluster.meshId,
                     policy.store(),

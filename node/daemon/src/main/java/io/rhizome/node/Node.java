@@ -20,6 +20,7 @@ import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PolicyFeedService;
 import io.rhizome.node.mesh.RaftService;
 import io.rhizome.node.mesh.VotingEpoch;
+import io.rhizome.node.placement.PlacementPeerService;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.PrivateDirectory;
@@ -49,6 +50,7 @@ public final class Node implements AutoCloseable {
   private final GossipStreams streams;
   private final GossipLoop gossip;
   private final ServingWiring requests;
+  private final PlacementWiring placement;
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
@@ -88,10 +90,11 @@ public final class Node implements AutoCloseable {
         shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.admitted));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip);
+    placement = new PlacementWiring(cluster, policy, requests);
     JobsModule jobs = openJobs();
     mesh = startMeshServer(jobs);
     ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, this::isReady);
-    api = ports.startGrpc(status(jobs));
+    api = ports.startGrpc(status(jobs), placement.control);
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followAdmissions(gossip, mesh, revocation);
@@ -100,6 +103,7 @@ public final class Node implements AutoCloseable {
     ready = true;
     publishReadiness();
     jobs.start();
+    placement.driver.start();
   }
 
   private JobsModule openJobs() throws IOException {
@@ -137,6 +141,7 @@ public final class Node implements AutoCloseable {
                     policy.quorum.thread()),
                 new EpochExchangeService(policy.epochs, policy.store()::status),
                 new RaftService(policy.voters, policy.quorum::acceptInvitation),
+                new PlacementPeerService(placement.driver),
                 jobs.service(),
                 jobs.exchange(),
                 streams),
@@ -230,6 +235,7 @@ public final class Node implements AutoCloseable {
   public void drain(Duration limit) throws InterruptedException {
     ready = false;
     api.setReady(false);
+    placement.driver.close();
     ClusterWiring.leave(gossip);
     streams.close();
     long end = System.nanoTime() + limit.toNanos();

@@ -48,6 +48,7 @@ final class ServingWiring {
   final LocalEngines engines;
   final InFlightBytes inFlight;
   final GrpcForwarder forwarder;
+  final PolicyRouting routing;
   final Serving serving;
   final ModelNames names;
   final Metrics metrics;
@@ -61,6 +62,9 @@ final class ServingWiring {
             HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
     OtlpTracing tracing = startTracing(cluster);
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
+    routing =
+        PolicyRouting.watching(
+            policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -74,8 +78,7 @@ final class ServingWiring {
                 cluster.config.request().streamIdleTimeout(),
                 withSlowRequests(cluster.config, tracing)),
             policy.access::requireModel,
-            PolicyRouting.watching(
-                policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC)),
+            routing,
             local.admission(),
             inFlight,
             System::nanoTime,

@@ -2,7 +2,7 @@
 package io.rhizome.node.cli;
 
 import io.grpc.StatusException;
-import io.rhizome.v1.AdminServiceGrpc.AdminServiceBlockingV2Stub;
+import io.rhizome.node.identity.Identity;
 import io.rhizome.v1.UnloadModelRequest;
 import picocli.CommandLine.Command;
 
@@ -14,9 +14,9 @@ final class ModelUnloadCommand extends ModelVersionsCommand {
   }
 
   @Override
-  int apply(AdminServiceBlockingV2Stub node, String model, long version) throws StatusException {
-    return node.unloadModel(
-            UnloadModelRequest.newBuilder().setName(model).setVersion(version).build())
+  int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
+    return node.adminWithProof(operator)
+        .unloadModel(UnloadModelRequest.newBuilder().setName(model).setVersion(version).build())
         .getUnloaded();
   }
 }

@@ -3,7 +3,6 @@ package io.rhizome.node.cli;
 
 import io.grpc.StatusException;
 import io.rhizome.node.identity.Identity;
-import io.rhizome.v1.AdminServiceGrpc.AdminServiceBlockingV2Stub;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +29,7 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
   }
 
   /** Acts on one version, or on all if it is 0. Returns the number of versions affected. */
-  abstract int apply(AdminServiceBlockingV2Stub node, String model, long version)
+  abstract int apply(NodeClient node, Identity operator, String model, long version)
       throws StatusException;
 
   @Override
@@ -39,7 +38,7 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
     return target.onEach(
         spec.commandLine().getErr(),
         (client, prefix) -> {
-          int count = apply(client.adminWithProof(key), model, version);
+          int count = apply(client, key, model, version);
           spec.commandLine()
               .getOut()
               .println(prefix + resultFormat.formatted(count, model, client.address()));

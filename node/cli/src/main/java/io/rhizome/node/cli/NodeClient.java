@@ -25,11 +25,14 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.EngineServiceGrpc;
+import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PlacementOverview;
+import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -179,6 +182,19 @@ final class NodeClient implements AutoCloseable {
             EngineServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
         .listEngines(ListEnginesRequest.getDefaultInstance());
+  }
+
+  /** A stub for one placement call by an operator. */
+  PlacementServiceGrpc.PlacementServiceBlockingV2Stub placement(Identity by) {
+    return PlacementServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
+  }
+
+  /** The state and the plan of placement in the whole mesh. */
+  PlacementOverview placementOverview() {
+    return asOperator(
+            PlacementServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+        .getPlacement(GetPlacementRequest.getDefaultInstance());
   }
 
   /** Returns a stub for one policy status call. */

@@ -39,9 +39,19 @@ public final class NamedModels {
 
   /** {@linkplain Models#unload Unloads} the versions that the name stands for and this node has. */
   public CompletableFuture<Integer> unload(String name, long version) {
+    return countOnHeld(name, version, models::unload);
+  }
+
+  /** {@linkplain Models#pin Pins} or unpins the local versions that the name stands for. */
+  public CompletableFuture<Integer> pin(String name, long version, boolean pinned) {
+    return countOnHeld(name, version, (model, one) -> models.pin(model, one, pinned));
+  }
+
+  private CompletableFuture<Integer> countOnHeld(
+      String name, long version, BiFunction<String, Long, CompletableFuture<Integer>> operation) {
     List<Target> targets = names.operands(name, version);
     List<Target> here = targets.stream().filter(this::isHere).toList();
-    return onEach(here.isEmpty() ? targets : here, models::unload, Integer::sum);
+    return onEach(here.isEmpty() ? targets : here, operation, Integer::sum);
   }
 
   /** {@linkplain Models#find Finds} the newest stored version that the name stands for. */

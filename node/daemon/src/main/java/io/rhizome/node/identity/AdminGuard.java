@@ -11,6 +11,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
+import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ public final class AdminGuard implements ServerInterceptor {
       List.of(
           AdminServiceGrpc.SERVICE_NAME,
           EngineServiceGrpc.SERVICE_NAME,
+          PlacementServiceGrpc.SERVICE_NAME,
           PolicyServiceGrpc.SERVICE_NAME);
 
   private static final List<String> OPEN =
@@ -36,6 +38,7 @@ public final class AdminGuard implements ServerInterceptor {
           AdminServiceGrpc.getListModelsMethod().getFullMethodName(),
           AdminServiceGrpc.getShowModelMethod().getFullMethodName(),
           EngineServiceGrpc.getListEnginesMethod().getFullMethodName(),
+          PlacementServiceGrpc.getGetPlacementMethod().getFullMethodName(),
           PolicyServiceGrpc.getProposeMethod().getFullMethodName(),
           PolicyServiceGrpc.getPolicyStatusMethod().getFullMethodName());
 

@@ -15,12 +15,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +44,7 @@ final class Inventory {
   private final SortedMap<Digest, ModelUse> uses = new ConcurrentSkipListMap<>();
   private volatile ReadyIndex ready = ReadyIndex.EMPTY;
   private volatile List<Residency> resident = List.of();
+  private volatile Function<String, LoadRules> rules = name -> LoadRules.NONE;
 
   Inventory(
       ModelsConfig config,
@@ -105,6 +108,40 @@ final class Inventory {
   /** Returns whether a model is loaded, or evicted and loaded again on demand. */
   boolean isServed(SignedManifest manifest) {
     return isLoaded(manifest) || served.evicted().contains(manifest.id());
+  }
+
+  boolean isPinned(Digest id) {
+    return served.isPinned(id);
+  }
+
+  void setPinned(SignedManifest manifest, boolean pinned) throws IOException {
+    served.setPinned(manifest.id(), pinned);
+  }
+
+  LoadRules rules(SignedManifest manifest) {
+    return rules.apply(manifest.manifest().name());
+  }
+
+  /** The manifest with the engine parameters that placement overrides on this node. */
+  Manifest configured(SignedManifest manifest) {
+    return rules(manifest).applyTo(manifest.manifest());
+  }
+
+  void setRules(Function<String, LoadRules> byName) {
+    rules = byName;
+  }
+
+  int freeSlots() {
+    return config.maxModels() - catalogue.all().size();
+  }
+
+  long freeDiskBytes() {
+    try {
+      return reserve.spareBytes();
+    } catch (IOException e) {
+      LOG.debug("cannot read the free disk space", e);
+      return 0;
+    }
   }
 
   List<SignedManifest> loaded() {
@@ -180,7 +217,9 @@ final class Inventory {
 
   /** Returns the device that a user chose for the model, or the configured default. */
   DeviceChoice device(SignedManifest manifest) {
-    return served.device(manifest.id()).orElse(config.device());
+    return served
+        .device(manifest.id())
+        .orElse(Objects.requireNonNullElse(rules(manifest).device(), config.device()));
   }
 
   /** Keeps the device that a user chose for a model, until the model is unloaded. */

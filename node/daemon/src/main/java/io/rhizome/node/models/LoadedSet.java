@@ -26,12 +26,17 @@ final class LoadedSet {
   private static final int FORMAT = 1;
 
   private final Path file;
-  private SortedSet<Digest> ids;
+  private volatile SortedSet<Digest> ids;
 
   /** Reads the file. An unparsable file is logged, renamed and treated as empty. */
   LoadedSet(Path file) throws IOException {
     this.file = file;
     this.ids = read(file);
+  }
+
+  /** Thread-safe. */
+  boolean contains(Digest id) {
+    return ids.contains(id);
   }
 
   List<Digest> ids() {

@@ -3,6 +3,7 @@ package io.rhizome.node.models;
 
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.scheduler.placement.CacheEviction;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
@@ -15,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees device memory for a load by evicting the idle models that {@link Eviction} selects. Blocks;
- * runs only on the models thread.
+ * Frees device memory for a load by evicting the idle models that {@link CacheEviction} selects.
+ * Blocks; runs only on the models thread.
  */
 final class ModelMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ModelMemory.class);
@@ -69,26 +70,28 @@ final class ModelMemory {
   }
 
   private long missing(SignedManifest model, Device device) {
-    return executor.neededMemory(model.id(), model.manifest(), device)
+    return executor.neededMemory(model.id(), inventory.configured(model), device)
         - executor.freeMemory(device);
   }
 
   private Optional<List<Digest>> plan(SignedManifest model, Device device, boolean idleOnly) {
     long now = System.nanoTime();
-    List<Eviction.Idle> candidates =
+    List<CacheEviction.Idle<Digest>> candidates =
         inventory.loaded().stream()
+            .filter(loaded -> inventory.rules(loaded).evictable())
             .filter(loaded -> executor.device(loaded.id()).equals(device))
             .filter(loaded -> !idleOnly || inventory.use(loaded.id()).isIdle())
             .map(loaded -> candidate(loaded, device, now))
             .toList();
-    return Eviction.plan(missing(model, device), 0, candidates, now);
+    return CacheEviction.plan(missing(model, device), 0, candidates, now);
   }
 
-  private Eviction.Idle candidate(SignedManifest loaded, Device device, long nowNanos) {
+  private CacheEviction.Idle<Digest> candidate(
+      SignedManifest loaded, Device device, long nowNanos) {
     ModelUse use = inventory.use(loaded.id());
-    return new Eviction.Idle(
+    return new CacheEviction.Idle<>(
         loaded.id(),
-        executor.neededMemory(loaded.id(), loaded.manifest(), device),
+        executor.neededMemory(loaded.id(), inventory.configured(loaded), device),
         loadNanos.getOrDefault(loaded.id(), 0L),
         use.recent(nowNanos),
         use.lastNanos());

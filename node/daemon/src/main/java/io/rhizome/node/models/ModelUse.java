@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import io.rhizome.scheduler.placement.CacheEviction;
+
 /**
  * Counts the active and recent requests of one model version on this node. Thread-safe.
  *
@@ -12,9 +14,6 @@ package io.rhizome.node.models;
  * </pre>
  */
 public final class ModelUse {
-  /** The half-life of the recent request count. */
-  private static final double HALF_LIFE_NANOS = 600e9;
-
   private int active;
   private boolean closed;
   private double recent;
@@ -63,6 +62,6 @@ public final class ModelUse {
 
   /** Returns the exponentially decayed request count. */
   synchronized double recent(long nowNanos) {
-    return recent * Math.pow(0.5, Math.max(0, nowNanos - lastNanos) / HALF_LIFE_NANOS);
+    return CacheEviction.decayed(recent, nowNanos - lastNanos);
   }
 }

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,7 +95,9 @@ public final class Models implements ReadyModels, AutoCloseable {
             ports.requestsWait(),
             transfers);
     this.repair = new FileRepair(store, fetcher);
-    this.engine = new VerifyingLoader(config, store, ports.executor(), ports.signers());
+    this.engine =
+        new VerifyingLoader(
+            config, store, ports.executor(), ports.signers(), inventory::configured);
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
     this.operations = new ModelOperationQueue(config.maxQueuedOperations());
     this.imports =
@@ -174,6 +177,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         "load of '" + name + "'",
         () -> {
           SignedManifest manifest = resolveManifest(name, version);
+          inventory.setPinned(manifest, true);
           if (device == null) {
             return fetchAndLoad(manifest, progress);
           }
@@ -198,10 +202,89 @@ public final class Models implements ReadyModels, AutoCloseable {
     return operations.submit(
         "load of '" + name + "' on demand",
         () -> {
-          ReadyModel loaded = fetchAndLoad(find(name, version), progress -> {});
+          SignedManifest manifest = find(name, version);
+          unpinIfNew(manifest);
+          ReadyModel loaded = fetchAndLoad(manifest, progress -> {});
           inventory.use(loaded.id()).begin(System.nanoTime());
           return loaded;
         });
+  }
+
+  /**
+   * Fetches and serves a model on behalf of placement. A new copy is not pinned.
+   *
+   * @param warm false to leave it on disk until a request needs it
+   */
+  public CompletableFuture<SignedManifest> place(
+      String name, long version, boolean warm, Consumer<LoadProgress> progress) {
+    return operations.submit(
+        "placement of '" + name + "'",
+        () -> {
+          SignedManifest manifest = resolveManifest(name, version);
+          fetchIfAbsent(manifest, progress);
+          unpinIfNew(manifest);
+          if (warm) {
+            var unused = fetchAndLoad(manifest, progress);
+          } else if (!inventory.isServed(manifest)) {
+            inventory.evict(manifest);
+          }
+          return manifest;
+        });
+  }
+
+  /** Unloads a version unless it is pinned, and completes with true if it did. */
+  public CompletableFuture<Boolean> release(String name, long version, boolean deleteFiles) {
+    return operations.submit(
+        "unload of '" + name + "'",
+        () -> {
+          SignedManifest manifest = find(name, version);
+          if (isPinned(manifest.id()) || !inventory.retire(manifest)) {
+            return false;
+          }
+          engine.unload(manifest);
+          if (deleteFiles) {
+            inventory.remove(manifest);
+          }
+          return true;
+        });
+  }
+
+  /** Pins or unpins a served version, or all for version 0, and completes with their number. */
+  public CompletableFuture<Integer> pin(String name, long version, boolean pinned) {
+    return operations.submit(
+        "pinning of '" + name + "'",
+        () -> {
+          List<SignedManifest> served =
+              stored(name, version).stream().filter(inventory::isServed).toList();
+          if (served.isEmpty()) {
+            throw notFound(
+                name, version, "this node only stores it; `model load` loads and pins it");
+          }
+          for (SignedManifest manifest : served) {
+            inventory.setPinned(manifest, pinned);
+          }
+          return served.size();
+        });
+  }
+
+  /** True if a served version was pushed, loaded or pinned by hand, and not unpinned since. */
+  public boolean isPinned(Digest id) {
+    return inventory.isPinned(id);
+  }
+
+  /** Sets the rules that later loads follow, by model name. */
+  public void setLoadRules(Function<String, LoadRules> rules) {
+    inventory.setRules(rules);
+  }
+
+  /** The number of further versions that the store takes. */
+  public int freeSlots() {
+    return inventory.freeSlots();
+  }
+
+  /** The disk space that further models may take; 0 if the disk fails. */
+  public long freeDiskBytes() {
+    return inventory.freeDiskBytes();
   }
 
   @Override
@@ -368,6 +451,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
     if (!imports.commitAndLoad(manifest, staged)) {
+      inventory.setPinned(manifest, true);
       return loadAndServe(manifest, inventory.device(manifest), progress -> {});
     }
     inventory.serve(manifest);
@@ -411,17 +495,28 @@ public final class Models implements ReadyModels, AutoCloseable {
   private ReadyModel fetchAndLoad(
       SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
-    inventory.requireRoom(manifest);
-    if (inventory.get(manifest.id()).isEmpty()) {
-      fetcher.files(manifest, progress);
-      inventory.keep(manifest);
-    }
+    fetchIfAbsent(manifest, progress);
     try {
       return loadAndServe(manifest, device, progress);
     } catch (DamagedFileException | NoSuchFileException e) {
       // The store has set the damaged file aside. Peers may have an intact copy.
       fetcher.files(manifest, progress);
       return loadAndServe(manifest, device, progress);
+    }
+  }
+
+  private void fetchIfAbsent(SignedManifest manifest, Consumer<LoadProgress> progress)
+      throws ModelException, IOException {
+    inventory.requireRoom(manifest);
+    if (inventory.get(manifest.id()).isEmpty()) {
+      fetcher.files(manifest, progress);
+      inventory.keep(manifest);
+    }
+  }
+
+  private void unpinIfNew(SignedManifest manifest) throws IOException {
+    if (!inventory.isServed(manifest)) {
+      inventory.setPinned(manifest, false);
     }
   }
 

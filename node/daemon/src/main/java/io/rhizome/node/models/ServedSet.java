@@ -23,6 +23,10 @@ final class ServedSet {
 
   private final LoadedSet loadedFile;
   private final LoadedSet evictedFile;
+
+  /** Lists the exceptions, so that the models of earlier releases are pinned. */
+  private final LoadedSet unpinnedFile;
+
   private final ChosenDevices devices;
   private final LongSupplier clock;
   private final SortedSet<Digest> loaded;
@@ -33,6 +37,7 @@ final class ServedSet {
   ServedSet(Path directory, LongSupplier clock) throws IOException {
     this.loadedFile = new LoadedSet(directory.resolve("loaded.json"));
     this.evictedFile = new LoadedSet(directory.resolve("evicted.json"));
+    this.unpinnedFile = new LoadedSet(directory.resolve("unpinned.json"));
     this.devices = new ChosenDevices(directory.resolve("devices.json"));
     this.clock = clock;
     this.loaded = new TreeSet<>(loadedFile.ids());
@@ -59,6 +64,21 @@ final class ServedSet {
     devices.put(id, device);
   }
 
+  /** Thread-safe. */
+  boolean isPinned(Digest id) {
+    return !unpinnedFile.contains(id);
+  }
+
+  void setPinned(Digest id, boolean pinned) throws IOException {
+    SortedSet<Digest> unpinned = new TreeSet<>(unpinnedFile.ids());
+    if (pinned) {
+      unpinned.remove(id);
+    } else {
+      unpinned.add(id);
+    }
+    unpinnedFile.set(unpinned);
+  }
+
   void load(Digest id) throws IOException {
     loaded.add(id);
     saveSoon(!evicted.remove(id));
@@ -74,6 +94,7 @@ final class ServedSet {
     evicted.remove(id);
     devices.remove(id);
     save();
+    setPinned(id, true);
   }
 
   private void saveSoon(boolean isNew) throws IOException {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,18 +31,25 @@ final class VerifyingLoader {
   private final FileModelStore store;
   private final Executor executor;
   private final Signers signers;
+  private final Function<SignedManifest, Manifest> configured;
 
-  VerifyingLoader(ModelsConfig config, FileModelStore store, Executor executor, Signers signers) {
+  VerifyingLoader(
+      ModelsConfig config,
+      FileModelStore store,
+      Executor executor,
+      Signers signers,
+      Function<SignedManifest, Manifest> configured) {
     this.config = config;
     this.store = store;
     this.executor = executor;
     this.signers = signers;
+    this.configured = configured;
   }
 
   /** Decides where a model runs; {@code INVALID} if the chosen device cannot run it. */
   DeviceChoice.Placement place(SignedManifest manifest, DeviceChoice choice) throws ModelException {
     try {
-      return executor.place(manifest.id(), manifest.manifest(), choice);
+      return executor.place(manifest.id(), configured.apply(manifest), choice);
     } catch (InferenceException e) {
       throw failure("loading " + manifest, e);
     }
@@ -65,7 +73,7 @@ final class VerifyingLoader {
     String what = "loading " + manifest;
     try {
       BoundedWait.forResult(
-          executor.load(manifest.id(), manifest.manifest(), directory, device),
+          executor.load(manifest.id(), configured.apply(manifest), directory, device),
           config.loadTimeout(),
           what);
     } catch (ExecutionException e) {

@@ -69,6 +69,11 @@ public final class ResourceYaml {
             fault -> {
               throw yaml.refuse(fault.pointer(), fault.message());
             });
+    if (kind == Kind.PLACEMENT && !document.path("spec").has("mode")) {
+      // The stored default tells this document from those that earlier releases stored without
+      // effect.
+      document.withObjectProperty("spec").put("mode", "enforce");
+    }
     JsonNode version = document.path("version");
     return new ResourceDocument(
         yaml.at(""),

@@ -48,7 +48,9 @@ final class SemanticChecks {
 
   private static Optional<Fault> placement(JsonNode spec) {
     try {
-      LabelExpression.parse(spec.path("nodes").asText());
+      if (spec.has("nodes")) {
+        LabelExpression.parse(spec.path("nodes").asText());
+      }
     } catch (IllegalArgumentException e) {
       return fault("/spec/nodes", String.valueOf(e.getMessage()));
     }
@@ -56,7 +58,7 @@ final class SemanticChecks {
     int min = replicas.path("min").asInt(0);
     int max = replicas.path("max").asInt(Integer.MAX_VALUE);
     return min <= max
-        ? Optional.empty()
+        ? PlacementSpec.checkOverrides(spec)
         : fault("/spec/replicas/min", "%d is more than max, %d".formatted(min, max));
   }
 
@@ -81,7 +83,7 @@ final class SemanticChecks {
     }
   }
 
-  private static Optional<Fault> fault(String pointer, String message) {
+  static Optional<Fault> fault(String pointer, String message) {
     return Optional.of(new Fault(pointer, "'" + YamlDocument.dotted(pointer) + "': " + message));
   }
 }

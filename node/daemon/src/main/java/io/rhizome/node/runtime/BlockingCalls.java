@@ -11,6 +11,7 @@ import io.rhizome.mesh.v1.SiteServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.PlacementServiceGrpc;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
@@ -42,6 +43,7 @@ public final class BlockingCalls implements ServerCallExecutorSupplier {
   public BlockingCalls(Executor threads, Executor jobThreads, Executor siteThreads) {
     byService.put(AdminServiceGrpc.SERVICE_NAME, threads);
     byService.put(EngineServiceGrpc.SERVICE_NAME, threads);
+    byService.put(PlacementServiceGrpc.SERVICE_NAME, threads);
     byService.put(ModelServiceGrpc.SERVICE_NAME, threads);
     byService.put(JobExchangeGrpc.SERVICE_NAME, jobThreads);
     byService.put(JobServiceGrpc.SERVICE_NAME, jobThreads);

@@ -2,12 +2,15 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.scheduler.Failure;
+import io.rhizome.scheduler.Request;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The request statistics of this node since it started. Thread-safe. */
 public final class RequestCounters {
@@ -30,6 +33,7 @@ public final class RequestCounters {
   private final CountByKind<Failure.Kind> rejectedByPeers = new CountByKind<>(Failure.Kind.class);
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
+  private volatile @Nullable Consumer<Request> entryObserver;
 
   /** Identifies a model version by name and version counter. */
   public record ModelKey(String model, long version) implements Comparable<ModelKey> {
@@ -61,6 +65,18 @@ public final class RequestCounters {
 
   void addEnded(boolean fromClient, long nanos) {
     (fromClient ? fromClients : fromPeers).add(nanos);
+  }
+
+  /** Sets the observer of requests that enter the mesh here; null for none. It must not block. */
+  public void observeEntries(@Nullable Consumer<Request> observer) {
+    entryObserver = observer;
+  }
+
+  void addStarted(Request request) {
+    Consumer<Request> observer = entryObserver;
+    if (observer != null && request.isEntering()) {
+      observer.accept(request);
+    }
   }
 
   void addRetry() {

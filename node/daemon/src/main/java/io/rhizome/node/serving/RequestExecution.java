@@ -87,6 +87,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   abstract void fail(ServingError error);
 
   void start() {
+    node.counters().addStarted(request);
     context.execute(
         () -> {
           if (!ended) {

@@ -13,6 +13,7 @@ import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -122,6 +123,16 @@ class ModelDevicesTest {
     load("faces", ON_GPU);
 
     assertThat(engine.loaded).containsOnlyKeys(words.id(), faces.id());
+  }
+
+  @Test
+  void followsTheLoadRulesOfPlacement() throws Exception {
+    models.setLoadRules(name -> new LoadRules(false, ON_GPU, Map.of()));
+    engine.capacity = 1;
+    done(models.place("digits", 1, true, progress -> {}));
+    done(models.place("words", 1, true, progress -> {}));
+
+    assertThat(engine.loaded).containsEntry(digits.id(), GPU);
   }
 
   @Test

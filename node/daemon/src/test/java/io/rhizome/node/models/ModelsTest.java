@@ -86,6 +86,31 @@ class ModelsTest {
   }
 
   @Test
+  void placementUnloadsOnlyUnpinnedCopies() throws Exception {
+    push(digits, "weights", "labels");
+    done(models.place("digits", 1, true, progress::add));
+    assertThat(done(models.release("digits", 1, true))).isFalse();
+
+    done(models.pin("digits", 0, false));
+    restart();
+    done(models.start());
+    assertThat(done(models.release("digits", 1, true))).isTrue();
+    assertThat(models.resident()).isEmpty();
+  }
+
+  @Test
+  void aCachedCopyIsServedFromDiskAndPinnedByALoad() throws Exception {
+    membership.holder(1, digits);
+    source.holder(1, digits, "weights", "labels");
+    done(models.place("digits", 1, false, progress::add));
+    assertThat(models.resident()).containsExactly(residency(digits, Residency.State.EVICTED));
+    assertThat(models.isPinned(digits.id())).isFalse();
+
+    done(models.load("digits", 1, progress::add));
+    assertThat(models.isPinned(digits.id())).isTrue();
+  }
+
+  @Test
   void anUntrustedSignerIsRefusedBeforeAnyFileIsFetched() {
     SignedManifest foreign = signedByAStranger("digits", 1, "weights");
     membership.holder(1, foreign);

@@ -80,6 +80,6 @@ class ResourceYamlRoundTripTest {
   }
 
   private static ObjectNode placement() {
-    return JSON.objectNode().put("model", "m").put("nodes", "tier = edge");
+    return JSON.objectNode().put("model", "m").put("mode", "plan").put("nodes", "tier = edge");
   }
 }

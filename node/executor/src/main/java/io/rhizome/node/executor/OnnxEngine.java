@@ -78,6 +78,7 @@ final class OnnxEngine implements Engine {
     }
     Path file = ModelFiles.find(manifest, directory, SUFFIX);
     try (SessionOptions options = new SessionOptions()) {
+      options.setIntraOpNumThreads(threads(manifest));
       configure(options, device);
       OrtSession session = started.createSession(file.toString(), options);
       boolean good = false;
@@ -100,9 +101,19 @@ final class OnnxEngine implements Engine {
     }
   }
 
+  /** The cores that one request computes on: the parameter {@code threads}, or 1. */
+  private static int threads(Manifest manifest) throws InferenceException {
+    String text = manifest.parameters().getOrDefault("threads", "1");
+    if (!text.matches("[1-9]\\d{0,2}")) {
+      throw new InferenceException(
+          Code.UNLOADABLE, "parameter 'threads' must be from 1 to 999, not '" + text + "'");
+    }
+    return Math.min(Integer.parseInt(text), Runtime.getRuntime().availableProcessors());
+  }
+
   private static void configure(SessionOptions options, Device device)
       throws OrtException, InferenceException {
-    options.setIntraOpNumThreads(1);
+
     options.setInterOpNumThreads(1);
     // Errors reach the caller as exceptions, so do not log them too.
     options.setSessionLogLevel(OrtLoggingLevel.ORT_LOGGING_LEVEL_FATAL);

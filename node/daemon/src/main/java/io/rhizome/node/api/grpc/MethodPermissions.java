@@ -7,6 +7,7 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import java.util.Optional;
 
@@ -27,6 +28,8 @@ final class MethodPermissions {
           };
       case EngineServiceGrpc.SERVICE_NAME ->
           name.equals("ListEngines") ? Optional.of(Permission.OBSERVE) : Optional.empty();
+      case PlacementServiceGrpc.SERVICE_NAME ->
+          name.equals("GetPlacement") ? Optional.of(Permission.OBSERVE) : Optional.empty();
       case JobServiceGrpc.SERVICE_NAME -> Optional.of(Permission.INFER);
       case PolicyServiceGrpc.SERVICE_NAME ->
           switch (name) {

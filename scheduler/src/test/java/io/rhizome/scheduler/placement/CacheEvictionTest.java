@@ -1,74 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.models;
+package io.rhizome.scheduler.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.models.Eviction.Idle;
-import io.rhizome.store.Digest;
-import java.nio.charset.StandardCharsets;
+import io.rhizome.scheduler.placement.CacheEviction.Idle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-class EvictionTest {
+class CacheEvictionTest {
   private static final long NOW = 1_000;
 
-  private static Digest id(String name) {
-    return Digest.sha256(name.getBytes(StandardCharsets.UTF_8));
+  private static Idle<String> idle(
+      String name, long bytes, long loadNanos, double expected, long lastUse) {
+    return new Idle<>(name, bytes, loadNanos, expected, lastUse);
   }
 
-  private static Idle idle(String name, long bytes, long loadNanos, double expected, long lastUse) {
-    return new Idle(id(name), bytes, loadNanos, expected, lastUse);
-  }
-
-  private static Optional<List<Digest>> plan(long needed, long free, Idle... idle) {
-    return Eviction.plan(needed, free, List.of(idle), NOW);
+  private static Optional<List<String>> plan(long needed, long free, List<Idle<String>> idle) {
+    return CacheEviction.plan(needed, free, idle, NOW);
   }
 
   /** Asserts which model is evicted if five bytes are missing. */
-  private static void assertEvicts(String name, Idle... idle) {
-    assertThat(plan(10, 5, idle)).contains(List.of(id(name)));
+  private static void assertEvicts(String name, List<Idle<String>> idle) {
+    assertThat(plan(10, 5, idle)).contains(List.of(name));
   }
 
   @Test
   void evictsNothingIfMemorySuffices() {
-    assertThat(plan(10, 10, idle("a", 5, 1, 1, 0))).contains(List.of());
+    assertThat(plan(10, 10, List.of(idle("a", 5, 1, 1, 0)))).contains(List.of());
   }
 
   @Test
   void evictsTheModelWithTheLowestDemand() {
-    assertEvicts("forgotten", idle("asked", 5, 1, 9, 0), idle("forgotten", 5, 1, 0.1, 0));
+    assertEvicts("forgotten", List.of(idle("asked", 5, 1, 9, 0), idle("forgotten", 5, 1, 0.1, 0)));
   }
 
   @Test
   void evictsTheModelThatReloadsFastest() {
-    assertEvicts("quick", idle("slow", 5, 900, 1, 0), idle("quick", 5, 10, 1, 0));
+    assertEvicts("quick", List.of(idle("slow", 5, 900, 1, 0), idle("quick", 5, 10, 1, 0)));
   }
 
   @Test
   void evictsTheModelWithTheLowestValuePerByte() {
-    assertEvicts("large", idle("small", 5, 10, 1, 0), idle("large", 50, 10, 1, 0));
+    assertEvicts("large", List.of(idle("small", 5, 10, 1, 0), idle("large", 50, 10, 1, 0)));
   }
 
   @Test
   void breaksTiesByLeastRecentUse() {
-    assertEvicts("old", idle("new", 5, 10, 1, 900), idle("old", 5, 10, 1, 100));
+    assertEvicts("old", List.of(idle("new", 5, 10, 1, 900), idle("old", 5, 10, 1, 100)));
   }
 
   @Test
   void nobodyLeavesInVain() {
-    assertThat(plan(100, 5, idle("a", 5, 10, 1, 0), idle("b", 50, 10, 1, 0))).isEmpty();
-    assertThat(plan(50, 0, idle("worthless", 1, 1, 0, 0), idle("large", 50, 10, 1, 0)))
-        .contains(List.of(id("large")));
+    assertThat(plan(100, 5, List.of(idle("a", 5, 10, 1, 0), idle("b", 50, 10, 1, 0)))).isEmpty();
+    assertThat(plan(50, 0, List.of(idle("worthless", 1, 1, 0, 0), idle("large", 50, 10, 1, 0))))
+        .contains(List.of("large"));
   }
 
   @Test
   void evictsASufficientAndMinimalSet() {
     Random random = new Random(3);
     for (int run = 0; run < 2_000; run++) {
-      List<Idle> idle = new ArrayList<>();
+      List<Idle<String>> idle = new ArrayList<>();
       for (int i = random.nextInt(12); i > 0; i--) {
         idle.add(
             idle(
@@ -79,7 +74,7 @@ class EvictionTest {
                 random.nextInt(900)));
       }
       long missing = random.nextInt(200);
-      Optional<List<Digest>> leaving = Eviction.plan(missing, 0, idle, NOW);
+      Optional<List<String>> leaving = CacheEviction.plan(missing, 0, idle, NOW);
       long all = idle.stream().mapToLong(Idle::bytes).sum();
       assertThat(leaving.isPresent()).as("run %d", run).isEqualTo(all >= missing);
       if (leaving.isPresent()) {

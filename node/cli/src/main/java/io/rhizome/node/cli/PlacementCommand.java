@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli;
+
+import picocli.CommandLine.Command;
+
+/** {@code rhizome placement ...}. */
+@Command(
+    name = "placement",
+    description = "Show where models are placed, and what would move.",
+    subcommands = {PlacementStatusCommand.class, PlacementPlanCommand.class})
+final class PlacementCommand extends CommandGroup {}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.placement;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.models.LoadRules;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.serving.Routing;
+import io.rhizome.scheduler.placement.PlacementNode;
+import io.rhizome.scheduler.placement.PlacementPolicy;
+import io.rhizome.scheduler.placement.PlacementRule;
+import io.rhizome.scheduler.placement.PlacementView;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The placement policy of this node, kept current with the policy store. Thread-safe. */
+public final class LivePlacementPolicy implements PlacementPolicy {
+  private static final Logger log = LoggerFactory.getLogger(LivePlacementPolicy.class);
+  private static final Set<String> KINDS =
+      Set.of(Kind.PLACEMENT.text(), Kind.MODEL.text(), Kind.ROUTE.text());
+
+  private final PolicyStore store;
+  private final Routing routing;
+  private final PlacementView view;
+  private final Function<String, OptionalLong> rollouts;
+  private volatile PlacementDocuments enforced;
+  private volatile boolean hasDocuments;
+
+  /**
+   * Creates a policy that is empty until {@link #watch} is called.
+   *
+   * @param rollouts gives the only version of a model to place while a rollout manages the others
+   */
+  public LivePlacementPolicy(
+      PolicyStore store,
+      Routing routing,
+      PlacementView view,
+      Function<String, OptionalLong> rollouts) {
+    this.store = store;
+    this.routing = routing;
+    this.view = view;
+    this.rollouts = rollouts;
+    enforced = PlacementDocuments.read(PolicySnapshot.EMPTY, Map.of(), routing::rules);
+  }
+
+  /** Follows the store. Routing must watch it already, so that its rules are updated first. */
+  public void watch(Runnable onChange) {
+    var unused =
+        PolicyWatcher.ofKinds(
+            store,
+            KINDS::contains,
+            snapshot -> {
+              PlacementDocuments documents =
+                  PlacementDocuments.read(snapshot, Map.of(), routing::rules);
+              documents.problems().forEach(log::warn);
+              enforced = documents.enforced();
+              hasDocuments = !documents.all().isEmpty();
+              onChange.run();
+            });
+  }
+
+  boolean hasDocuments() {
+    return hasDocuments;
+  }
+
+  boolean isEnforcing() {
+    return !enforced.all().isEmpty();
+  }
+
+  /** All documents, as if these drafts had been applied. */
+  PlacementDocuments withDrafts(Map<String, String> drafts) {
+    return PlacementDocuments.read(store.snapshot(), drafts, routing::rules);
+  }
+
+  @Override
+  public Optional<PlacementRule> rule(String model) {
+    return rule(enforced, model);
+  }
+
+  Optional<PlacementRule> rule(PlacementDocuments documents, String model) {
+    return documents
+        .rule(model)
+        .map(
+            rule -> {
+              OptionalLong kept = rollouts.apply(model);
+              return kept.isEmpty()
+                  ? rule
+                  : new PlacementRule(
+                      rule.nodes(),
+                      rule.quotas(),
+                      rule.routes(),
+                      rule.device(),
+                      new PlacementRule.Versions(List.of(List.of(kept.getAsLong())), false));
+            });
+  }
+
+  /** The rules for loading a model on this node. */
+  public LoadRules loadRules(String model) {
+    if (!isEnforcing()) {
+      return LoadRules.NONE;
+    }
+    MembershipView members = view.membership();
+    return members
+        .member(members.self())
+        .map(
+            self ->
+                enforced.loadRules(
+                    model, PlacementNode.labels(self.state().labels(), view.place(self))))
+        .orElse(LoadRules.NONE);
+  }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.placement;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.models.LoadRules;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.scheduler.placement.ModelProfile;
+import io.rhizome.scheduler.placement.Move;
+import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.Replica;
+import io.rhizome.scheduler.placement.VersionKey;
+import io.rhizome.store.Digest;
+import io.rhizome.store.DurableFiles;
+import io.rhizome.store.SignedManifest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reports this node's copies and carries out intents on them. Only {@link #setDraining} is
+ * thread-safe.
+ */
+public final class LocalReplicas {
+  /** The free slots below which the files of an unloaded copy are deleted. */
+  private static final int SPARE_SLOTS = 64;
+
+  /** The free disk space, as a multiple of a copy's size, below which its files are deleted. */
+  private static final int SPARE_SIZES = 10;
+
+  private static final ModelProfile UNTRUSTED = new ModelProfile("unknown", 0, 0, false);
+
+  final DemandMeter meter;
+  private final Models models;
+  private final Serving serving;
+  private final PlacementFacts facts;
+  private final LivePlacementPolicy policy;
+  private final Path drainMarker;
+
+  /** The results of signature checks. They hold until policy changes. */
+  private Map<Digest, Optional<SignedManifest>> trusted = Map.of();
+
+  private long trustedAtVersion;
+  private volatile boolean draining;
+
+  /** Creates the replicas of a node that is drained while the marker file exists. */
+  public LocalReplicas(
+      Models models,
+      Serving serving,
+      PlacementFacts facts,
+      LivePlacementPolicy policy,
+      Path drainMarker) {
+    this.models = models;
+    this.serving = serving;
+    this.facts = facts;
+    this.policy = policy;
+    this.drainMarker = drainMarker;
+    meter = new DemandMeter(serving, System.nanoTime());
+    draining = Files.exists(drainMarker);
+  }
+
+  synchronized void setDraining(boolean wanted) throws IOException {
+    if (!wanted) {
+      Files.deleteIfExists(drainMarker);
+    } else if (!draining) {
+      DurableFiles.replace(drainMarker, new byte[0]);
+    }
+    draining = wanted;
+  }
+
+  NodeReport measure() {
+    long policyVersion = facts.policyVersion();
+    Map<Digest, Optional<SignedManifest>> checked =
+        policyVersion == trustedAtVersion ? trusted : Map.of();
+    trusted = new HashMap<>();
+    trustedAtVersion = policyVersion;
+    List<Replica> replicas = new ArrayList<>();
+    long evictableBytes = 0;
+    for (Residency held : models.resident()) {
+      Digest id = Digest.parse(held.manifest());
+      Optional<SignedManifest> manifest =
+          Objects.requireNonNullElseGet(checked.get(id), () -> models.manifest(id));
+      trusted.put(id, manifest);
+      LoadRules rules = policy.loadRules(held.model());
+      ModelProfile profile =
+          manifest
+              .map(signed -> facts.profile(id, rules.applyTo(signed.manifest())))
+              .orElse(UNTRUSTED);
+      if (rules.evictable()
+          && manifest.flatMap(models::device).filter(Device.CPU::equals).isPresent()) {
+        evictableBytes += profile.memoryBytes();
+      }
+      VersionKey key = new VersionKey(held.model(), held.version());
+      replicas.add(
+          new Replica(
+              key,
+              Replica.State.of(held.state()),
+              held.state().isServed() && models.isPinned(id),
+              profile,
+              meter.serviceSeconds(key),
+              meter.busyCores(key),
+              ""));
+    }
+    return NodeReport.of(
+        facts.resources(evictableBytes),
+        draining || serving.isPaused(),
+        replicas,
+        meter.requestsPerSecond());
+  }
+
+  /** Begins an intent. {@code onProgress} is called on any thread. */
+  CompletableFuture<?> execute(Move intent, Runnable onProgress) {
+    VersionKey key = intent.key();
+    if (intent.action() != Move.Action.UNLOAD) {
+      return models.place(
+          key.model(),
+          key.version(),
+          intent.action() == Move.Action.LOAD,
+          progress -> onProgress.run());
+    }
+    boolean crowded =
+        models.freeSlots() < SPARE_SLOTS
+            || models.freeDiskBytes() / SPARE_SIZES < intent.profile().fileBytes();
+    // The files of a superseded version may be the last ones.
+    return models.release(
+        key.model(), key.version(), crowded && intent.reason() != Move.Reason.SUPERSEDED);
+  }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.placement;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.scheduler.placement.IntentRunner;
+import io.rhizome.scheduler.placement.Move;
+import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.PlacementAgent;
+import io.rhizome.scheduler.placement.PlacementNode;
+import io.rhizome.scheduler.placement.PlacementTiming;
+import io.rhizome.scheduler.placement.PlacementView;
+import io.rhizome.scheduler.placement.ShardOwner;
+import io.rhizome.scheduler.placement.Shards;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives {@link PlacementAgent} and {@link ShardOwner} on one thread. Without Placement documents
+ * the thread does not run and nothing is sent or counted. Thread-safe.
+ */
+public final class PlacementDriver implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PlacementDriver.class);
+
+  /** The most calls of peers and operators that wait for the thread. */
+  private static final int MAX_WAITING = 1_024;
+
+  private final PlacementView view;
+  private final LivePlacementPolicy policy;
+  private final LocalReplicas replicas;
+  private final PlacementPeers peers;
+  private final IntentRunner runner = new IntentRunner(new ReplicaHost());
+  private final PlacementAgent agent;
+  private final ShardOwner owner;
+  private final Semaphore waiting = new Semaphore(MAX_WAITING);
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1, work -> new Thread(work, "rhizome-placement"), new ThreadPoolExecutor.DiscardPolicy());
+  private State state = State.NEW;
+  private volatile boolean progressed;
+
+  private enum State {
+    NEW,
+    IDLE,
+    RUNNING
+  }
+
+  /** Creates a driver that does nothing before {@link #start}. */
+  public PlacementDriver(
+      PlacementView view,
+      LivePlacementPolicy policy,
+      LocalReplicas replicas,
+      MeshChannels channels) {
+    this.view = view;
+    this.policy = policy;
+    this.replicas = replicas;
+    peers = new PlacementPeers(channels);
+    agent = new PlacementAgent(view, policy, this::send, runner);
+    owner = new ShardOwner(view, policy);
+  }
+
+  /** Takes part in placement. Call it after the node has loaded the models of its last run. */
+  public synchronized void start() {
+    state = State.IDLE;
+    onPolicyChange();
+  }
+
+  /** Begins the rounds if policy has got its first Placement. */
+  public synchronized void onPolicyChange() {
+    if (state == State.IDLE && policy.hasDocuments()) {
+      state = State.RUNNING;
+      replicas.meter.setCounting(true);
+      execute(this::runRound);
+    }
+  }
+
+  private void runRound() {
+    try {
+      replicas.meter.update(System.nanoTime());
+      if (progressed) {
+        progressed = false;
+        runner.onProgress();
+      }
+      owner.onRound(System.nanoTime());
+      if (policy.isEnforcing()) {
+        agent.onRound(System.nanoTime());
+      }
+    } finally {
+      scheduleRound();
+    }
+  }
+
+  private synchronized void scheduleRound() {
+    if (policy.hasDocuments()) {
+      var unused =
+          thread.schedule(
+              () -> execute(this::runRound),
+              PlacementTiming.roundNanos(view.membership()),
+              TimeUnit.NANOSECONDS);
+    } else {
+      state = State.IDLE;
+      replicas.meter.setCounting(false);
+    }
+  }
+
+  private void send(PlacementAgent.Call call) {
+    NodeId self = view.membership().self();
+    CompletableFuture<List<Move>> answer =
+        call.owner().equals(self)
+            ? onReport(self, call.shards(), call.report())
+            : peers.report(self, call);
+    var unused =
+        answer.whenComplete(
+            (intents, error) ->
+                execute(
+                    () -> {
+                      if (error == null) {
+                        agent.onAnswer(System.nanoTime(), call, intents);
+                      } else {
+                        log.debug(
+                            "owner {} does not answer: {}",
+                            call.owner().shortName(),
+                            error.toString());
+                        agent.onFailure(call);
+                      }
+                    }));
+  }
+
+  /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
+  synchronized CompletableFuture<List<Move>> onReport(
+      NodeId from, Shards shards, NodeReport report) {
+    return state == State.RUNNING && policy.isEnforcing()
+        ? submit(() -> owner.onReport(System.nanoTime(), from, shards, report))
+        : CompletableFuture.failedFuture(
+            new IllegalStateException("this node enforces no Placement"));
+  }
+
+  /** The report of this node for all models. */
+  CompletableFuture<NodeReport> report() {
+    return submit(runner::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Asks all living nodes for their reports. Blocks for a few seconds at most. */
+  List<PlacementNode> survey() {
+    MembershipView members = view.membership();
+    Map<NodeId, NodeReport> reports = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> calls =
+        members.members().keySet().stream()
+            .map(
+                id ->
+                    (id.equals(members.self()) ? report() : peers.reportOf(id))
+                        .thenAccept(report -> reports.put(id, report)))
+            .toList();
+    // A node whose call fails appears as not reporting.
+    calls.forEach(call -> call.exceptionally(error -> null).join());
+    return PlacementNode.of(view, reports, model -> true);
+  }
+
+  private <T> CompletableFuture<T> submit(Supplier<T> work) {
+    if (!waiting.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          new RejectedExecutionException(MAX_WAITING + " placement calls wait already"));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          waiting.release();
+          return work.get();
+        },
+        thread);
+  }
+
+  private void execute(Runnable work) {
+    thread.execute(
+        () -> {
+          try {
+            work.run();
+          } catch (RuntimeException e) {
+            log.error("a placement step failed", e);
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+
+  private final class ReplicaHost implements IntentRunner.Host {
+    @Override
+    public NodeReport measure() {
+      return replicas.measure();
+    }
+
+    @Override
+    public void begin(Move intent) {
+      log.info("placement: {} {}: {}", intent.action(), intent.key(), intent.reason().text());
+      var unused =
+          replicas
+              .execute(intent, () -> progressed = true)
+              .whenComplete((done, error) -> execute(() -> end(intent, error)));
+    }
+
+    private void end(Move intent, @Nullable Throwable error) {
+      String message = error == null ? null : String.valueOf(error.getMessage());
+      if (message != null) {
+        log.warn("placement: {} {} failed: {}", intent.action(), intent.key(), message);
+      }
+      runner.onEnded(intent, message);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.placement;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.placement.PlacementDocuments.Document;
+import io.rhizome.node.resources.PlacementSpec;
+import io.rhizome.scheduler.placement.Move;
+import io.rhizome.scheduler.placement.Obstacle;
+import io.rhizome.scheduler.placement.PlacementNode;
+import io.rhizome.scheduler.placement.PlacementPlan;
+import io.rhizome.scheduler.placement.Replica;
+import io.rhizome.scheduler.placement.VersionKey;
+import io.rhizome.v1.PlacementOverview;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Describes a plan, and the copies that it starts from, for operators. */
+final class PlacementOverviewBuilder {
+  private final PlacementDocuments documents;
+  private final Map<NodeId, String> names = new HashMap<>();
+  private final Map<VersionKey, List<PlacementOverview.Copy>> copies = new HashMap<>();
+  private final Set<String> usedDocuments = new TreeSet<>();
+  private final PlacementOverview.Builder overview = PlacementOverview.newBuilder();
+
+  private PlacementOverviewBuilder(PlacementDocuments documents) {
+    this.documents = documents;
+  }
+
+  static PlacementOverview build(
+      PlacementDocuments documents, List<PlacementNode> nodes, PlacementPlan plan) {
+    PlacementOverviewBuilder builder = new PlacementOverviewBuilder(documents);
+    nodes.stream()
+        .sorted(Comparator.comparing(PlacementOverviewBuilder::name))
+        .forEach(builder::addNode);
+    plan.targets().stream()
+        .sorted(Comparator.comparing(PlacementPlan.Target::key))
+        .forEach(builder::addTarget);
+    plan.moves().forEach(move -> builder.addMove(move, false));
+    plan.deferred().forEach(move -> builder.addMove(move, true));
+    documents.all().forEach(builder::addNotes);
+    if (documents.all().isEmpty()) {
+      builder.overview.addNotes(
+          "policy has no Placement; `rhizome schema Placement` shows its fields");
+    }
+    return builder.overview.addAllNotes(documents.problems()).build();
+  }
+
+  private static String name(PlacementNode node) {
+    return node.labels().getOrDefault("name", node.id().shortName());
+  }
+
+  private void addNode(PlacementNode node) {
+    names.put(node.id(), name(node));
+    if (!node.reporting() || node.report().draining()) {
+      overview.addNotes(
+          name(node)
+              + " takes no copies: "
+              + (node.reporting() ? Obstacle.DRAINING : Obstacle.NOT_REPORTING).text());
+    }
+    for (Replica replica : node.report().replicas()) {
+      if (replica.state() != Replica.State.STORED || !replica.failure().isEmpty()) {
+        copies
+            .computeIfAbsent(replica.key(), key -> new ArrayList<>())
+            .add(
+                PlacementOverview.Copy.newBuilder()
+                    .setNode(name(node))
+                    .setState(replica.state().name())
+                    .setPinned(replica.pinned())
+                    .setFailure(replica.failure())
+                    .build());
+      }
+    }
+  }
+
+  private void addTarget(PlacementPlan.Target target) {
+    String name = target.key().model();
+    List<String> placements = documents.applyingTo(name).stream().map(Document::name).toList();
+    usedDocuments.addAll(placements);
+    PlacementOverview.Model.Builder model =
+        overview
+            .addModelsBuilder()
+            .setName(name)
+            .setVersion(target.key().version())
+            .addAllPlacements(placements)
+            .setMinimum(documents.rule(name).orElseThrow().minimum())
+            .addAllCopies(copies.getOrDefault(target.key(), List.of()))
+            .setRequestsPerSecond(target.requestsPerSecond())
+            .setMissing(target.missing())
+            .setPlanOnly(isPlanOnly(name));
+    target.obstacles().forEach((obstacle, nodes) -> model.putObstacles(obstacle.text(), nodes));
+  }
+
+  private void addMove(Move move, boolean deferred) {
+    overview
+        .addMovesBuilder()
+        .setAction(move.action().name())
+        .setModel(move.key().model())
+        .setVersion(move.key().version())
+        .setNode(names.get(move.node()))
+        .setReason(move.reason().name())
+        .setExplanation(move.reason().text())
+        .setDeferred(deferred)
+        .setPlanOnly(isPlanOnly(move.key().model()));
+  }
+
+  private boolean isPlanOnly(String model) {
+    return !documents.applyingTo(model).stream().allMatch(Document::isEnforced);
+  }
+
+  private void addNotes(Document document) {
+    String subject = "Placement/" + document.name();
+    if (!document.isEnforced()) {
+      overview.addNotes(
+          subject
+              + " only reports its plan: "
+              + (document.spec().mode() == PlacementSpec.Mode.UNSET
+                  ? "an earlier release stored it; apply it again to enforce it"
+                  : "set 'spec.mode' to enforce"));
+    }
+    if (!usedDocuments.contains(document.name())) {
+      overview.addNotes(
+          "%s applies to no model: no living node has '%s', or a more specific Placement applies"
+              .formatted(subject, document.spec().model()));
+    }
+  }
+}
