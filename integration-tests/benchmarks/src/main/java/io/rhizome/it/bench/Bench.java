@@ -45,6 +45,7 @@ public final class Bench {
         new GossipRealBench(scale.quick()),
         new FaultsBench(scale),
         new RoutingBench(scale),
+        new PlacementBench(scale),
         new JobsBench(scale),
         new StreamBench(scale),
         new ServeBench(scale));

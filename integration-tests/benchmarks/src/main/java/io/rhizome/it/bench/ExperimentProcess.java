@@ -4,6 +4,7 @@ package io.rhizome.it.bench;
 import io.rhizome.simulator.experiment.Experiment;
 import io.rhizome.simulator.experiment.GossipCatalogue;
 import io.rhizome.simulator.experiment.Reading;
+import io.rhizome.simulator.placement.PlacementCatalogue;
 import io.rhizome.simulator.routing.RoutingCatalogue;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -29,7 +30,7 @@ final class ExperimentProcess {
   /**
    * Runs an experiment and forwards its progress to standard error.
    *
-   * @param benchmark {@code gossip} or {@code routing}
+   * @param benchmark {@code gossip}, {@code placement} or {@code routing}
    * @param options the JVM options
    * @param pinned true to pin the JVM to one core, if {@code taskset} is available
    * @return the readings by name; empty after a failure or timeout, which is printed
@@ -82,9 +83,11 @@ final class ExperimentProcess {
     String name = args[1];
     boolean quick = Boolean.parseBoolean(args[2]);
     Experiment experiment =
-        args[0].equals("gossip")
-            ? GossipCatalogue.experiment(name, quick, new MachineMeter())
-            : RoutingCatalogue.experiment(name, quick);
+        switch (args[0]) {
+          case "gossip" -> GossipCatalogue.experiment(name, quick, new MachineMeter());
+          case "placement" -> PlacementCatalogue.experiment(name, quick, new MachineMeter());
+          default -> RoutingCatalogue.experiment(name, quick);
+        };
     long began = System.nanoTime();
     for (Reading reading :
         experiment.run(
