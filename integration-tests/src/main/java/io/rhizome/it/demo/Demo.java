@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 
@@ -112,17 +113,22 @@ public final class Demo {
     summary.put("serves_again", outage.servesAgain());
     boolean imageClassified = askWithImage(summary);
     boolean understood = askWithSentences(summary);
+    Set<String> sites = PlacementScene.run(mesh, SITES, narrator);
+    summary.put("placed_at_sites", sites);
+    boolean placed = sites.containsAll(SITES);
     narrator.step("results");
     verdict(accurate, "every node answers as PyTorch does");
     verdict(outage.failures() == 0, "no request that entered at a survivor failed");
     verdict(outage.servesAgain(), "the killed node came back and serves");
     verdict(imageClassified, "an image is classified through a node without the model");
     verdict(understood, "the sentence with the same meaning scores highest");
+    verdict(placed, "one Placement brought the model to every site");
     return accurate
         && outage.failures() == 0
         && outage.servesAgain()
         && imageClassified
-        && understood;
+        && understood
+        && placed;
   }
 
   private void verdict(boolean passed, String what) {

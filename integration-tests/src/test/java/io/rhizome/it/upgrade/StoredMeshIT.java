@@ -55,6 +55,8 @@ final class StoredMeshIT {
       assertEachItemHasOneResult(rest, "done2", FINISHED_ITEMS);
 
       mesh.operate(3, "key", "create", "new", "--tenant", "acme");
+      assertThat(mesh.operate(3, "placement", "status").out())
+          .contains("Placement/p1 only reports its plan: an earlier release stored it");
     }
   }
 
