@@ -120,8 +120,13 @@ public record Figure(
     };
   }
 
-  /** Formats a value with three decimals if below ten, otherwise one. */
+  /**
+   * Formats a value with three decimals if below ten, otherwise one. Values just below 1 get seven.
+   */
   public static String text(double value) {
+    if (value > 0.999 && value < 1) {
+      return String.format(Locale.ROOT, "%.7f", value);
+    }
     return String.format(Locale.ROOT, Math.abs(value) < 10 ? "%.3f" : "%.1f", value);
   }
 }

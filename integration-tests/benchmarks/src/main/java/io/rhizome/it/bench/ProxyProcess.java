@@ -11,7 +11,8 @@ import java.util.List;
 /** A {@link Proxy} in a child process that does not outlive its parent. */
 final class ProxyProcess implements AutoCloseable {
   /** The JVM flags, which the method text also prints. */
-  static final List<String> JVM_FLAGS = List.of("-Xms256m", "-Xmx1g", "-Dio.netty.leakDetection.level=disabled");
+  static final List<String> JVM_FLAGS =
+      List.of("-Xms256m", "-Xmx1g", "-Dio.netty.leakDetection.level=disabled");
 
   private static final String PORT = "port ";
 
