@@ -46,7 +46,7 @@ final class PlacementIT {
   }
 
   private static void apply(LocalMesh mesh) throws Exception {
-    mesh.pushDigits(1);
+    mesh.pushDigits(1, Checkout.find().root().resolve("deploy/models/digits.onnx"), Digits.MODEL);
     String file = Files.writeString(mesh.directory().resolve("placement.yaml"), POLICY).toString();
     assertThat(mesh.operate(2, "placement", "plan", "-f", file).out())
         .containsPattern("load +digits +1 +node-\\d +there are fewer copies than the minimum");

@@ -32,6 +32,7 @@ public record Move(
     BELOW_MINIMUM("there are fewer copies than the minimum"),
     SPREAD("copies share a site, zone, rack or power supply"),
     DEMAND("requests wait or travel far"),
+    BALANCE("its node caches far more models than this one"),
     DRAINING("the node is drained or paused"),
     NOT_ALLOWED("policy excludes the node"),
     ABOVE_MAXIMUM("there are more copies than the maximum"),

@@ -5,6 +5,8 @@ import java.util.Map;
 
 /** A node during one run of the planner, with the resources that earlier moves have left. */
 final class NodeLedger {
+  private static final double IMBALANCE = 1.5;
+
   final PlacementNode node;
   final SiteLedger site;
 
@@ -38,6 +40,20 @@ final class NodeLedger {
   /** The logarithm of the copies for each core, so that only relative differences matter. */
   double crowding() {
     return crowding;
+  }
+
+  /**
+   * The cost of keeping a copy here. It leaves out load and memory, which a move itself changes.
+   */
+  double costToKeep() {
+    return crowding + site.expense;
+  }
+
+  /** True if this node is far more crowded than the other would be with one more copy. */
+  boolean isFarFullerThan(NodeLedger other) {
+    return copies > 2
+        && (1.0 + copies) / resources.cores()
+            > IMBALANCE * (2.0 + other.copies) / other.resources.cores();
   }
 
   double utilization() {

@@ -26,7 +26,8 @@ import java.util.function.Predicate;
  * <p><b>Algorithm.</b> A local search starts from the copies that exist, so nothing moves without a
  * reason. Its steps are those of facility location: add a copy, drop one, or at the maximum swap
  * one. All models reach their minimum before any gets more. Each move reserves its resources, so
- * later moves avoid that node. The last goal only chooses among nodes and never causes a move.
+ * later moves avoid that node. The last goal only chooses among nodes, except that cached models
+ * leave a node that has far more than its neighbours.
  *
  * <p><b>Example.</b> A model with a minimum and maximum of 1 is in Berlin. Ten requests a second
  * begin to enter in Ohio, 100 ms away, which is one second of delay a second. The plan loads a copy

@@ -77,7 +77,10 @@ final class ReplicaSearch {
 
   private void classifyCopies() {
     version.holders(Replica.State::takesMemory).forEach(node -> classify(node, true));
-    for (NodeLedger node : version.holders(state -> state == Replica.State.EVICTED)) {
+    List<NodeLedger> evicted = version.holders(state -> state == Replica.State.EVICTED);
+    evicted.sort(
+        Comparator.comparing(version::isMovable).thenComparingDouble(NodeLedger::costToKeep));
+    for (NodeLedger node : evicted) {
       classify(node, rule.minimum() == 0 && holders.isEmpty());
     }
     if (!leaving.isEmpty()) {
@@ -112,10 +115,11 @@ final class ReplicaSearch {
     }
   }
 
-  /** Adds or moves copies for a wider spread and for demand, then marks surplus copies. */
+  /** Adds or moves copies for spread, demand and balance, and marks surplus copies. */
   void improve(List<Move> moves) {
     int steps = 0;
-    while (steps < MAX_STEPS && (widenSpread(moves) || followDemand(moves) || dropSurplus())) {
+    while (steps < MAX_STEPS
+        && (widenSpread(moves) || followDemand(moves) || dropSurplus() || balanceCache(moves))) {
       steps++;
     }
   }
@@ -146,6 +150,29 @@ final class ReplicaSearch {
                     > (layout.holders().size() > holders.size() ? ADD_GAIN : moveGain)
                 && isAsSafe(layout),
         moves);
+  }
+
+  /**
+   * Copies a cached model to a much emptier node of its site. The old copy then becomes surplus.
+   */
+  private boolean balanceCache(List<Move> moves) {
+    if (rule.minimum() > 0 || holders.size() != 1 || !leaving.isEmpty()) {
+      return false;
+    }
+    NodeLedger holder = holders.get(0);
+    Predicate<NodeLedger> emptier =
+        node -> node.site == holder.site && holder.isFarFullerThan(node);
+    return version.isMovable(holder)
+        && mesh.select(rule.nodes()).bySite().getOrDefault(holder.site, List.of()).stream()
+            .anyMatch(emptier)
+        && addBest(
+            Reason.BALANCE,
+            emptier,
+            layout ->
+                layout.holders().contains(layout.changed())
+                    && demand.of(List.of(layout.changed()), HEADROOM)
+                        <= demand.of(holders, HEADROOM),
+            moves);
   }
 
   private boolean dropSurplus() {
@@ -216,7 +243,10 @@ final class ReplicaSearch {
   }
 
   private Move.Action addAction() {
-    return rule.minimum() == 0 && version.demand.isEmpty() ? Move.Action.STORE : Move.Action.LOAD;
+    boolean warm = holders.stream().anyMatch(node -> version.has(node, Replica.State::takesMemory));
+    return rule.minimum() == 0 && version.demand.isEmpty() && !warm
+        ? Move.Action.STORE
+        : Move.Action.LOAD;
   }
 
   private Layout addition(NodeLedger node) {
@@ -232,7 +262,7 @@ final class ReplicaSearch {
             node -> {
               List<NodeLedger> fewer = new ArrayList<>(nodes);
               fewer.remove(node);
-              return layout(fewer, node, -fit.cost(node));
+              return layout(fewer, node, -node.costToKeep());
             });
   }
 

@@ -6,6 +6,7 @@ import static io.rhizome.simulator.placement.FailureExperiments.MODELS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.gossip.Residency;
 import io.rhizome.simulator.experiment.Reading;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +28,25 @@ class PlacementSimulationTest {
     List<Reading> readings = DemandExperiments.herd(1);
     assertThat(value(readings, "herd_ratio")).isLessThanOrEqualTo(1.5);
     assertThat(DemandExperiments.herd(1)).isEqualTo(readings);
+  }
+
+  @Test
+  void cachedModelsLeaveTheNodeThatTheyWerePushedToAndComeToRest() {
+    SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
+    for (String model : SimPlacementMesh.modelNames(100)) {
+      mesh.nodes().get(0).models.change(model, Residency.State.READY, () -> true, error -> {});
+    }
+    mesh.simulation.run(Duration.ofSeconds(70));
+    mesh.policy.apply(SimPlacementPolicy.ALL_MODELS, 0, 5);
+    mesh.simulation.run(Duration.ofMinutes(4));
+    int moves = mesh.moves();
+    mesh.simulation.run(Duration.ofSeconds(90));
+
+    assertThat(mesh.moves()).isEqualTo(moves).isLessThan(250);
+    var copies =
+        mesh.nodes().stream().mapToInt(node -> node.measure().copies()).summaryStatistics();
+    assertThat(copies.getSum()).isEqualTo(100);
+    assertThat(copies.getMax()).isLessThanOrEqualTo(7);
   }
 
   @Test

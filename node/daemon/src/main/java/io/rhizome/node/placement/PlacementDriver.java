@@ -48,11 +48,11 @@ public final class PlacementDriver implements AutoCloseable {
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
           1, work -> new Thread(work, "rhizome-placement"), new ThreadPoolExecutor.DiscardPolicy());
-  private State state = State.NEW;
+  private State state = State.STOPPED;
   private volatile boolean progressed;
 
   private enum State {
-    NEW,
+    STOPPED,
     IDLE,
     RUNNING
   }
@@ -193,7 +193,8 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    state = State.STOPPED;
     thread.shutdownNow();
   }
 
