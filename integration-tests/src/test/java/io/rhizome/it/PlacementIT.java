@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;
@@ -67,19 +68,19 @@ final class PlacementIT {
     }
     try (SteadyLoad load = new SteadyLoad(digits)) {
       clients.add(load.enter(mesh.client(entry), 2, false));
-      awaitCopies(mesh, entry, holders -> holders.contains(entry));
+      Awaitility.await("a copy at the new entry")
+          .atMost(LIMIT)
+          .until(() -> clients.get(1).paths().containsKey(mesh.node(entry).name()));
 
-      // The drained node's clients depend on the holders that die next.
+      first.forEach(holder -> mesh.node(holder).kill());
+      awaitCopies(mesh, entry, holders -> Collections.disjoint(holders, first));
+
+      // After the drain, the entry's clients depend on the holder that dies next.
       assertThat(mesh.operate(entry, "drain").out()).contains("drained");
-      List<Integer> victims = awaitCopies(mesh, entry, holders -> !holders.contains(entry));
-      for (int victim : victims) {
-        mesh.node(victim).kill();
-        awaitCopies(mesh, entry, holders -> !holders.contains(victim));
-        SteadyLoad.awaitAnswers(clients.subList(1, 2), 100, LIMIT);
-      }
+      mesh.node(awaitCopies(mesh, entry, holders -> !holders.contains(entry)).get(0)).kill();
+      SteadyLoad.awaitAnswers(clients.subList(1, 2), 200, LIMIT);
     }
     assertThat(clients).allSatisfy(client -> assertThat(client.failures()).isEmpty());
-    assertThat(clients.get(1).paths()).containsKey(mesh.node(entry).name());
   }
 
   /** Waits for exactly two warm copies on nodes that meet a condition, and returns those nodes. */
