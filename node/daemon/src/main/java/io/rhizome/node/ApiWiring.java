@@ -2,6 +2,7 @@
 package io.rhizome.node;
 
 import io.rhizome.node.access.PortAuthenticator;
+import io.rhizome.node.api.AdminChannels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.ServedModels;
@@ -15,7 +16,14 @@ import io.rhizome.node.api.grpc.JobService;
 import io.rhizome.node.api.grpc.PlacementService;
 import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
+import io.rhizome.node.api.grpc.RelayedAdminService;
 import io.rhizome.node.api.grpc.RouteExplainer;
+import io.rhizome.node.api.overview.ActivityClient;
+import io.rhizome.node.api.overview.ActivityMeter;
+import io.rhizome.node.api.overview.ActivitySampler;
+import io.rhizome.node.api.overview.ActivityService;
+import io.rhizome.node.api.overview.ActivitySurvey;
+import io.rhizome.node.api.rest.AdminBackend;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.batch.JobsModule;
 import io.rhizome.node.config.NodeConfig;
@@ -30,6 +38,7 @@ import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.LoadSurvey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** Wires the public gRPC and HTTP ports. */
@@ -44,13 +53,19 @@ final class ApiWiring {
   private final NamedModels named;
   private final ModelControl control;
   private final TenantJobs jobs;
+  private final AdminChannels adminChannels;
+  private final ActivityService activity;
+  private final AdminService admin;
+  private final PolicyService policyService;
 
   ApiWiring(
       ClusterWiring cluster,
       PolicyWiring policy,
       ServingWiring requests,
       JobsModule site,
-      BooleanSupplier ready) {
+      NodeStatus status,
+      BooleanSupplier ready)
+      throws IOException {
     this.config = cluster.config;
     this.cluster = cluster;
     this.policy = policy;
@@ -77,9 +92,36 @@ final class ApiWiring {
             name -> named.load(name, 0, null, progress -> {}).thenAccept(loaded -> {}),
             name -> named.unload(name, 0).thenAccept(count -> {}));
     jobs = new TenantJobs(site.jobs(), policy.access, requests.names);
+    adminChannels = cluster.shutdown.add(new AdminChannels(cluster.id, cluster.channels::to));
+    activity = activityService(status);
+    admin = adminService(status);
+    policyService =
+        new PolicyService(
+            cluster.meshId,
+            policy.store(),
+            new PolicyRecoveryPort(policy.epochs::current, policy.quorum::recover));
+    adminChannels.serve(
+        List.of(activity, admin, policyService), new AdminGuard(proofs), cluster.blocking);
   }
 
-  ApiServer startGrpc(NodeStatus status, PlacementControl placement) throws IOException {
+  /** The service that reports this node's activity on the mesh port. */
+  ActivityService activity() {
+    return activity;
+  }
+
+  /** The service that accepts relayed operator calls on the mesh port. */
+  RelayedAdminService relayedAdmin() {
+    return new RelayedAdminService(admin, new AdminGuard(proofs));
+  }
+
+  private ActivityService activityService(NodeStatus status) {
+    ActivitySampler sampler =
+        new ActivitySampler(
+            status::now, requests.serving.counters(), requests.local.models(), cluster.membership);
+    return new ActivityService(new ActivityMeter(sampler, System::nanoTime));
+  }
+
+  ApiServer startGrpc(PlacementControl placement) throws IOException {
     InferenceService inference =
         new InferenceService(
             policy.access,
@@ -93,13 +135,10 @@ final class ApiWiring {
         cluster.shutdown.add(
             new ApiServer(
                 inference.definition(),
-                adminService(status),
+                admin,
                 new EngineService(requests.engines),
                 new PlacementService(placement, named),
-                new PolicyService(
-                    cluster.meshId,
-                    policy.store(),
-                    new PolicyRecoveryPort(policy.epochs::current, policy.quorum::recover)),
+                policyService,
                 new JobService(jobs, cluster.loops::timers, cluster.jobThreads),
                 new AccessGuard(
                     new PortAuthenticator(policy.access, !config.api().onLoopback()),
@@ -122,6 +161,8 @@ final class ApiWiring {
         status::now,
         new RouteExplainer(requests.serving, served.names(), cluster.id, cluster.region()),
         new LoadSurvey(requests.forwarder),
+        new ActivitySurvey(
+            new ActivityClient(adminChannels, cluster.loops.current())::request, System::nanoTime),
         requests.serving::nodeLoad,
         paused -> {
           requests.serving.pause(paused);
@@ -161,6 +202,7 @@ final class ApiWiring {
             served,
             control,
             jobs,
+            new AdminBackend(adminChannels, proofs, cluster.meshId, policy.store()::image),
             ready,
             requests.metrics::scrape,
             cluster.loops,

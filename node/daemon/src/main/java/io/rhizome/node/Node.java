@@ -92,9 +92,9 @@ public final class Node implements AutoCloseable {
     requests = new ServingWiring(cluster, policy, models, gossip);
     placement = new PlacementWiring(cluster, policy, requests);
     JobsModule jobs = openJobs();
-    mesh = startMeshServer(jobs);
-    ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, this::isReady);
-    api = ports.startGrpc(status(jobs), placement.control);
+    ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, status(jobs), this::isReady);
+    mesh = startMeshServer(jobs, ports);
+    api = ports.startGrpc(placement.control);
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followAdmissions(gossip, mesh, revocation);
@@ -124,7 +124,7 @@ public final class Node implements AutoCloseable {
                 BlockingThreads.start(shutdown, "jobs-copies"))));
   }
 
-  private MeshServer startMeshServer(JobsModule jobs) throws IOException {
+  private MeshServer startMeshServer(JobsModule jobs, ApiWiring ports) throws IOException {
     return shutdown.add(
         MeshServer.start(
             address(config.mesh()),
@@ -144,6 +144,8 @@ public final class Node implements AutoCloseable {
                 new PlacementPeerService(placement.driver),
                 jobs.service(),
                 jobs.exchange(),
+                ports.activity(),
+                ports.relayedAdmin(),
                 streams),
             new JoinService(
                 new JoinHandler(cluster.id, policy.store(), System::nanoTime),

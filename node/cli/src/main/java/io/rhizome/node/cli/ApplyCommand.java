@@ -3,6 +3,7 @@ package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
@@ -41,7 +42,7 @@ final class ApplyCommand implements Callable<Integer> {
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
       List<PlannedChange> planned =
-          documents.stream().map(document -> PlannedChange.of(document, view)).toList();
+          documents.stream().map(document -> PlannedChange.of(document, view.snapshot())).toList();
       List<Change> changes =
           planned.stream()
               .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)

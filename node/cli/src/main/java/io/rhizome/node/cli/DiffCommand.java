@@ -2,6 +2,7 @@
 package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
 import java.io.IOException;
@@ -39,7 +40,7 @@ final class DiffCommand implements Callable<Integer> {
     try (PolicyView view = policy.open()) {
       List<PlannedChange> differing =
           documents.stream()
-              .map(document -> PlannedChange.of(document, view))
+              .map(document -> PlannedChange.of(document, view.snapshot()))
               .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
               .toList();
       print(differing);

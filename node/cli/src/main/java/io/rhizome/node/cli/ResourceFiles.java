@@ -2,7 +2,6 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
 import io.rhizome.text.TextFiles;
@@ -12,8 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Reads the documents of a file, or of every .yaml and .yml file of a directory. */
@@ -22,17 +19,10 @@ final class ResourceFiles {
 
   static List<ResourceDocument> read(Path fileOrDir) throws IOException {
     List<ResourceDocument> documents = new ArrayList<>();
-    SortedMap<ResourceKey, String> seen = new TreeMap<>();
     for (Path file : files(fileOrDir)) {
-      for (ResourceDocument document : ResourceYaml.parse(file.toString(), TextFiles.read(file))) {
-        String before = seen.put(document.key(), document.where());
-        if (before != null) {
-          throw new ConfigException(
-              document.where() + document.key() + " is already declared at " + before.strip());
-        }
-        documents.add(document);
-      }
+      documents.addAll(ResourceYaml.parse(file.toString(), TextFiles.read(file)));
     }
+    ResourceDocument.requireDistinct(documents);
     if (documents.isEmpty()) {
       throw new ConfigException(fileOrDir + ": no resources in it");
     }

@@ -217,6 +217,11 @@ public final class TenantJobs {
         .toList();
   }
 
+  /** Lists the jobs of all tenants, for viewers and operators. */
+  public List<JobStatus> listAllTenants() throws JobException {
+    return jobs.list();
+  }
+
   /** See {@link Jobs#status}. */
   public JobStatus status(Caller caller, JobId id) throws JobException {
     JobStatus status = jobs.status(named(caller, id));

@@ -35,6 +35,8 @@ public final class AdminGuard implements ServerInterceptor {
           AdminServiceGrpc.getChallengeMethod().getFullMethodName(),
           AdminServiceGrpc.getStatusMethod().getFullMethodName(),
           AdminServiceGrpc.getListNodesMethod().getFullMethodName(),
+          AdminServiceGrpc.getGetOverviewMethod().getFullMethodName(),
+          AdminServiceGrpc.getExplainMethod().getFullMethodName(),
           AdminServiceGrpc.getListModelsMethod().getFullMethodName(),
           AdminServiceGrpc.getShowModelMethod().getFullMethodName(),
           EngineServiceGrpc.getListEnginesMethod().getFullMethodName(),

@@ -38,9 +38,10 @@ public final class OperatorProofs {
   /** Checks the nonce and the operator, which do not depend on the message. */
   public Status precheck(byte[] nonce, byte[] operator) {
     Status status = nonces.check(nonce);
-    if (!status.isOk()) {
-      return status;
-    }
+    return status.isOk() ? checkOperator(operator) : status;
+  }
+
+  private Status checkOperator(byte[] operator) {
     return isOperator(operator)
         ? Status.OK
         : Status.PERMISSION_DENIED.withDescription(
@@ -62,16 +63,21 @@ public final class OperatorProofs {
    */
   public Status verify(
       String method, byte[] nonce, byte[] operator, byte[] signature, byte[] firstMessage) {
-    Status status = precheck(nonce, operator);
-    if (!status.isOk()) {
-      return status;
+    Status status = nonces.check(nonce);
+    if (status.isOk()) {
+      status = verifySignature(operator, message(method, self, nonce, firstMessage), signature);
     }
-    byte[] message = message(method, self, nonce, firstMessage);
-    if (!admitted.verify(NodeId.of(operator), message, signature)) {
+    return status.isOk() ? nonces.consume(nonce) : status;
+  }
+
+  /** Checks that an operator of this mesh signed a {@link #message}. */
+  Status verifySignature(byte[] operator, byte[] message, byte[] signature) {
+    Status status = checkOperator(operator);
+    if (status.isOk() && !admitted.verify(NodeId.of(operator), message, signature)) {
       return Status.UNAUTHENTICATED.withDescription(
           "the operator's signature does not match this call on this node");
     }
-    return nonces.consume(nonce);
+    return status;
   }
 
   /** The bytes that an operator signs to prove one call; see {@code Challenge} in admin.proto. */

@@ -8,7 +8,10 @@ import org.bouncycastle.crypto.signers.PlainDSAEncoding;
 import org.bouncycastle.crypto.signers.StandardDSAEncoding;
 
 /** ECDSA signatures over P-256 as r and s, 32 bytes each (IEEE P1363), instead of DER. */
-final class PlainSignatures {
+public final class PlainSignatures {
+  /** The length of a signature. */
+  public static final int BYTES = 64;
+
   private static final BigInteger ORDER = NISTNamedCurves.getByName("P-256").getN();
 
   private PlainSignatures() {}
@@ -24,7 +27,7 @@ final class PlainSignatures {
   }
 
   /** Converts a signature to DER; returns an empty array if it is malformed. */
-  static byte[] toDer(byte[] plain) {
+  public static byte[] toDer(byte[] plain) {
     try {
       BigInteger[] parts = PlainDSAEncoding.INSTANCE.decode(ORDER, plain);
       return StandardDSAEncoding.INSTANCE.encode(ORDER, parts[0], parts[1]);

@@ -60,6 +60,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelLoader loader;
   private final ModelOperationQueue operations;
   private final TransferCounters transfers = new TransferCounters();
+  private final LoadTracker tracker = new LoadTracker();
   private final ModelImport imports;
   private final ModelExports exports;
 
@@ -394,6 +395,11 @@ public final class Models implements ReadyModels, AutoCloseable {
     return transfers;
   }
 
+  /** The fetch or load that is under way. */
+  public Optional<RunningLoad> runningLoad() {
+    return tracker.running();
+  }
+
   @Override
   public Optional<SignedManifest> manifest(Digest id) {
     return exports.manifest(id);
@@ -500,7 +506,7 @@ public final class Models implements ReadyModels, AutoCloseable {
       return loadAndServe(manifest, device, progress);
     } catch (DamagedFileException | NoSuchFileException e) {
       // The store has set the damaged file aside. Peers may have an intact copy.
-      fetcher.files(manifest, progress);
+      fetch(manifest, progress);
       return loadAndServe(manifest, device, progress);
     }
   }
@@ -509,8 +515,15 @@ public final class Models implements ReadyModels, AutoCloseable {
       throws ModelException, IOException {
     inventory.requireRoom(manifest);
     if (inventory.get(manifest.id()).isEmpty()) {
-      fetcher.files(manifest, progress);
+      fetch(manifest, progress);
       inventory.keep(manifest);
+    }
+  }
+
+  private void fetch(SignedManifest manifest, Consumer<LoadProgress> progress)
+      throws ModelException, IOException {
+    try (LoadTracker.Step step = tracker.begin(manifest, progress)) {
+      fetcher.files(manifest, step);
     }
   }
 
@@ -524,7 +537,9 @@ public final class Models implements ReadyModels, AutoCloseable {
       SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     if (!inventory.isLoaded(manifest)) {
-      loader.load(manifest, device, progress);
+      try (LoadTracker.Step step = tracker.begin(manifest, progress)) {
+        loader.load(manifest, device, step);
+      }
     }
     inventory.serve(manifest);
     VerifyingLoader.report(progress, Stage.READY, manifest);

@@ -5,6 +5,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
+import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.JobExchangeGrpc;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
 import io.rhizome.mesh.v1.SiteServiceGrpc;
@@ -41,6 +42,7 @@ public final class BlockingCalls implements ServerCallExecutorSupplier {
    * @param siteThreads for calls within a site, which never wait for another call
    */
   public BlockingCalls(Executor threads, Executor jobThreads, Executor siteThreads) {
+    byService.put(ActivityServiceGrpc.SERVICE_NAME, threads);
     byService.put(AdminServiceGrpc.SERVICE_NAME, threads);
     byService.put(EngineServiceGrpc.SERVICE_NAME, threads);
     byService.put(PlacementServiceGrpc.SERVICE_NAME, threads);

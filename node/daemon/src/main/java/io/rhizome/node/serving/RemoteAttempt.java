@@ -47,7 +47,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
             onward.priority().level(),
             step.target(),
             onward.alias());
-    node.counters().addHop();
+    node.counters().addHop(step.to());
     Tracing.Span parent = execution.span;
     hopSpan = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
     sent = send(step.to(), hop, hopSpan == null ? null : hopSpan.context());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import java.util.SortedMap;
@@ -20,12 +21,15 @@ public final class RequestCounters {
   /** The shared key of all models beyond the limit. */
   static final ModelKey OTHERS = new ModelKey("(others)", 0);
 
+  private static final int MAX_PEERS = 4_096;
+
   private final LongSupplier wallMillis;
   private final LongSupplier ejections;
   private final LongAdder served = new LongAdder();
   private final LongAdder forwarded = new LongAdder();
   private final LongAdder retries = new LongAdder();
   private final LongAdder hops = new LongAdder();
+  private final ConcurrentMap<NodeId, LongAdder> hopsByPeer = new ConcurrentHashMap<>();
   private final LatencyHistogram fromClients = new LatencyHistogram();
   private final LatencyHistogram fromPeers = new LatencyHistogram();
   private final CountByKind<ErrorCode> failures = new CountByKind<>(ErrorCode.class);
@@ -33,6 +37,7 @@ public final class RequestCounters {
   private final CountByKind<Failure.Kind> rejectedByPeers = new CountByKind<>(Failure.Kind.class);
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
+  private final ConcurrentMap<ModelKey, ModelCounters> engineModels = new ConcurrentHashMap<>();
   private volatile @Nullable Consumer<Request> entryObserver;
 
   /** Identifies a model version by name and version counter. */
@@ -83,8 +88,12 @@ public final class RequestCounters {
     retries.increment();
   }
 
-  void addHop() {
+  void addHop(NodeId peer) {
     hops.increment();
+    if (hopsByPeer.size() > MAX_PEERS) {
+      hopsByPeer.clear();
+    }
+    hopsByPeer.computeIfAbsent(peer, any -> new LongAdder()).increment();
   }
 
   void addRejection(boolean here, Failure.Kind kind) {
@@ -93,7 +102,15 @@ public final class RequestCounters {
 
   /** Returns the counters of a loaded model. Never pass an unvalidated name from a client. */
   ModelCounters model(String name, long version) {
-    ModelKey key = new ModelKey(name, version);
+    return countersIn(models, new ModelKey(name, version));
+  }
+
+  /** Returns the counters of a model that an attached engine serves. */
+  ModelCounters engineModel(String name, long version) {
+    return countersIn(engineModels, new ModelKey(name, version));
+  }
+
+  private ModelCounters countersIn(ConcurrentMap<ModelKey, ModelCounters> models, ModelKey key) {
     ModelCounters known = models.get(key);
     if (known != null) {
       return known;
@@ -132,6 +149,12 @@ public final class RequestCounters {
     return hops.sum();
   }
 
+  /** Attempts sent to one peer. All counts restart once more than 4,096 peers were used. */
+  public long hopsTo(NodeId peer) {
+    LongAdder count = hopsByPeer.get(peer);
+    return count == null ? 0 : count.sum();
+  }
+
   /** The number of times that a peer was ejected after failed attempts. */
   public long ejections() {
     return ejections.getAsLong();
@@ -165,5 +188,10 @@ public final class RequestCounters {
   /** The local executor's counters by model. The map is a copy; the counters are live. */
   public SortedMap<ModelKey, ModelCounters> models() {
     return new TreeMap<>(models);
+  }
+
+  /** Like {@link #models()}, for the models of attached engines. */
+  public SortedMap<ModelKey, ModelCounters> engineModels() {
+    return new TreeMap<>(engineModels);
   }
 }

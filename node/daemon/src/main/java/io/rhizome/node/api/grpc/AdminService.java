@@ -11,6 +11,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.api.NamedModels;
+import io.rhizome.node.api.overview.ActivitySurvey;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.mesh.GpuMessages;
@@ -29,6 +30,8 @@ import io.rhizome.v1.CollectGarbageRequest;
 import io.rhizome.v1.CollectGarbageResponse;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListModelsResponse;
 import io.rhizome.v1.ListNodesRequest;
@@ -64,6 +67,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
+  private static final long OVERVIEW_WAIT_MILLIS = 300;
+
   private final OperatorProofs proofs;
   private final Models models;
   private final NamedModels named;
@@ -71,6 +76,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Supplier<StatusResponse> status;
   private final RouteExplainer explainer;
   private final LoadSurvey loads;
+  private final ActivitySurvey activity;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
 
@@ -82,6 +88,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Supplier<StatusResponse> status,
       RouteExplainer explainer,
       LoadSurvey loads,
+      ActivitySurvey activity,
       Supplier<NodeLoad> ownLoad,
       Consumer<Boolean> pause) {
     this.proofs = proofs;
@@ -91,6 +98,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.status = status;
     this.explainer = explainer;
     this.loads = loads;
+    this.activity = activity;
     this.ownLoad = ownLoad;
     this.pause = pause;
   }
@@ -164,6 +172,27 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
               .setState(held.state().name()));
     }
     return info.build();
+  }
+
+  @Override
+  public void getOverview(
+      GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
+    MembershipView view = membership.get();
+    ModelResponses.answer(
+        activity.refresh(view).completeOnTimeout(null, OVERVIEW_WAIT_MILLIS, TimeUnit.MILLISECONDS),
+        refreshed -> overview(view),
+        observer);
+  }
+
+  private GetOverviewResponse overview(MembershipView view) {
+    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
+    for (Member member : view.members().values()) {
+      response.addNodes(
+          activity
+              .describe(member)
+              .setInfo(describe(member, member.id().equals(view.self()), null)));
+    }
+    return response.build();
   }
 
   @Override

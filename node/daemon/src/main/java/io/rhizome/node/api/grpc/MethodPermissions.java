@@ -22,7 +22,7 @@ final class MethodPermissions {
       case GRPCInferenceServiceGrpc.SERVICE_NAME -> ofInference(name);
       case AdminServiceGrpc.SERVICE_NAME ->
           switch (name) {
-            case "Status", "ListNodes", "ListModels", "ShowModel", "Explain" ->
+            case "Status", "ListNodes", "GetOverview", "ListModels", "ShowModel", "Explain" ->
                 Optional.of(Permission.OBSERVE);
             default -> Optional.empty();
           };

@@ -154,6 +154,11 @@ final class ModelEndpoints {
   private static JsonNode object(BodyReader.Body request) throws MalformedException {
     byte[] body = request.bytes();
     request.release();
+    return object(body);
+  }
+
+  /** Parses a body that is a JSON object, or empty. */
+  static JsonNode object(byte[] body) throws MalformedException {
     if (body.length == 0) {
       return JSON.createObjectNode();
     }

@@ -6,9 +6,11 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.encoding.StreamDecoderFactory;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactories;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.Route;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceBindingBuilder;
+import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.encoding.DecodingService;
 import com.linecorp.armeria.server.encoding.EncodingService;
@@ -95,6 +97,7 @@ public final class RestServer implements AutoCloseable {
       ServedModels served,
       ModelControl control,
       TenantJobs jobs,
+      AdminBackend admin,
       BooleanSupplier ready,
       Supplier<String> metrics,
       EventLoops loops,
@@ -145,6 +148,13 @@ public final class RestServer implements AutoCloseable {
     new JobEndpoints(
             guard,
             new JobEndpoints.Dependencies(jobs, serving.inFlightBytes(), limit, errors, jobThreads))
+        .addTo(builder);
+    new AdminEndpoints(
+            new AdminCalls(guard, admin.proofs(), serving.inFlightBytes(), errors),
+            admin,
+            jobs,
+            blocking,
+            jobThreads)
         .addTo(builder);
     at(builder, "/metrics", HttpMethod.GET, HttpMethod.HEAD)
         .build(compressing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
@@ -204,6 +214,11 @@ public final class RestServer implements AutoCloseable {
             .apply(service);
     return (ctx, request) ->
         (ctx.maxRequestLength() == 0 ? service : unpacking).serve(ctx, request);
+  }
+
+  /** Returns the routes that the server answers. */
+  List<Route> routes() {
+    return server.serviceConfigs().stream().map(ServiceConfig::route).toList();
   }
 
   /** Returns the bound port. */

@@ -3,6 +3,7 @@ package io.rhizome.node.api.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.linecorp.armeria.server.Route;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -12,6 +13,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.api.AdminChannels;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
@@ -22,6 +24,8 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.identity.admission.Admissions;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
@@ -111,6 +115,7 @@ final class RestFixture implements AutoCloseable {
 
   private final EventLoops loops = new EventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
+  private final AdminChannels channels = new AdminChannels(SELF, peer -> null);
   private final HttpClient http;
   private final Serving serving;
   private final RestServer server;
@@ -165,6 +170,11 @@ final class RestFixture implements AutoCloseable {
               served,
               new ModelControl(true, this::changed, this::changed),
               new TenantJobs(jobs, access, served.names()),
+              new AdminBackend(
+                  channels,
+                  new OperatorProofs(SELF, Admissions.NONE, System::nanoTime),
+                  "mesh",
+                  policy.store()::image),
               () -> ready,
               () -> METRICS,
               loops,
@@ -187,6 +197,10 @@ final class RestFixture implements AutoCloseable {
   /** The tokens that clients used. */
   TokenCounters tokens() {
     return serving.counters().tokens();
+  }
+
+  List<Route> routes() {
+    return server.routes();
   }
 
   int port() {
@@ -240,6 +254,7 @@ final class RestFixture implements AutoCloseable {
   @Override
   public void close() {
     server.close();
+    channels.close();
     blocking.shutdownNow();
     loops.close();
   }

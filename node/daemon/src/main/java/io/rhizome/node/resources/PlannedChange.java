@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli;
+package io.rhizome.node.resources;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.resources.ResourceDocument;
+import io.rhizome.text.InputException;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -15,25 +15,25 @@ import java.util.Optional;
  * @param document the desired resource
  * @param old the current resource, if it exists
  */
-record PlannedChange(ResourceDocument document, Optional<Resource> old) {
+public record PlannedChange(ResourceDocument document, Optional<Resource> old) {
   /** The effect of applying the document. */
-  enum Effect {
+  public enum Effect {
     CREATED,
     CHANGED,
     UNCHANGED;
 
-    String text() {
+    public String text() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Compares a document with policy. Throws {@link ConfigException} on a version conflict. */
-  static PlannedChange of(ResourceDocument document, PolicyView policy) {
-    Optional<Resource> old = policy.find(document.key());
-    long found = policy.version(document.key());
+  /** Compares a document with policy. Throws {@link InputException} on a version conflict. */
+  public static PlannedChange of(ResourceDocument document, PolicySnapshot policy) {
+    Optional<Resource> old = policy.get(document.key().kind(), document.key().name());
+    long found = old.map(Resource::version).orElse(Change.ABSENT);
     long expected = document.version().orElse(found);
     if (expected != found) {
-      throw new ConfigException(
+      throw new InputException(
           document.where()
               + document.key()
               + ": expected version "
@@ -51,14 +51,14 @@ record PlannedChange(ResourceDocument document, Optional<Resource> old) {
     return Instant.ofEpochMilli(resource.stampMillis());
   }
 
-  Effect effect() {
+  public Effect effect() {
     if (old.isEmpty()) {
       return Effect.CREATED;
     }
     return old.get().body().equals(document.body()) ? Effect.UNCHANGED : Effect.CHANGED;
   }
 
-  Change change() {
+  public Change change() {
     return Change.put(
         document.key(), document.body(), old.map(Resource::version).orElse(Change.ABSENT));
   }

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.rest;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.util.Exceptions;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.api.json.RequestFields;
+import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.identity.PlainSignatures;
+import io.rhizome.node.identity.ReceivedProof;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.text.InputException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+
+/** Authorization, input and error handling for the routes below {@code /admin/v1}. */
+final class AdminCalls {
+  private static final String OPERATOR = "Rhizome-Operator";
+  private static final String NONCE = "Rhizome-Nonce";
+  private static final String SIGNATURE = "Rhizome-Signature";
+  private static final SizeLimit BODY = new SizeLimit(256 << 10, "the most that this path takes");
+  private static final ResponseHeaders OK =
+      ResponseHeaders.builder(HttpStatus.OK)
+          .contentType(MediaType.JSON)
+          .add(HttpHeaderNames.CACHE_CONTROL, "no-store")
+          .build();
+
+  private final RestGuard guard;
+  private final OperatorProofs proofs;
+  private final InFlightBytes inFlight;
+  private final RestErrors errors;
+
+  /** Handles a call on the event loop. An {@link IllegalArgumentException} rejects the input. */
+  @FunctionalInterface
+  interface Handler {
+    /** Answers the query of a GET, or the body of a POST. */
+    CompletableFuture<? extends JsonNode> handle(ServiceRequestContext ctx, JsonNode input);
+  }
+
+  AdminCalls(RestGuard guard, OperatorProofs proofs, InFlightBytes inFlight, RestErrors errors) {
+    this.guard = guard;
+    this.proofs = proofs;
+    this.inFlight = inFlight;
+    this.errors = errors;
+  }
+
+  /** Serves callers that have a permission, or an operator's proof for the method and path. */
+  HttpService guarded(Permission permission, Handler handler) {
+    HttpService service = open(handler);
+    HttpService withKey = guard.of(permission, service);
+    return (ctx, request) -> {
+      if (!request.headers().contains(OPERATOR)) {
+        return withKey.serve(ctx, request);
+      }
+      try {
+        requireOk(proof(ctx).verify(proofs, ctx.method() + " " + ctx.path()));
+      } catch (InputException | StatusRuntimeException e) {
+        return respond(e);
+      }
+      return service.serve(ctx, request);
+    };
+  }
+
+  /** Serves any caller. */
+  HttpService open(Handler handler) {
+    return (ctx, request) ->
+        HttpResponse.of(
+            (ctx.method() == HttpMethod.GET
+                    ? handleQuery(ctx, handler)
+                    : handleBody(ctx, request, handler))
+                .thenApply(json -> HttpResponse.of(OK, HttpData.ofUtf8(json.toString())))
+                .exceptionally(this::respond));
+  }
+
+  private static CompletableFuture<? extends JsonNode> handleQuery(
+      ServiceRequestContext ctx, Handler handler) {
+    ObjectNode query = JsonNodeFactory.instance.objectNode();
+    ctx.queryParams().stream()
+        .filter(parameter -> !parameter.getValue().isEmpty())
+        .forEach(parameter -> query.put(parameter.getKey(), parameter.getValue()));
+    return CompletableFuture.completedFuture(query)
+        .thenCompose(input -> handler.handle(ctx, input));
+  }
+
+  /** The body counts against the memory budget until the call ends, which bounds waiting calls. */
+  private CompletableFuture<? extends JsonNode> handleBody(
+      ServiceRequestContext ctx, HttpRequest request, Handler handler) {
+    return BodyReader.read(ctx, request, inFlight, BODY)
+        .thenCompose(
+            body ->
+                parse(body.bytes())
+                    .thenCompose(input -> handler.handle(ctx, input))
+                    .whenComplete((json, failure) -> body.release()));
+  }
+
+  private static CompletableFuture<JsonNode> parse(byte[] body) {
+    try {
+      return CompletableFuture.completedFuture(ModelEndpoints.object(body));
+    } catch (MalformedException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Reads the operator's proof from the request's headers. */
+  static ReceivedProof proof(ServiceRequestContext ctx) {
+    ObjectNode headers = JsonNodeFactory.instance.objectNode();
+    for (String name : List.of(OPERATOR, NONCE, SIGNATURE)) {
+      String value = ctx.request().headers().get(name);
+      if (value == null) {
+        throw Status.UNAUTHENTICATED
+            .withDescription(
+                "this call needs an operator's proof, but the header %s is missing; see /docs"
+                    .formatted(name))
+            .asRuntimeException();
+      }
+      headers.put(name, value);
+    }
+    RequestFields fields = new RequestFields(headers, OPERATOR, NONCE, SIGNATURE);
+    return new ReceivedProof(
+        fields.hex(OPERATOR, NodeId.BYTES),
+        fields.hex(NONCE),
+        fields.hex(SIGNATURE, PlainSignatures.BYTES));
+  }
+
+  static void requireOk(Status status) {
+    if (!status.isOk()) {
+      throw status.asRuntimeException();
+    }
+  }
+
+  private HttpResponse respond(Throwable failure) {
+    Throwable cause = Exceptions.peel(failure);
+    if (cause instanceof StatusRuntimeException call) {
+      return RestErrors.respond(errorOf(call.getStatus()));
+    }
+    if (cause instanceof IllegalArgumentException) {
+      return RestErrors.respond(
+          new ServingError(ErrorCode.INVALID, String.valueOf(cause.getMessage())));
+    }
+    return RestErrors.respond(
+        errors.errorOfBody(
+            cause instanceof RejectedExecutionException ? JobEndpoints.tooManyCalls() : cause));
+  }
+
+  private static ServingError errorOf(Status status) {
+    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      return new ServingError(
+          ErrorCode.UNSUITABLE,
+          "that node runs an older release; upgrade it, or use the rhizome command");
+    }
+    ErrorCode code =
+        switch (status.getCode()) {
+          case INVALID_ARGUMENT -> ErrorCode.INVALID;
+          case UNAUTHENTICATED -> ErrorCode.UNAUTHENTICATED;
+          case PERMISSION_DENIED -> ErrorCode.FORBIDDEN;
+          case NOT_FOUND -> ErrorCode.UNKNOWN_MODEL;
+          case ABORTED, ALREADY_EXISTS, FAILED_PRECONDITION -> ErrorCode.CONFLICT;
+          case RESOURCE_EXHAUSTED -> ErrorCode.OVERLOADED;
+          case UNAVAILABLE, CANCELLED -> ErrorCode.UNAVAILABLE;
+          case DEADLINE_EXCEEDED -> ErrorCode.DEADLINE_EXCEEDED;
+          default -> ErrorCode.INTERNAL;
+        };
+    return new ServingError(
+        code,
+        code == ErrorCode.UNAVAILABLE && status.getCause() != null
+            ? "the mesh port of that node is not reachable from this node"
+            : Objects.requireNonNullElse(status.getDescription(), status.getCode().name()));
+  }
+}

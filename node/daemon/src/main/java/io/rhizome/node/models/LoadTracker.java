@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.models;
+
+import io.rhizome.store.SignedManifest;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes the progress of the models thread's current fetch or load to other threads. */
+final class LoadTracker {
+  private volatile @Nullable Step current;
+
+  /** A fetch or load, which receives progress until it is closed. */
+  final class Step implements Consumer<LoadProgress>, AutoCloseable {
+    private final String model;
+    private final Consumer<LoadProgress> listener;
+    private volatile @Nullable RunningLoad latest;
+
+    private Step(String model, Consumer<LoadProgress> listener) {
+      this.model = model;
+      this.listener = listener;
+    }
+
+    @Override
+    public void accept(LoadProgress progress) {
+      latest = new RunningLoad(model, progress);
+      listener.accept(progress);
+    }
+
+    @Override
+    public void close() {
+      current = null;
+    }
+  }
+
+  /** Begins a step that passes its progress on to a listener. */
+  Step begin(SignedManifest manifest, Consumer<LoadProgress> listener) {
+    Step step = new Step(manifest.manifest().name(), listener);
+    current = step;
+    return step;
+  }
+
+  Optional<RunningLoad> running() {
+    return Optional.ofNullable(current).map(step -> step.latest);
+  }
+}
