@@ -40,6 +40,7 @@ public final class Main implements Runnable {
           CertifyCommand.class,
           PrepareCommand.class,
           NodesCommand.class,
+          TopCommand.class,
           ExplainCommand.class,
           StatusCommand.class,
           HealthCommand.class,

@@ -95,7 +95,7 @@ final class NodesCommand implements Callable<Integer> {
         .toList();
   }
 
-  private static String status(NodeInfo info) {
+  static String status(NodeInfo info) {
     boolean paused = info.getStatus().equals("ALIVE") && info.containsLabels("paused");
     return paused ? "paused" : info.getStatus().toLowerCase(Locale.ROOT);
   }
