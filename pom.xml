@@ -53,6 +53,9 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jackson.version>2.21.8</jackson.version>
+    <preact.version>10.28.0</preact.version>
+    <htm.version>3.1.1</htm.version>
+    <jsdiff.version>4.0.4</jsdiff.version>
     <jmdns.version>3.6.5</jmdns.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.6</logback.version>
@@ -258,6 +261,21 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>diff</artifactId>
+        <version>${jsdiff.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jmdns</groupId>

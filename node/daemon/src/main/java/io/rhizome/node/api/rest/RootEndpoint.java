@@ -4,11 +4,12 @@ package io.rhizome.node.api.rest;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -17,7 +18,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Serves the path index at {@code /} and {@code /openapi.json}, both without a key. Load balancers
- * probe {@code /} by default, some with {@code OPTIONS}.
+ * probe {@code /} by default, some with {@code OPTIONS}. Browsers get the console instead of the
+ * index.
  */
 final class RootEndpoint {
   private static final String PATHS =
@@ -30,7 +32,7 @@ final class RootEndpoint {
   private RootEndpoint() {}
 
   /**
-   * Adds both paths.
+   * Adds the paths, and the console's files.
    *
    * @param engines whether clients of Ollama find models here
    */
@@ -40,19 +42,22 @@ final class RootEndpoint {
         .route()
         .path("/")
         .methods(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS)
-        .build(
-            (ctx, request) ->
-                engines.getAsBoolean() && isOllamaClient(request.headers())
-                    ? HttpResponse.of(HttpStatus.OK, MediaType.PLAIN_TEXT_UTF_8, OLLAMA)
-                    : HttpResponse.of(HttpStatus.OK, MediaType.JSON, PATHS));
+        .build((ctx, request) -> serveRoot(ctx, request, engines));
+    ConsoleFiles.addTo(server);
     RestServer.at(server, "/openapi.json", HttpMethod.GET, HttpMethod.HEAD)
         .build((ctx, request) -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, openApi));
   }
 
-  /** Detects Ollama clients, which ask for neither HTML nor JSON. */
-  private static boolean isOllamaClient(RequestHeaders headers) {
-    String accepted = headers.get(HttpHeaderNames.ACCEPT, "");
-    return !accepted.contains("text/html") && !accepted.contains("json");
+  private static HttpResponse serveRoot(
+      ServiceRequestContext ctx, HttpRequest request, BooleanSupplier engines) throws Exception {
+    String accepted = request.headers().get(HttpHeaderNames.ACCEPT, "");
+    if (accepted.contains("text/html") && request.method() != HttpMethod.OPTIONS) {
+      return ConsoleFiles.servePage(ctx, request);
+    }
+    // Ollama's clients ask for neither HTML nor JSON.
+    return engines.getAsBoolean() && !accepted.contains("json")
+        ? HttpResponse.of(HttpStatus.OK, MediaType.PLAIN_TEXT_UTF_8, OLLAMA)
+        : HttpResponse.of(HttpStatus.OK, MediaType.JSON, PATHS);
   }
 
   private static byte[] openApi() {

@@ -63,7 +63,7 @@ class LanguageModelEndpointsTest {
         .isEqualTo("Ollama is running");
     HttpResponse<byte[]> browser =
         NODE.send(NODE.to("/").header("Accept", "text/html,*/*;q=0.8").build());
-    assertThat(RestFixture.json(browser).get("name").asText()).isEqualTo("rhizome");
+    assertThat(new String(browser.body(), StandardCharsets.UTF_8)).contains("<title>Rhizome");
   }
 
   @Test

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sends authenticated requests to the node that served the page.
+import { currentKeys } from "../keys/store.js";
+import { withQuery } from "../ui/route.js";
+import { proofBytes } from "./signed-bytes.js";
+
+const TIMEOUT_MILLIS = 10_000;
+
+class ApiError extends Error {
+  /** `status` is the HTTP status, or 0 if there was no response. */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+    this.needsKey = status === 401 || status === 403;
+  }
+}
+
+/** Returns the response to a GET, or to a POST of `body` or `json`. Throws an ApiError unless it succeeded. */
+export async function send(
+  path,
+  { json, body = JSON.stringify(json), headers, signal = AbortSignal.timeout(TIMEOUT_MILLIS) } = {},
+) {
+  const response = await fetch(path, {
+    method: body === undefined ? "GET" : "POST",
+    headers: { ...(json && { "Content-Type": "application/json" }), ...headers },
+    cache: "no-store",
+    body,
+    signal,
+  }).catch(() => {
+    throw new ApiError(0, "The node does not answer. Check the connection, or open another node's console.");
+  });
+  if (response.ok) return response;
+  const { error } = await response.json().catch(() => ({}));
+  throw new ApiError(response.status, error?.message ?? error ?? `The request failed with HTTP ${response.status}.`);
+}
+
+export const fetchJson = async (path, options) => (await send(path, options)).json();
+
+export const bearer = (key) => (key ? { Authorization: `Bearer ${key}` } : {});
+
+/** Returns the headers that prove one call with the operator's key. */
+export async function proofHeaders(operator, method, challenge, request) {
+  return {
+    "Rhizome-Operator": operator.id,
+    "Rhizome-Nonce": challenge.nonce,
+    "Rhizome-Signature": await operator.sign(await proofBytes({ ...challenge, method, request })),
+  };
+}
+
+/** Calls an admin route that changes nothing, with the viewer's key or else the operator's. */
+export async function read(path, { query, json, keys = currentKeys() } = {}) {
+  const headers =
+    keys.operator && !keys.viewer
+      ? await proofHeaders(keys.operator, `${json ? "POST" : "GET"} /${path}`, await fetchJson("admin/v1/challenge"))
+      : bearer(keys.viewer);
+  return fetchJson(withQuery(path, query), { headers, json });
+}

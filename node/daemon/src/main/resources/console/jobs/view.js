@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Jobs view: the progress of this site's batch jobs.
+import { read } from "../api/client.js";
+import { dateTime } from "../ui/format.js";
+import { Heading, Polled } from "../ui/page.js";
+import { html } from "../ui/preact.js";
+import { usePoll } from "../ui/requests.js";
+import { Table } from "../ui/table.js";
+import { Meter } from "../ui/widgets.js";
+
+const TONES = { RUNNING: "info", DONE: "good", CANCELLED: "muted" };
+
+const column = (title, field, cell = (job) => job[field]) => ({ title, cell, sortBy: (job) => job[field] });
+
+const COLUMNS = [
+  column("Job", "id"),
+  column("Model", "model", ({ model, version }) => (version ? `${model} v${version}` : model)),
+  column("Tenant", "tenant", ({ tenant }) => tenant || "–"),
+  column(
+    "State",
+    "state",
+    ({ state, waiting }) => html`
+      <span class="status ${TONES[state]}">${state.toLowerCase()}</span>
+      ${waiting.map(
+        (reason) => html`
+          <p class="warn">${reason}</p>
+        `,
+      )}
+    `,
+  ),
+  column(
+    "Progress",
+    "done",
+    ({ done, items }) => html`
+      <${Meter} share=${done / items} text="${done} of ${items}" />
+    `,
+  ),
+  column("Running", "running"),
+  column(
+    "Failed",
+    "failed",
+    ({ failed }) => html`
+      <span class=${failed ? "bad" : ""}>${failed}</span>
+    `,
+  ),
+  column("Priority", "priority"),
+  column("Submitted", "submitted_millis", (job) => dateTime(job.submitted_millis)),
+];
+
+function showJobs({ jobs }) {
+  if (jobs.length === 0)
+    return html`
+      <p class="card empty">This site has no jobs. Start one with “rhizome job submit”.</p>
+    `;
+  return html`
+    <section class="card">
+      <${Table} label="Jobs" columns=${COLUMNS} rows=${jobs} descendingBy="Submitted" />
+    </section>
+  `;
+}
+
+export function JobsView() {
+  const poll = usePoll(() => read("admin/v1/jobs"));
+  return html`
+    <${Heading} title="Jobs" summary="Batch jobs of all tenants at this node's site." poll=${poll} />
+    <${Polled} poll=${poll} show=${showJobs} />
+  `;
+}

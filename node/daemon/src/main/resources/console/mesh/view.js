@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Mesh view: totals, the map, one node's details, and a table of all nodes.
+import { count, duration, latency, rate, sum } from "../ui/format.js";
+import { Heading, Polled } from "../ui/page.js";
+import { html, useState } from "../ui/preact.js";
+import { Table } from "../ui/table.js";
+import { Usage } from "../ui/widgets.js";
+import { MeshMap } from "./map.js";
+import { Health, NodeDetails, NodeLink } from "./node-details.js";
+
+const usage = (share) => html`
+  <${Usage} share=${share} />
+`;
+const gpuShare = (node) => Math.max(-1, ...node.gpus.map((gpu) => gpu.busy_percent / 100));
+
+/** Defines a column for a reported value, which is negative if unknown. */
+const reported = (title, sortBy, format) => ({
+  title,
+  sortBy,
+  cell: (node) => (node.report && sortBy(node) >= 0 ? format(sortBy(node)) : "–"),
+});
+
+const COLUMNS = [
+  {
+    title: "Node",
+    sortBy: (node) => node.name,
+    cell: (node) => html`
+      <${NodeLink} node=${node} />
+    `,
+  },
+  { title: "Site", sortBy: (node) => node.site, cell: (node) => node.site || "–" },
+  {
+    title: "Health",
+    sortBy: (node) => node.health.text,
+    cell: (node) => html`
+      <${Health} node=${node} />
+    `,
+  },
+  reported("Response time", (node) => node.responseMicros, latency),
+  reported("Round trip", (node) => node.rttMicros, latency),
+  reported("Served", (node) => node.servedRate, rate),
+  reported("Load", (node) => node.load, usage),
+  reported("Memory", (node) => node.memory, usage),
+  reported("GPU", gpuShare, usage),
+  reported("Report age", (node) => node.report_age_millis, duration),
+];
+
+export function MeshView({ mesh, parameters }) {
+  const show = (data) => html`
+    <${Overview} mesh=${data} selected=${data.byId.get(parameters.node)} />
+  `;
+  return html`
+    <${Heading} title="Mesh" summary=${mesh.data && `As ${mesh.data.self.name} sees it.`} poll=${mesh} />
+    <${Polled} poll=${mesh} show=${show} />
+  `;
+}
+
+function matches({ name, site, health, info }, filter) {
+  const texts = [name, site, health.text, ...Object.values(info.labels), ...info.models.map((model) => model.name)];
+  return texts.some((text) => text.toLowerCase().includes(filter.trim().toLowerCase()));
+}
+
+function Overview({ mesh, selected }) {
+  const [filter, setFilter] = useState("");
+  const nodes = mesh.nodes.filter((node) => matches(node, filter));
+  return html`
+    <${Totals} mesh=${mesh} />
+    <div class="with-aside">
+      <section class="card">
+        <div class="row spread">
+          <h2>Latency map</h2>
+          <input
+            type="search"
+            aria-label="Filter nodes"
+            placeholder="Node, site or model"
+            onInput=${(event) => setFilter(event.target.value)}
+          />
+        </div>
+        <${MeshMap} nodes=${nodes} selected=${selected} />
+      </section>
+      <${NodeDetails} node=${selected ?? mesh.self} mesh=${mesh} />
+    </div>
+    <section class="card">
+      <${Table} label="Nodes" columns=${COLUMNS} rows=${nodes} descendingBy="Response time" />
+    </section>
+  `;
+}
+
+function Totals({ mesh: { nodes, slowest } }) {
+  const members = nodes.filter((node) => node.info.status !== "LEFT");
+  const alive = members.filter((node) => node.info.status === "ALIVE");
+  const sites = new Set(members.map((node) => node.site));
+  const copies = alive.flatMap((node) => node.info.models).filter((model) => model.state === "READY");
+  const total = (field) => rate(sum(nodes, (node) => node.report?.[field] ?? 0));
+  return html`
+    <div class="totals">
+      <${Total} label="Nodes alive" detail="at ${count(sites.size, "site")}">${alive.length} of ${members.length}<//>
+      <${Total}
+        label="Requests served"
+        detail="${total("forwarded_per_second")} forwarded · ${total("failed_per_second")} failed"
+      >
+        ${total("served_per_second")}
+      <//>
+      <${Total} label="Models loaded" detail=${count(copies.length, "replica")}>
+        ${new Set(copies.map((model) => model.name)).size}
+      <//>
+      <${Total}
+        label="Slowest node"
+        detail=${slowest ? `${latency(slowest.responseMicros)} for round trip, queue and run` : "not measured yet"}
+      >
+        ${
+          slowest
+            ? html`
+                <${NodeLink} node=${slowest} />
+              `
+            : "–"
+        }
+      <//>
+    </div>
+  `;
+}
+
+function Total({ label, detail, children }) {
+  return html`
+    <section class="card" aria-label=${label}>
+      <h3>${label}</h3>
+      <strong>${children}</strong>
+      <small class="muted">${detail}</small>
+    </section>
+  `;
+}

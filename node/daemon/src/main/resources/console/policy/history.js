@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// Lists the changes of all policy or of one resource, newest first.
+import { read } from "../api/client.js";
+import { dateTime, shortId } from "../ui/format.js";
+import { Polled } from "../ui/page.js";
+import { html, useState } from "../ui/preact.js";
+import { usePoll } from "../ui/requests.js";
+import { Difference } from "./difference.js";
+
+/** `actionsFor` returns the controls beside a change. */
+export function History({ kind, name, policyVersion, actionsFor }) {
+  const [before, setBefore] = useState();
+  const poll = usePoll(
+    () => read("admin/v1/policy/history", { query: { kind, name, before } }),
+    [before, policyVersion],
+  );
+  const record = ({ version, author, stamp_millis, changes }) => html`
+    <article class="stack record" key=${version}>
+      <p class="row muted">
+        <span class="badge">version ${version}</span>
+        ${dateTime(stamp_millis)} · by ${shortId(author)}
+      </p>
+      ${changes.map(
+        (change) => html`
+          <${Difference} change=${change}>${actionsFor(change)}<//>
+        `,
+      )}
+    </article>
+  `;
+  const show = ({ records, more }) => html`
+    ${
+      records.length
+        ? records.map(record)
+        : html`
+            <p class="empty">No changes are recorded.</p>
+          `
+    }
+    ${
+      before &&
+      html`
+        <button onClick=${() => setBefore(undefined)}>Newest changes</button>
+      `
+    }
+    ${
+      more &&
+      html`
+        <button onClick=${() => setBefore(records.at(-1).version)}>Older changes</button>
+      `
+    }
+  `;
+  return html`
+    <section class="card" aria-label="History">
+      <h2>History</h2>
+      <${Polled} poll=${poll} show=${show} />
+    </section>
+  `;
+}

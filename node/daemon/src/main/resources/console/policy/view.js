@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Policy view: resources, their history, and the operator's changes.
+import { read } from "../api/client.js";
+import { useKeys } from "../keys/store.js";
+import { OperatorHint } from "../keys/view.js";
+import { count, duration, shortId } from "../ui/format.js";
+import { Heading, Polled } from "../ui/page.js";
+import { html, useState } from "../ui/preact.js";
+import { usePoll } from "../ui/requests.js";
+import { link } from "../ui/route.js";
+import { ChangeDialog } from "./change-dialog.js";
+import { resourceName } from "./difference.js";
+import { History } from "./history.js";
+
+const EXAMPLE = "kind: Site\nname: edge-1\nspec:\n  tier: edge\n  region: eu\n";
+
+async function readPolicy() {
+  const [policy, status] = await Promise.all([read("admin/v1/policy"), read("admin/v1/policy/status")]);
+  return { ...policy, status };
+}
+
+function summarise({ version, status: { leader, voters, age_millis } }, mesh) {
+  const leadership = leader ? `led by ${mesh?.byId.get(leader)?.name ?? shortId(leader)}` : "no leader";
+  const age = typeof age_millis === "number" ? `confirmed ${duration(age_millis)} ago` : "not confirmed yet";
+  return `Version ${version}, ${age} · ${count(voters.length, "voter")}, ${leadership}`;
+}
+
+const findResource = (policy, wanted) => policy.resources.find((each) => resourceName(each) === resourceName(wanted));
+
+/** Adds the version line, with which an edit fails if the resource has changed meanwhile. */
+const withVersion = ({ yaml, version }) => yaml.replace(/^spec:/m, `version: ${version}\nspec:`);
+
+/** Plans to give a resource this body; null deletes it. */
+function planReplacement(policy, { kind, name, body, yaml }) {
+  const current = findResource(policy, { kind, name });
+  const change = { kind, name, body, yaml, expected: current?.version ?? 0, previous_yaml: current?.yaml };
+  return { mesh: policy.mesh, basis: policy.version, changes: [change] };
+}
+
+export function PolicyView({ mesh, parameters }) {
+  const [draft, setDraft] = useState();
+  const [applied, setApplied] = useState();
+  const poll = usePoll(readPolicy, [applied]);
+  return html`
+    <${Heading} title="Policy" summary=${poll.data && summarise(poll.data, mesh.data)} poll=${poll} />
+    ${
+      applied &&
+      html`
+        <p class="notice good" role="status">Applied as version ${applied}.</p>
+      `
+    }
+    <${Polled}
+      poll=${poll}
+      show=${(policy) => html`
+        <${Resources} policy=${policy} wanted=${parameters} onDraft=${setDraft} />
+      `}
+    />
+    ${
+      draft &&
+      html`
+        <${ChangeDialog} draft=${draft} onApplied=${setApplied} onClose=${() => setDraft(null)} />
+      `
+    }
+  `;
+}
+
+function Resources({ policy, wanted, onDraft }) {
+  const { operator } = useKeys();
+  const selected = findResource(policy, wanted);
+  const edit = (text, yaml) =>
+    operator &&
+    html`
+      <button onClick=${() => onDraft({ yaml })}>${text}</button>
+    `;
+  const replace = (text, change) =>
+    operator &&
+    html`
+      <button onClick=${() => onDraft({ plan: planReplacement(policy, change) })}>${text}</button>
+    `;
+  const restore = (change) =>
+    change.body && change.body !== findResource(policy, change)?.body && replace("Restore", change);
+  const entry = (resource) => html`
+    <a href=${link("policy", { kind: resource.kind, name: resource.name })} aria-current=${resource === selected}>
+      ${resourceName(resource)}
+    </a>
+  `;
+  return html`
+    <div class="with-index">
+      <section class="card">
+        <div class="row spread">
+          <h2>Resources</h2>
+          ${edit("New", EXAMPLE)}
+        </div>
+        <nav class="index" aria-label="Resources">
+          <a href=${link("policy")} aria-current=${!wanted.kind}>All changes</a>
+          ${policy.resources.map(entry)}
+        </nav>
+        <${OperatorHint} task="change policy" />
+      </section>
+      <div class="stack">
+        ${
+          selected &&
+          html`
+            <section class="card">
+              <div class="row spread">
+                <h2>${resourceName(selected)}</h2>
+                <span class="row">
+                  ${edit("Edit", withVersion(selected))}${replace("Delete", { ...selected, body: null, yaml: null })}
+                </span>
+              </div>
+              <pre>${selected.yaml}</pre>
+            </section>
+          `
+        }
+        <${History}
+          key=${resourceName(wanted)}
+          kind=${wanted.kind}
+          name=${wanted.name}
+          policyVersion=${policy.version}
+          actionsFor=${restore}
+        />
+      </div>
+    </div>
+  `;
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shows a model's outputs in the form that suits its task, and as raw tensors.
+import { html, useEffect, useRef } from "../ui/preact.js";
+import { Meter } from "../ui/widgets.js";
+
+const MAX_SHOWN_ELEMENTS = 64;
+const PREVIEW_PIXELS = 480;
+
+const dot = (a, b) => a.reduce((total, value, i) => total + value * b[i], 0);
+const cosine = (a, b) => dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b));
+
+/** Returns one entry for each input of the batch, or undefined if the output is absent or has another datatype. */
+function rowsOf(outputs, name, datatype = "BYTES") {
+  const output = outputs.find((each) => each.name === name && each.datatype === datatype);
+  if (!output) return undefined;
+  const width = output.data.length / output.shape[0];
+  return Array.from({ length: output.shape[0] }, (_, i) => output.data.slice(i * width, (i + 1) * width));
+}
+
+/** Parses "score:index" or "score:index:label". */
+function parseClass(element) {
+  const [score, index, ...label] = element.split(":");
+  return { label: label.join(":") || index, score };
+}
+
+/** Returns a list of `{label, text, score, box}` for each input. Unknown tasks have no lists. */
+function findingsOf(outputs) {
+  const classes = rowsOf(outputs, "classification");
+  if (classes) return classes.map((row) => row.map(parseClass));
+  const lists = rowsOf(outputs, "detections") ?? rowsOf(outputs, "entities");
+  if (lists) return lists.map(([json]) => JSON.parse(json));
+  const scores = rowsOf(outputs, "score", "FP32");
+  const texts = rowsOf(outputs, "answer") ?? rowsOf(outputs, "text");
+  if (texts) return texts.map(([label], i) => (label ? [{ label, score: scores?.[i][0] }] : []));
+  if (scores) return scores.map(([score]) => [{ label: "score", score }]);
+  const vectors = rowsOf(outputs, "embedding", "FP32") ?? [];
+  return vectors.map((vector, i) => [
+    i === 0
+      ? { label: `${vector.length} dimensions` }
+      : { label: "similarity to the first", score: cosine(vectors[0], vector) },
+  ]);
+}
+
+function describeTensor({ name, datatype, shape, data }) {
+  const values = data.slice(0, MAX_SHOWN_ELEMENTS).join(", ");
+  return `${name} ${datatype}[${shape}]\n${values}${data.length > MAX_SHOWN_ELEMENTS ? ", …" : ""}`;
+}
+
+export function Answer({ request, outputs }) {
+  const findings = findingsOf(outputs);
+  const group = (list, i) => html`
+    <div>
+      ${
+        request.texts &&
+        html`
+          <p class="muted">${request.texts[i]}</p>
+        `
+      }
+      ${
+        list.length
+          ? list.map(
+              (finding) => html`
+                <${Finding} ...${finding} />
+              `,
+            )
+          : "Nothing was found."
+      }
+    </div>
+  `;
+  return html`
+    <div class="answer">
+      ${
+        request.body.type.startsWith("image/") &&
+        html`
+          <${Preview} file=${request.body} findings=${findings[0] ?? []} />
+        `
+      }
+      <div class="stack">${findings.map(group)}</div>
+    </div>
+    <details open=${findings.length === 0}>
+      <summary>Tensors</summary>
+      <pre>${outputs.map(describeTensor).join("\n\n")}</pre>
+    </details>
+  `;
+}
+
+function Finding({ label, text, score }) {
+  return html`
+    <p class="finding row spread">
+      <strong>${text ? `${text} (${label})` : label}</strong>
+      ${
+        score !== undefined &&
+        html`
+          <${Meter} share=${Number(score)} text=${Number(score).toFixed(3)} />
+        `
+      }
+    </p>
+  `;
+}
+
+/** Draws the image and its boxes on a canvas, because the content security policy forbids blob: URLs. */
+function Preview({ file, findings }) {
+  const canvas = useRef();
+  useEffect(() => {
+    const target = canvas.current;
+    createImageBitmap(file).then(
+      (image) => draw(target, image, findings),
+      () => (target.hidden = true),
+    );
+  }, [file]);
+  return html`
+    <canvas ref=${canvas} role="img" aria-label=${file.name} />
+  `;
+}
+
+function draw(canvas, image, findings) {
+  const scale = PREVIEW_PIXELS / Math.max(image.width, image.height);
+  Object.assign(canvas, { width: image.width * scale, height: image.height * scale });
+  const context = canvas.getContext("2d");
+  Object.assign(context, { imageSmoothingEnabled: scale < 4, strokeStyle: "#2fe0a4", lineWidth: 4 / scale });
+  context.scale(scale, scale);
+  context.drawImage(image, 0, 0);
+  for (const { box } of findings) {
+    if (box) context.strokeRect(box.xmin, box.ymin, box.xmax - box.xmin, box.ymax - box.ymin);
+  }
+  image.close();
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Formats and aggregates quantities for display.
+const THREE_DIGITS = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
+const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+export const number = (value) => THREE_DIGITS.format(value);
+export const rate = (perSecond) => `${number(Math.round(perSecond * 10) / 10)}/s`;
+export const percent = (share) => `${Math.round(share * 100)}%`;
+export const count = (amount, noun) => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
+export const dateTime = (millis) => new Date(millis).toLocaleString([], { dateStyle: "medium", timeStyle: "medium" });
+export const shortId = (id) => id.slice(0, 8);
+export const sum = (items, valueOf) => items.reduce((total, item, i) => total + valueOf(item, i), 0);
+
+/** Orders node-2 before node-10. */
+export const compareText = new Intl.Collator("en", { numeric: true }).compare;
+
+/** Formats a latency. A negative value means unknown. */
+export function latency(micros) {
+  if (micros < 0) return "–";
+  return micros < 1e6 ? `${number(Math.round(micros) / 1e3)} ms` : `${number(micros / 1e6)} s`;
+}
+
+export function duration(millis) {
+  const seconds = Math.max(0, Math.floor(millis / 1000));
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
+  return seconds < 172800 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86400)} days`;
+}
+
+export function bytes(amount) {
+  const power = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, amount)) / 10));
+  return `${number(amount / 1024 ** power)} ${BYTE_UNITS[power]}`;
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// Hooks that hold the state of requests.
+import { useKeys } from "../keys/store.js";
+import { useLayoutEffect, useState } from "./preact.js";
+
+const POLL_MILLIS = 2000;
+
+/**
+ * Calls `load` repeatedly while the tab is visible, and returns `{data, receivedAt, error}`. The last data survives
+ * a failure. A refused key stops the polling, because nodes throttle addresses that repeat invalid keys. A change of
+ * the keys or of `inputs` starts over.
+ */
+export function usePoll(load, inputs = []) {
+  const keys = useKeys();
+  const [state, setState] = useState({});
+  useLayoutEffect(() => {
+    let timer;
+    let stopped = false;
+    async function poll() {
+      const result = await load().then(
+        (data) => ({ data, receivedAt: Date.now(), error: null }),
+        (error) => ({ error }),
+      );
+      if (stopped) return;
+      setState((previous) => ({ ...previous, ...result }));
+      if (!result.error?.needsKey) schedule();
+    }
+    function schedule() {
+      timer = setTimeout(() => (document.hidden ? schedule() : poll()), POLL_MILLIS);
+    }
+    setState({});
+    poll();
+    return () => {
+      stopped = true;
+      clearTimeout(timer);
+    };
+  }, [keys, ...inputs]);
+  return state;
+}
+
+/** Returns `{run, busy, data, error}` for work that the user starts. `run` ignores calls while it is busy. */
+export function useAction(work) {
+  const [state, setState] = useState({});
+  async function run(...parameters) {
+    if (state.busy) return;
+    setState({ busy: true });
+    try {
+      setState({ data: await work(...parameters) });
+    } catch (error) {
+      setState({ error });
+    }
+  }
+  return { ...state, run };
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// Small components that several views share.
+import { percent } from "./format.js";
+import { html } from "./preact.js";
+import { link } from "./route.js";
+
+export function Problem({ error }) {
+  if (!error) return null;
+  return html`
+    <p class="notice ${error.needsKey ? "warn" : "bad"}" role="alert">
+      <span>${error.message}</span>
+      ${
+        error.needsKey &&
+        html`
+          <a href=${link("keys")}>Enter a key</a>
+        `
+      }
+    </p>
+  `;
+}
+
+/** A bar for a share from 0 to 1, followed by its value as text. */
+export function Meter({ share, text = percent(share), tone = "" }) {
+  return html`
+    <span class="meter">
+      <span class="track">
+        <span class=${tone} style=${{ width: percent(Math.max(0, Math.min(1, share || 0))) }} />
+      </span>
+      ${text}
+    </span>
+  `;
+}
+
+/** A meter that changes colour as a resource runs out. */
+export const Usage = ({ share, text }) => html`
+  <${Meter} share=${share} text=${text} tone=${share >= 0.85 ? "warn" : ""} />
+`;
+
+export const Field = ({ label, children }) => html`
+  <label class="field">
+    <span>${label}</span>
+    ${children}
+  </label>
+`;
+
+/** A labelled list of choices. An option is a string or a pair of value and text. */
+export function Choice({ label, options, value, onChoose }) {
+  const pairs = options.map((option) => (Array.isArray(option) ? option : [option, option]));
+  return html`
+    <${Field} label=${label}>
+      <select value=${value} onChange=${(event) => onChoose(event.target.value)}>
+        ${pairs.map(
+          ([key, text]) => html`
+            <option key=${key} value=${key}>${text}</option>
+          `,
+        )}
+      </select>
+    <//>
+  `;
+}
+
+/** A form that passes its named fields to `onSubmit`. */
+export function Form({ onSubmit, ...attributes }) {
+  function submit(event) {
+    event.preventDefault();
+    onSubmit(Object.fromEntries(new FormData(event.target)), event.target);
+  }
+  return html`
+    <form ...${attributes} onSubmit=${submit} />
+  `;
+}
+
+export const NoModels = () => html`
+  <p class="card empty">No model is available. Add one with “rhizome model push”.</p>
+`;

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// Draws a routing decision: one stacked bar for each holder, with its verdict or the rule that excludes it.
+import { count, duration, latency, shortId, sum } from "../ui/format.js";
+import { html } from "../ui/preact.js";
+import { link } from "../ui/route.js";
+
+const PARTS = [
+  { name: "network", field: "network_micros" },
+  { name: "transfer", field: "transfer_micros" },
+  { name: "queue", field: "queue_micros" },
+  { name: "run", field: "service_micros" },
+];
+
+const REFUSALS = {
+  NO_HOLDER: "No node has the model loaded.",
+  HOLDERS_EXHAUSTED: "No holder is healthy and reachable.",
+  OVERLOADED: "Every holder is overloaded.",
+  FORBIDDEN: "Policy excludes every holder.",
+  HOP_LIMIT: "The request has no hops left.",
+};
+
+const MAX_TICKS = 6;
+
+const total = (holder) => sum(PARTS, ({ field }) => holder[field]);
+
+export const chosenHolder = ({ holders, chosen }) => holders.find((holder) => holder.node_id === chosen);
+
+/** Returns an axis whose step is 1, 2 or 5 times a power of ten. */
+function axisFor(holders) {
+  const longest = Math.max(10, ...holders.map(total));
+  const power = 10 ** Math.floor(Math.log10(longest / MAX_TICKS));
+  const step = power * [1, 2, 5, 10].find((factor) => factor * power * MAX_TICKS >= longest);
+  const steps = Math.ceil(longest / step);
+  return {
+    ticks: Array.from({ length: steps }, (_, i) => i * step),
+    scale: (micros) => `${(100 * micros) / (steps * step)}%`,
+  };
+}
+
+/** Names the part of the estimate in which a holder loses most against the chosen one. */
+function largestLoss(holder, chosen) {
+  const loss = ({ field }) => holder[field] - chosen[field];
+  return PARTS.reduce((worst, part) => (loss(part) > loss(worst) ? part : worst)).name;
+}
+
+function comparison(chosen, others) {
+  const next = others.find((holder) => !holder.excluded);
+  if (!next) return others.length ? "Every other holder is excluded." : "No other node holds the model.";
+  const lead = total(next) - total(chosen);
+  return lead > 0
+    ? `The next best, ${next.name}, would take ${latency(lead)} longer, mostly in ${largestLoss(next, chosen)} time.`
+    : `The estimate for ${next.name} is no higher, but the router does not decide by this estimate alone.`;
+}
+
+/** `mesh` is optional and supplies the names of sites and of the relay. */
+export function DecisionChart({ explanation, mesh }) {
+  const { holders, changes, refusal, relay, router, model, version } = explanation;
+  const chosen = chosenHolder(explanation);
+  const others = holders
+    .filter((holder) => holder !== chosen)
+    .sort((a, b) => a.excluded - b.excluded || total(a) - total(b));
+  const axis = axisFor(holders);
+  const row = (holder) => html`
+    <${Candidate}
+      key=${holder.node_id}
+      holder=${holder}
+      chosen=${chosen}
+      axis=${axis}
+      site=${mesh?.byId.get(holder.node_id)?.site}
+      change=${changes.find((change) => change.node_id === holder.node_id)}
+    />
+  `;
+  return html`
+    <section class="card decision" aria-label="Routing decision">
+      <div>
+        <h2>${chosen ? `The router chooses ${chosen.name}` : "The request would be refused"}</h2>
+        <p class="muted">${chosen ? comparison(chosen, others) : (REFUSALS[refusal] ?? refusal)}</p>
+      </div>
+      <p class="badges">
+        <span class="badge muted">${model}${version > 0 && ` v${version}`}</span>
+        <span class="badge muted">router ${router}</span>
+        <span class="badge muted">${count(holders.length, "holder")}</span>
+        ${
+          relay &&
+          html`
+            <span class="badge warn">relayed by ${mesh?.byId.get(relay)?.name ?? shortId(relay)}</span>
+          `
+        }
+      </p>
+      ${
+        holders.length > 0 &&
+        html`
+          <ol>
+            <li class="candidate" aria-hidden="true">
+              <div class="axis">
+                ${axis.ticks.map(
+                  (tick) => html`
+                    <span>${latency(tick)}</span>
+                  `,
+                )}
+              </div>
+            </li>
+            ${chosen && row(chosen)}${others.map(row)}
+          </ol>
+        `
+      }
+    </section>
+  `;
+}
+
+function Candidate({ holder, chosen, axis, site, change }) {
+  const state = holder === chosen ? "chosen" : holder.excluded ? "excluded" : "";
+  const age =
+    holder.load_age_micros < 0
+      ? "no load report"
+      : `load ${holder.in_flight}/${holder.limit}, ${duration(holder.load_age_micros / 1000)} old`;
+  return html`
+    <li class="candidate ${state}">
+      <div class="holder">
+        <a href=${link("mesh", { node: holder.node_id })}>${holder.name}</a>
+        <small class="muted">${site && `${site} · `}${age}</small>
+      </div>
+      <div class="estimate">
+        <div class="bar">
+          ${PARTS.map(
+            ({ name, field }) => html`
+              <span class=${name} title=${name} style=${{ width: axis.scale(holder[field]) }} />
+            `,
+          )}
+          ${
+            chosen &&
+            html`
+              <i style=${{ left: axis.scale(total(chosen)) }} />
+            `
+          }
+        </div>
+        <p class="legend">
+          ${PARTS.map(
+            ({ name, field }) => html`
+              <span>
+                <i class=${name} />
+                ${name} ${latency(holder[field])}
+              </span>
+            `,
+          )}
+        </p>
+      </div>
+      <strong>${latency(total(holder))}</strong>
+      <div class="verdict">
+        <span class="badge ${{ chosen: "good", excluded: "bad" }[state] ?? "muted"}">${state || holder.verdict}</span>
+        ${
+          holder.excluded
+            ? html`
+                <small class="bad">${holder.verdict}</small>
+              `
+            : change &&
+              html`
+                <small class="muted">Would win ${change.condition}</small>
+              `
+        }
+      </div>
+    </li>
+  `;
+}
