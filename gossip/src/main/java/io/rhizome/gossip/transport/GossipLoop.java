@@ -61,6 +61,7 @@ public final class GossipLoop implements AutoCloseable {
   private final CompletableFuture<Void> departure = new CompletableFuture<>();
   private volatile MembershipView view;
   private volatile GossipStats stats;
+  private @Nullable DatagramObserver datagrams;
   private java.util.concurrent.@Nullable Future<?> tick;
   private java.util.concurrent.@Nullable Future<?> previousKeyExpiry;
   private long tickNanos;
@@ -177,6 +178,11 @@ public final class GossipLoop implements AutoCloseable {
   public void publish(NodeState state) {
     Swim.check(state);
     run(() -> swim.publish(System.nanoTime(), state));
+  }
+
+  /** Reports all later datagrams to an observer. */
+  public void observeDatagrams(DatagramObserver next) {
+    run(() -> datagrams = next);
   }
 
   /** Probes a member immediately; see {@link Swim#probeNow}. Does nothing after close. */
@@ -349,6 +355,9 @@ public final class GossipLoop implements AutoCloseable {
     public void onDatagram(Endpoint from, byte[] content) {
       PacketSeal.Opened opened = seal.open(content);
       if (opened != null) {
+        if (datagrams != null) {
+          datagrams.onReceived(opened.sender(), from, content.length);
+        }
         deliver(
             new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM), opened.content());
       }
@@ -363,7 +372,11 @@ public final class GossipLoop implements AutoCloseable {
   private final class NetworkOutput implements SwimOutput {
     @Override
     public void send(Endpoint to, List<Message> packet) {
-      transport.send(to, seal.seal(GossipCodec.encode(packet)));
+      byte[] sealed = seal.seal(GossipCodec.encode(packet));
+      transport.send(to, sealed);
+      if (datagrams != null) {
+        datagrams.onSent(to, sealed.length);
+      }
     }
 
     @Override
