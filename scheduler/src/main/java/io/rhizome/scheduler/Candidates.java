@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
  * of their queue. If every healthy holder is skipped, the request is rejected. It does not spill
  * over to a suspected node or to a version newer than the current one.
  *
- * <p><b>Fallback.</b> Suspected and ejected nodes are candidates only if no other node can serve
- * any acceptable version. Unreachable nodes come last. Trying them is better than certain failure,
- * because the failure detector may be wrong.
+ * <p><b>Fallback.</b> Nodes behind a link that is not open, and after them suspected and ejected
+ * nodes, are candidates only if no other node can serve any acceptable version. Unreachable nodes
+ * come last. Trying them is better than certain failure, because the failure detector may be wrong.
  *
  * <p><b>Evicted models.</b> A node that evicted a version to free memory still serves it. If no
  * allowed node has that version loaded, one such node is the only candidate, chosen as for cold

@@ -20,6 +20,7 @@ final class Eligibility {
   /** The impaired nodes that are accepted. Each level includes the previous ones. */
   enum Fallback {
     NONE,
+    AVOIDED_LINK,
     UNHEALTHY,
     UNREACHABLE
   }
@@ -106,7 +107,10 @@ final class Eligibility {
         return relay;
       }
     }
-    if (fallback == Fallback.NONE && node.standing() != Standing.WELL) {
+    if (fallback == Fallback.NONE && node.place().link() != LinkState.OPEN) {
+      return "link: " + node.place().link().text();
+    }
+    if (node.standing() != Standing.WELL && fallback.compareTo(Fallback.UNHEALTHY) < 0) {
       return node.standing().text();
     }
     long retry = request.isEntering() ? view.retryNanos(node.id(), request) : 0;

@@ -13,6 +13,7 @@ package io.rhizome.scheduler;
  * @param pricePerGb the price of the link from the local site; 0 if not set
  * @param energyWeight the energy cost of a run, on an operator-defined scale; {@link
  *     #NO_ENERGY_WEIGHT} if not set
+ * @param link the state of the link from the local site
  */
 public record Place(
     String region,
@@ -21,7 +22,8 @@ public record Place(
     String zone,
     int securityLevel,
     double pricePerGb,
-    double energyWeight) {
+    double energyWeight,
+    LinkState link) {
   /** The weight of a site that sets none. Higher than any configured weight. */
   public static final double NO_ENERGY_WEIGHT = Double.POSITIVE_INFINITY;
 
@@ -33,13 +35,32 @@ public record Place(
     this(region, site, tier, zone, securityLevel, 0, NO_ENERGY_WEIGHT);
   }
 
+  /** Creates a place with an open link. */
+  public Place(
+      String region,
+      String site,
+      String tier,
+      String zone,
+      int securityLevel,
+      double pricePerGb,
+      double energyWeight) {
+    this(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, LinkState.OPEN);
+  }
+
+  /** Returns a copy with the given link state. */
+  public Place withLink(LinkState state) {
+    return state == link
+        ? this
+        : new Place(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, state);
+  }
+
   /** Returns a copy with the given link price. */
   public Place withPrice(double perGb) {
-    return new Place(region, site, tier, zone, securityLevel, perGb, energyWeight);
+    return new Place(region, site, tier, zone, securityLevel, perGb, energyWeight, link);
   }
 
   /** Returns a copy with the given energy weight. */
   public Place withEnergyWeight(double weight) {
-    return new Place(region, site, tier, zone, securityLevel, pricePerGb, weight);
+    return new Place(region, site, tier, zone, securityLevel, pricePerGb, weight, link);
   }
 }

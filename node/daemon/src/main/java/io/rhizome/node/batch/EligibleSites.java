@@ -11,13 +11,16 @@ import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -125,6 +128,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   private List<Offer> offers(ClusterView now, Request request) {
     RouteRules rules = now.rules(request);
     SortedMap<String, Offer> offers = new TreeMap<>();
+    Set<String> avoided = new HashSet<>();
     for (NodeId id : now.holders(request.model()).all(request.version())) {
       NodeView node = now.node(id).orElse(null);
       if (node != null && mayRun(rules, node)) {
@@ -132,6 +136,9 @@ final class EligibleSites implements Function<Job, List<Offer>> {
         boolean own = id.equals(now.self()) || place.site().equals(site);
         if (own || !place.site().isEmpty()) {
           String name = own ? "" : place.site();
+          if (place.link() != LinkState.OPEN) {
+            avoided.add(name);
+          }
           offers.merge(
               name,
               new Offer(name, 1, place.pricePerGb(), place.energyWeight()),
@@ -139,6 +146,10 @@ final class EligibleSites implements Function<Job, List<Offer>> {
                   new Offer(name, one.nodes() + 1, one.pricePerGb(), one.energyWeight()));
         }
       }
+    }
+    // Sites behind a link that is not open are the last resort.
+    if (avoided.size() < offers.size()) {
+      offers.keySet().removeAll(avoided);
     }
     return List.copyOf(offers.values());
   }

@@ -11,6 +11,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.serving.RouteLimits;
 import io.rhizome.node.serving.Routing;
+import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
@@ -50,6 +51,7 @@ public final class PolicyRouting implements Routing {
   private final Router byDefault;
   private final Router engineDefault;
   private volatile Rules rules;
+  private volatile Map<String, LinkState> avoidedLinks = Collections.emptyMap();
 
   /** A route with its router, if it names one. */
   private record Routed(Route route, Router router, boolean own) {}
@@ -83,6 +85,11 @@ public final class PolicyRouting implements Routing {
     PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
     var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::applyPolicy);
     return routing;
+  }
+
+  /** Sets the links of this node's site that are not open, by the other site. */
+  public void setAvoidedLinks(Map<String, LinkState> links) {
+    avoidedLinks = links;
   }
 
   private void applyPolicy(PolicySnapshot policy) {
@@ -227,7 +234,11 @@ public final class PolicyRouting implements Routing {
   public Place place(Member member, Member from) {
     Place place = place(member);
     String here = from.state().labels().getOrDefault("site", "");
-    Site site = place.site().equals(here) ? null : rules.sites().get(here);
+    if (place.site().equals(here)) {
+      return place;
+    }
+    place = place.withLink(avoidedLinks.getOrDefault(place.site(), LinkState.OPEN));
+    Site site = rules.sites().get(here);
     return site == null ? place : place.withPrice(site.prices().getOrDefault(place.site(), 0.0));
   }
 

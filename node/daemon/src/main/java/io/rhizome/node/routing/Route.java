@@ -48,9 +48,7 @@ record Route(
     }
     List<TimeWindow> windows = new ArrayList<>();
     for (JsonNode window : spec.path("timeWindows")) {
-      windows.add(
-          new TimeWindow(
-              LocalTime.parse(window.path("start").asText()), duration(window.path("duration"))));
+      windows.add(TimeWindow.of(window));
     }
     return new Route(
         name,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.routing;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.text.Durations;
 import java.time.Duration;
 import java.time.LocalTime;
 
@@ -10,10 +12,22 @@ import java.time.LocalTime;
  * @param start inclusive
  * @param length a day or more means always
  */
-record TimeWindow(LocalTime start, Duration length) {
+public record TimeWindow(LocalTime start, Duration length) {
   private static final Duration DAY = Duration.ofDays(1);
 
-  boolean contains(LocalTime now) {
+  /** Parses the fields {@code start} and {@code duration}; throws if they are invalid. */
+  public static TimeWindow of(JsonNode window) {
+    return new TimeWindow(
+        LocalTime.parse(window.path("start").asText()),
+        Durations.parse(window.path("duration").asText()).orElseThrow());
+  }
+
+  /** Returns a longer window with the same end. */
+  public TimeWindow startingEarlier(Duration lead) {
+    return new TimeWindow(start.minus(lead), length.plus(lead));
+  }
+
+  public boolean contains(LocalTime now) {
     Duration since = Duration.between(start, now);
     return (since.isNegative() ? since.plus(DAY) : since).compareTo(length) < 0;
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
@@ -13,6 +14,7 @@ import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Place;
@@ -145,6 +147,19 @@ class EligibleSitesTest {
     assertThat(avoided(JobPlacement.Objective.ENERGY, node(2)))
         .as("those at north weigh less still")
         .containsExactly(node(3));
+  }
+
+  @Test
+  void offersASiteBehindASpentLinkOnlyIfThereIsNoOther() {
+    SortedMap<NodeId, Place> places = new TreeMap<>();
+    ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
+    EligibleSites sites =
+        new EligibleSites(() -> new Placed(places, List.of()), names, "south", "");
+    Job job = new Job(SPEC, 1, 0);
+    places.put(node(1), place("north", 0, 0).withLink(LinkState.CAP_SPENT));
+    assertThat(sites.apply(job)).extracting("site").containsExactly("north");
+    places.put(node(2), place("west", 0, 0));
+    assertThat(sites.apply(job)).extracting("site").containsExactly("west");
   }
 
   @Test
