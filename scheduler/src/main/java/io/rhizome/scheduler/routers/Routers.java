@@ -42,6 +42,7 @@ public final class Routers {
     add(FirstToken::new);
     add(HotCold::new);
     add(LeastRequest::new);
+    add(NearestSite::new);
     add(PeakEwma::new);
     add(PowerOfTwoChoices::new);
     add(Prequal::new);

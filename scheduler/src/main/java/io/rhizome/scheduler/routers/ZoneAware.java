@@ -31,8 +31,8 @@ import java.util.random.RandomGenerator;
 public final class ZoneAware implements Router {
   private static final String NAME = "zone_aware";
   private static final int GROUPS = 3;
-  private static final double MIN_FULL = 0.1;
-  private static final double MAX_FULL = 100;
+  static final double MIN_FULL = 0.1;
+  static final double MAX_FULL = 100;
 
   private final double full;
 
@@ -88,7 +88,7 @@ public final class ZoneAware implements Router {
     return sameRegion && !here.region().isEmpty() ? 1 : 2;
   }
 
-  private static List<NodeView> two(List<NodeView> group, RandomGenerator random) {
+  static List<NodeView> two(List<NodeView> group, RandomGenerator random) {
     if (group.size() <= 2) {
       return group;
     }
@@ -97,10 +97,10 @@ public final class ZoneAware implements Router {
     return List.of(group.get(first), group.get(second));
   }
 
-  private static RouteDecision chooseFaster(
-      Candidates candidates, List<NodeView> two, RandomGenerator random) {
+  static RouteDecision chooseFaster(
+      Candidates candidates, List<NodeView> nodes, RandomGenerator random) {
     long bytes = candidates.request().bytes();
     return LeastCost.of(
-        candidates, two, node -> node.estimate(bytes).totalNanos(), "slower", random);
+        candidates, nodes, node -> node.estimate(bytes).totalNanos(), "slower", random);
   }
 }

@@ -29,6 +29,7 @@ class RoutersTest {
     "first_token",
     "hot_cold",
     "least_request",
+    "nearest_site",
     "peak_ewma",
     "power_of_two",
     "prequal",
