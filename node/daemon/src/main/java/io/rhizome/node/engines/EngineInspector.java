@@ -33,6 +33,10 @@ final class EngineInspector {
       "it answers, but neither GET /v1/models nor POST /v2/repository/index gives its models; is"
           + " that the right port?";
 
+  private static final EngineReport LOCKED =
+      EngineReport.notReady(
+          EngineState.LOCKED, "it refuses the API key, or wants one: attach it with --key-file");
+
   private final Pages pages;
   private final Map<String, Abilities> abilities = new ConcurrentHashMap<>();
 
@@ -66,11 +70,7 @@ final class EngineInspector {
         JsonNode models = json(list).path("data");
         yield models.isArray() ? describe(models) : inspectOpenInference();
       }
-      case 401, 403 ->
-          done(
-              EngineReport.notReady(
-                  EngineState.LOCKED,
-                  "it refuses the API key, or wants one: attach it with --key-file"));
+      case 401, 403 -> done(LOCKED);
       case 429, 503 -> done(EngineReport.notReady(EngineState.LOADING, "it is loading"));
       default -> inspectOpenInference();
     };
@@ -85,7 +85,11 @@ final class EngineInspector {
     }
     EngineKind kind = EngineKind.ofOwner(owner);
     return switch (kind) {
-      case LLAMA_CPP -> pages.get("/props").thenApply(props -> llamaCpp(models, json(props)));
+      // llama.cpp lists its models without a key.
+      case LLAMA_CPP ->
+          pages
+              .get("/props")
+              .thenApply(props -> props.status() == 401 ? LOCKED : llamaCpp(models, json(props)));
       case LM_STUDIO ->
           pages.get("/api/v0/models").thenApply(details -> lmStudio(models, json(details)));
       case VLLM, SGLANG -> done(EngineReport.ready(kind, named(models)));

@@ -76,6 +76,14 @@ class EngineInspectorTest {
   }
 
   @Test
+  void noticesThatLlamaCppWantsAKeyAlthoughItListsItsModels() {
+    page("/v1/models", "{\"data\":[{\"id\":\"tiny.gguf\",\"owned_by\":\"llamacpp\"}]}");
+    pages.put("/props", EnginePage.answered(401, "Invalid API Key"));
+
+    assertThat(inspect().state()).isEqualTo(EngineState.LOCKED);
+  }
+
+  @Test
   void knowsTheModelsThatLmStudioLoads() {
     page(
         "/v1/models",
