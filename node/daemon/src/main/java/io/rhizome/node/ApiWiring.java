@@ -30,8 +30,6 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.models.ManifestResolver;
-import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.Version;
@@ -75,12 +73,7 @@ final class ApiWiring {
     served =
         new ServedModels(
             requests.local.models(),
-            new ManifestResolver(
-                requests.local.models(),
-                requests.local.source(),
-                cluster.signing,
-                cluster.membership,
-                ModelsConfig.DEFAULT.manifestTimeout().toNanos()),
+            requests.manifests,
             requests.names,
             cluster.membership,
             requests.serving.counters(),

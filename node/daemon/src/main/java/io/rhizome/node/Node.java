@@ -120,6 +120,7 @@ public final class Node implements AutoCloseable {
                 requests.serving,
                 () -> requests.serving.view().current(System.nanoTime()),
                 requests.names,
+                request -> requests.manifests.takesTensors(request.model(), request.version()),
                 cluster.loops,
                 BlockingThreads.start(shutdown, "jobs-copies"))));
   }

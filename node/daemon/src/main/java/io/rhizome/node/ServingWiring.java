@@ -9,6 +9,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.node.mesh.GrpcForwarder;
 import io.rhizome.node.mesh.GrpcModelSource;
+import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
@@ -51,6 +52,7 @@ final class ServingWiring {
   final PolicyRouting routing;
   final Serving serving;
   final ModelNames names;
+  final ManifestResolver manifests;
   final Metrics metrics;
 
   ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
@@ -85,6 +87,13 @@ final class ServingWiring {
             ThreadLocalRandom::current);
     cluster.loops.every(TICK, serving::tick);
     cluster.loops.every(TICK, engines::tick);
+    manifests =
+        new ManifestResolver(
+            local.models(),
+            local.source(),
+            cluster.signing,
+            cluster.membership,
+            ModelsConfig.DEFAULT.manifestTimeout().toNanos());
     names = ModelNames.watching(policy.store(), serving::holders);
     metrics =
         new Metrics(
@@ -108,7 +117,8 @@ final class ServingWiring {
     return new ExecutorConfig(
         workers == 0 ? cores : workers,
         config.executor().queue(),
-        config.executor().onnxLibraries());
+        config.executor().onnxLibraries(),
+        config.executor().llamaServer());
   }
 
   static LocalModels openModels(ClusterWiring cluster, LocalExecutor executor) throws IOException {

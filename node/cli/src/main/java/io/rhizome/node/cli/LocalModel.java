@@ -2,9 +2,12 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.models.ConversionAdvice;
+import io.rhizome.node.models.GgufFile;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;
 import io.rhizome.node.models.OnnxFile;
@@ -21,6 +24,7 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -32,6 +36,7 @@ import java.util.stream.Stream;
  * @param files the path of each file, by its name in the manifest
  * @param inputs the inputs that the file declares, if any
  * @param outputs the outputs that the file declares, if any
+ * @param parameters the engine parameters that follow from the file
  * @param repository the task files next to the model
  */
 record LocalModel(
@@ -39,6 +44,7 @@ record LocalModel(
     SortedMap<String, Path> files,
     List<TensorSpec> inputs,
     List<TensorSpec> outputs,
+    Map<String, String> parameters,
     TaskFiles repository) {
   private static final String TORCHSCRIPT_NAME = "model.pt";
   private static final String ONNX_NAME = "model.onnx";
@@ -61,9 +67,14 @@ record LocalModel(
       throw new ConfigException(file + ": no such file, or not readable");
     }
     SortedMap<String, Path> files = new TreeMap<>();
-    if (ModelFile.engineOf(file).equals(ModelFile.PYTORCH)) {
+    String engine = ModelFile.engineOf(file);
+    if (engine.equals(GgufOptions.ENGINE)) {
+      return readGguf(file);
+    }
+    if (engine.equals(ModelFile.PYTORCH)) {
       files.put(TORCHSCRIPT_NAME, file);
-      return new LocalModel(ModelFile.PYTORCH, files, List.of(), List.of(), repository(file));
+      return new LocalModel(
+          ModelFile.PYTORCH, files, List.of(), List.of(), Map.of(), repository(file));
     }
     OnnxFile onnx = OnnxFile.read(file);
     files.put(ONNX_NAME, file);
@@ -78,7 +89,44 @@ record LocalModel(
     }
     List<TensorSpec> inputs = described ? List.of() : onnx.inputs();
     List<TensorSpec> outputs = described ? List.of() : onnx.outputs();
-    return new LocalModel(ModelFile.ONNX, files, inputs, outputs, repository(file));
+    return new LocalModel(ModelFile.ONNX, files, inputs, outputs, Map.of(), repository(file));
+  }
+
+  /**
+   * Reads all parts of a GGUF model. A manifest needs tensors, so two stand for the HTTP bodies.
+   */
+  private static LocalModel readGguf(Path file) throws ModelException {
+    List<Path> parts =
+        GgufFile.partNames(String.valueOf(file.getFileName())).stream()
+            .map(file::resolveSibling)
+            .toList();
+    List<String> names =
+        parts.size() == 1 ? List.of("model.gguf") : GgufFile.partNames("model", parts.size());
+    SortedMap<String, Path> files = new TreeMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      files.put(names.get(i), parts.get(i));
+    }
+    return new LocalModel(
+        GgufOptions.ENGINE,
+        files,
+        List.of(TensorSpec.parse("request:BYTES[1]")),
+        List.of(TensorSpec.parse("response:BYTES[1]")),
+        GgufFile.readParameters(parts),
+        TaskFiles.none());
+  }
+
+  /** Returns the file's parameters, overridden by the user's. */
+  SortedMap<String, String> parametersWith(Map<String, String> given) {
+    SortedMap<String, String> all = new TreeMap<>(parameters);
+    all.putAll(given);
+    if (engine.equals(GgufOptions.ENGINE)) {
+      try {
+        GgufOptions.validate(all);
+      } catch (InferenceException e) {
+        throw new ConfigException("--param: " + e.getMessage());
+      }
+    }
+    return all;
   }
 
   /** Finds the task files in the model's folder, or in the parent of an {@code onnx} folder. */
@@ -91,7 +139,7 @@ record LocalModel(
   LocalModel with(SortedMap<String, Path> more) {
     SortedMap<String, Path> all = new TreeMap<>(files);
     all.putAll(more);
-    return new LocalModel(engine, all, inputs, outputs, repository);
+    return new LocalModel(engine, all, inputs, outputs, parameters, repository);
   }
 
   /** Finds a folder's ONNX file, preferring the full-precision {@code model.onnx}. */

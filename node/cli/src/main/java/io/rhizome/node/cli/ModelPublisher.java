@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Mixin;
@@ -60,6 +61,7 @@ final class ModelPublisher {
 
   /** Publishes a model under a name, prints where it is, and returns the exit status. */
   int publish(String name, LocalModel local, CommandSpec spec) throws Exception {
+    SortedMap<String, String> allParameters = local.parametersWith(parameters);
     List<TensorSpec> in = specs("input", inputs, local.inputs());
     List<TensorSpec> out = specs("output", outputs, local.outputs());
     List<ProcessingStep> before = steps.before();
@@ -93,7 +95,7 @@ final class ModelPublisher {
             described,
             in,
             out,
-            new TreeMap<>(parameters),
+            allParameters,
             before,
             after,
             task.map(RepositoryTask::spec).orElse(null));

@@ -8,6 +8,7 @@ import io.rhizome.node.hub.HubFile;
 import io.rhizome.node.hub.HubReference;
 import io.rhizome.node.hub.HubSnapshot;
 import io.rhizome.node.hub.Progress;
+import io.rhizome.node.models.GgufFile;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.OnnxFile;
 import io.rhizome.store.FileTrees;
@@ -50,7 +51,7 @@ final class ModelPullCommand implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description = "The ONNX file in the repository (default: the full-precision one).")
+      description = "The ONNX or GGUF file in the repository (default: full-precision ONNX).")
   String file = "";
 
   @Option(
@@ -95,7 +96,7 @@ final class ModelPullCommand implements Callable<Integer> {
     return status;
   }
 
-  /** Downloads the model file, its external weights and its task files. */
+  /** Downloads the model file, its other parts or external weights, and its task files. */
   private Path fetch(HubClient hub, HubSnapshot snapshot, Path folder)
       throws IOException, ModelException {
     HubFile chosen = snapshot.model(file);
@@ -109,6 +110,14 @@ final class ModelPullCommand implements Callable<Integer> {
             chosen.path(),
             chosen.bytes() / 1024.0 / 1024.0);
     Path model = hub.fetch(snapshot, chosen, folder, bar());
+    if (chosen.path().endsWith(HubSnapshot.GGUF)) {
+      for (String part : GgufFile.partNames(chosen.path())) {
+        if (!part.equals(chosen.path())) {
+          hub.fetch(snapshot, snapshot.file(part), folder, bar());
+        }
+      }
+      return model;
+    }
     for (String beside : OnnxFile.read(model).externalFiles()) {
       hub.fetch(snapshot, snapshot.beside(chosen, beside), folder, bar());
     }

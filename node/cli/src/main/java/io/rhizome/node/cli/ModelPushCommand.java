@@ -2,12 +2,14 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -24,7 +26,8 @@ import picocli.CommandLine.Spec;
     name = "push",
     description = "Sign a model with the operator key and upload it to a node, which tests it.")
 final class ModelPushCommand implements Callable<Integer> {
-  private static final Set<String> FILE_ENGINES = Set.of(ModelFile.ONNX, ModelFile.PYTORCH);
+  private static final Set<String> FILE_ENGINES =
+      Set.of(ModelFile.ONNX, ModelFile.PYTORCH, GgufOptions.ENGINE);
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin ModelPublisher publisher = new ModelPublisher();
@@ -33,7 +36,7 @@ final class ModelPushCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "FILE",
       description = {
-        "An ONNX or TorchScript file, or a folder with an ONNX file; none for the engines echo",
+        "An ONNX, GGUF or TorchScript file, or a folder with an ONNX file; none for the engines echo",
         "and timer."
       })
   @Nullable Path file;
@@ -43,7 +46,7 @@ final class ModelPushCommand implements Callable<Integer> {
 
   @Option(
       names = "--engine",
-      description = "onnx, pytorch, echo or timer (default: detected from the file).")
+      description = "onnx, gguf, pytorch, echo or timer (default: detected from the file).")
   @Nullable String engine;
 
   @Override
@@ -54,9 +57,10 @@ final class ModelPushCommand implements Callable<Integer> {
   private LocalModel model() throws IOException, ModelException {
     if (file == null) {
       if (engine == null || FILE_ENGINES.contains(engine)) {
-        throw new ConfigException("pass the model's file: FILE.onnx or FILE.pt");
+        throw new ConfigException("pass the model's file: FILE.onnx, FILE.gguf or FILE.pt");
       }
-      return new LocalModel(engine, new TreeMap<>(), List.of(), List.of(), TaskFiles.none());
+      return new LocalModel(
+          engine, new TreeMap<>(), List.of(), List.of(), Map.of(), TaskFiles.none());
     }
     if (engine != null && !FILE_ENGINES.contains(engine)) {
       throw new ConfigException("the engine '" + engine + "' takes no file: leave FILE out");

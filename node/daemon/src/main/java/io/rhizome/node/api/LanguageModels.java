@@ -8,6 +8,7 @@ import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.openai.Embeddings;
 import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.engines.ModelNaming;
+import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.serving.EngineNames;
 import io.rhizome.node.serving.ModelNames.Target;
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the
+ * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the GGUF and
  * embedding models that nodes run. Thread-safe and non-blocking.
  */
 public final class LanguageModels {
@@ -98,7 +99,8 @@ public final class LanguageModels {
     }
     return served
         .metadata(new Target(held.model(), held.version()))
-        .thenApply(Embeddings::isOffered)
+        .thenApply(
+            model -> model.getPlatform().equals(GgufOptions.ENGINE) || Embeddings.isOffered(model))
         .exceptionally(unknown -> false);
   }
 }

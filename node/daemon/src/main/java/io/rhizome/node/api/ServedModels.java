@@ -126,6 +126,11 @@ public final class ServedModels {
     return EngineResidency.isStored(model, membership.get());
   }
 
+  /** See {@link ManifestResolver#takesTensors}. */
+  public CompletableFuture<Boolean> takesTensors(String model, long version) {
+    return manifests.takesTensors(model, version);
+  }
+
   private ModelMetadataResponse metadata(Manifest manifest) {
     ModelMetadataResponse.Builder metadata =
         ModelMetadataResponse.newBuilder().setName(manifest.name()).setPlatform(platform(manifest));

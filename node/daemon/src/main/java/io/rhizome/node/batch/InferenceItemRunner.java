@@ -29,7 +29,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -55,7 +55,7 @@ final class InferenceItemRunner implements ItemRunner {
 
   private final Serving serving;
   private final ModelNames names;
-  private final Predicate<String> stored;
+  private final Function<Request, CompletableFuture<Boolean>> takesTensors;
   private final Avoided avoided;
   private final Supplier<Timers> timers;
   private final String defaultRegion;
@@ -71,7 +71,7 @@ final class InferenceItemRunner implements ItemRunner {
   /**
    * Creates a runner.
    *
-   * @param stored true for models that nodes run themselves, false for those of engines
+   * @param takesTensors gives false if an engine answers for the model of a request
    * @param defaultRegion the origin of jobs that name none; may be empty
    * @param timeoutNanos the time-out of an item's first attempt
    * @param maxBytes the size limit of messages between nodes, which also bounds a response
@@ -79,7 +79,7 @@ final class InferenceItemRunner implements ItemRunner {
   InferenceItemRunner(
       Serving serving,
       ModelNames names,
-      Predicate<String> stored,
+      Function<Request, CompletableFuture<Boolean>> takesTensors,
       Avoided avoided,
       Supplier<Timers> timers,
       String defaultRegion,
@@ -87,7 +87,7 @@ final class InferenceItemRunner implements ItemRunner {
       int maxBytes) {
     this.serving = serving;
     this.names = names;
-    this.stored = stored;
+    this.takesTensors = takesTensors;
     this.avoided = avoided;
     this.timers = timers;
     this.defaultRegion = defaultRegion;
@@ -142,7 +142,17 @@ final class InferenceItemRunner implements ItemRunner {
 
   /** Runs an item on an engine. Only the stream's idle time-out applies. */
   private CompletableFuture<Outcome> run(BatchLine line, Request request) {
-    if (stored.test(request.model())) {
+    return takesTensors
+        .apply(request)
+        .thenCompose(tensors -> run(line, request, tensors))
+        .exceptionally(
+            failure ->
+                outcome(
+                    new ServingError(ErrorCode.UNAVAILABLE, String.valueOf(failure.getMessage()))));
+  }
+
+  private CompletableFuture<Outcome> run(BatchLine line, Request request, boolean tensors) {
+    if (tensors) {
       String why = "model '%s' has no engine; send requests of the Open Inference Protocol";
       return CompletableFuture.completedFuture(new Failed(why.formatted(request.model())));
     }

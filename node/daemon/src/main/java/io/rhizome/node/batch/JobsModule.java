@@ -4,7 +4,6 @@ package io.rhizome.node.batch;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobContext;
@@ -25,6 +24,7 @@ import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -33,7 +33,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,6 +73,7 @@ public final class JobsModule implements AutoCloseable {
    * @param serving runs items
    * @param view the current routing view
    * @param names resolves the model names that clients use
+   * @param takesTensors gives false if an engine answers for the model of a request
    * @param copying a bounded executor for blocking calls to peers
    */
   public record Ports(
@@ -83,6 +86,7 @@ public final class JobsModule implements AutoCloseable {
       Serving serving,
       Supplier<ClusterView> view,
       ModelNames names,
+      Function<Request, CompletableFuture<Boolean>> takesTensors,
       EventLoops loops,
       Executor copying) {}
 
@@ -123,7 +127,7 @@ public final class JobsModule implements AutoCloseable {
         new InferenceItemRunner(
             ports.serving(),
             ports.names(),
-            model -> EngineResidency.isStored(model, ports.membership().get()),
+            ports.takesTensors(),
             offers::avoided,
             ports.loops()::timers,
             region,

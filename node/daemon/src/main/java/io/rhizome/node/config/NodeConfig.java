@@ -166,9 +166,14 @@ public record NodeConfig(
    * @param device {@code executor.device}; the device of models for which none was chosen
    * @param onnxLibraries {@code executor.onnxLibraries}; a directory with ONNX Runtime's libraries
    *     for CUDA; null for those that come with this installation
+   * @param llamaServer {@code executor.llamaServer}; runs GGUF models; null to search the PATH
    */
   public record Workers(
-      int workers, int queue, DeviceChoice device, @Nullable Path onnxLibraries) {}
+      int workers,
+      int queue,
+      DeviceChoice device,
+      @Nullable Path onnxLibraries,
+      @Nullable Path llamaServer) {}
 
   /**
    * Per-request limits.
@@ -264,7 +269,8 @@ public record NodeConfig(
                 "executor.workers", 0, 0, 1024, "a number from 0 (one per core) to 1024"),
             settings.number("executor.queue", 256, 1, 65536, "a number from 1 to 65536"),
             settings.device("executor.device"),
-            settings.optionalPath("executor.onnxLibraries", base)),
+            settings.optionalPath("executor.onnxLibraries", base),
+            settings.optionalPath("executor.llamaServer", base)),
         settings.urls("engines", "a list of URLs of engines such as http://127.0.0.1:11434"),
         new RequestLimits(
             settings.duration("request.defaultTimeout", Duration.ofSeconds(30)),

@@ -2,6 +2,7 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;
 import java.util.List;
 import java.util.Set;
@@ -52,4 +53,14 @@ public interface AttachedEngines {
    * @param model its name in the mesh
    */
   EngineCall call(String model, EngineRequest request, EngineReply reply);
+
+  /** Sends a request to a server that the executor started for a stored model. */
+  default EngineCall callServer(
+      String model,
+      ModelServer server,
+      ModelServer.Instance instance,
+      EngineRequest request,
+      EngineReply reply) {
+    return NONE.call(model, request, reply);
+  }
 }

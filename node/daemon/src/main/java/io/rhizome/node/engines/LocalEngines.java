@@ -5,6 +5,7 @@ import io.netty.channel.EventLoopGroup;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.scheduler.Load;
@@ -30,6 +31,7 @@ import java.util.stream.Collectors;
  */
 public final class LocalEngines implements AttachedEngines, AutoCloseable {
   private final EngineHttp http;
+  private final StartedEngines started;
   private final Ports ports;
   private final EngineFile file;
   private final List<EngineSettings> configured;
@@ -64,6 +66,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     this.file = file;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.loops(), ports.blocking());
+    this.started = new StartedEngines(http, ports.clock());
     this.configured = urls.stream().map(EngineSettings::of).toList();
     configured.forEach(settings -> put(newEngine(settings)));
     file.read().forEach(settings -> put(newEngine(settings)));
@@ -196,6 +199,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   /** Starts due probes and updates the advertisement. Call it a few times a second. */
   public void tick() {
+    started.removeEnded();
     for (AttachedEngine engine : engines) {
       engine.tick(this::advertise, model -> isServedBesides(engine, model));
     }
@@ -216,7 +220,10 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   @Override
   public Load load(String model) {
-    return offers(model).stream().map(Offer::load).min(Offer.SOONEST).orElse(Load.UNKNOWN);
+    return offers(model).stream()
+        .map(Offer::load)
+        .min(Offer.SOONEST)
+        .orElseGet(() -> started.load(model));
   }
 
   @Override
@@ -238,6 +245,21 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     if (offers.isEmpty()) {
       return AttachedEngines.NONE.call(model, request, reply);
     }
+    return send(model, offers, request, reply);
+  }
+
+  @Override
+  public EngineCall callServer(
+      String model,
+      ModelServer server,
+      ModelServer.Instance instance,
+      EngineRequest request,
+      EngineReply reply) {
+    return send(model, List.of(started.offer(model, server, instance)), request, reply);
+  }
+
+  private static EngineCall send(
+      String model, List<Offer> offers, EngineRequest request, EngineReply reply) {
     RequestNeeds needs = RequestNeeds.of(request.body());
     List<Offer> able =
         offers.stream().filter(offer -> needs.objection(offer.model()).isEmpty()).toList();

@@ -21,6 +21,9 @@ public record HubSnapshot(
     String task,
     String convertedFrom,
     List<HubFile> files) {
+  /** The suffix of GGUF files. */
+  public static final String GGUF = ".gguf";
+
   private static final String ONNX = ".onnx";
 
   /** Paths at which exporters put the full-precision file. */
@@ -39,7 +42,7 @@ public record HubSnapshot(
     return files.stream().anyMatch(file -> file.path().equals(path));
   }
 
-  /** Returns the file at a path, or throws a {@link HubException} that lists the ONNX files. */
+  /** Returns the file at a path, or throws a {@link HubException} that lists the model files. */
   public HubFile file(String path) throws HubException {
     for (HubFile file : files) {
       if (file.path().equals(path)) {
@@ -55,7 +58,7 @@ public record HubSnapshot(
   }
 
   /**
-   * The ONNX file to run.
+   * The ONNX or GGUF file to run.
    *
    * @param wanted the user's choice; empty for the full-precision file
    */
@@ -67,8 +70,8 @@ public record HubSnapshot(
             "'%s' is a pickled file, which runs its author's code when it is opened; %s"
                 .formatted(wanted, remedy()));
       }
-      if (!lower.endsWith(ONNX)) {
-        throw new HubException("'%s' is not an ONNX file; %s".formatted(wanted, remedy()));
+      if (!isModel(lower)) {
+        throw new HubException("'%s' is not an ONNX or GGUF file; %s".formatted(wanted, remedy()));
       }
       return file(wanted);
     }
@@ -83,13 +86,17 @@ public record HubSnapshot(
     }
     if (models.size() > 1) {
       throw new HubException(
-          "%s has several ONNX files: choose one with --file: %s".formatted(repository, models));
+          "%s has several model files: choose one with --file: %s".formatted(repository, models));
     }
     return file(models.get(0));
   }
 
   private List<String> models() {
-    return files.stream().map(HubFile::path).filter(path -> path.endsWith(ONNX)).toList();
+    return files.stream().map(HubFile::path).filter(HubSnapshot::isModel).toList();
+  }
+
+  private static boolean isModel(String path) {
+    return path.endsWith(ONNX) || path.endsWith(GGUF);
   }
 
   /**
@@ -97,7 +104,10 @@ public record HubSnapshot(
    * classification.
    */
   private String remedy() {
-    return "export it: pip install 'optimum[onnxruntime]' sentence-transformers"
+    return (task.equals("text-generation")
+            ? "for chat, pull a repository with GGUF files of it; or "
+            : "")
+        + "export it: pip install 'optimum[onnxruntime]' sentence-transformers"
         + " && optimum-cli export onnx --model "
         + repository
         + (task.equals("text-ranking") ? " --task text-classification" : "")

@@ -63,12 +63,11 @@ public final class ConversionAdvice {
               + "python -m tf2onnx.convert --tflite %s --output model.onnx")
           .formatted(name);
     }
-    if (text.startsWith("GGUF")) {
-      return "is a GGUF model, whose weights are packed for llama.cpp. Export the model that it was"
-          + " made from: "
-          + OPTIMUM;
-    }
+
     String seen = head.length == 0 ? "empty" : "a file that begins with " + printable(text);
+    if (name.endsWith(".gguf")) {
+      return "is not a GGUF file but " + seen + "; download or convert it again";
+    }
     return "is neither ONNX nor TorchScript but " + seen + OTHERWISE;
   }
 
@@ -83,6 +82,9 @@ public final class ConversionAdvice {
       return ("holds a TensorFlow model. Convert it: "
               + "python -m tf2onnx.convert --saved-model %s --output model.onnx")
           .formatted(folder);
+    }
+    if (names.stream().anyMatch(name -> name.endsWith(".gguf"))) {
+      return "holds GGUF files: pass one of them";
     }
     if (names.contains("config.json")) {
       return "holds no ONNX file. Export one: "

@@ -5,6 +5,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -97,6 +99,16 @@ public final class ManifestResolver {
     }
     Wanted wanted = new Wanted(name, held.lastKey());
     return ask(held.lastEntry().getValue().iterator(), wanted, "no peer holds it");
+  }
+
+  /**
+   * Finds out whether a model takes tensors, unlike GGUF models and those of attached engines.
+   * Fails like {@link #find}, but gives false for an unknown name.
+   */
+  public CompletableFuture<Boolean> takesTensors(String name, long version) {
+    return EngineResidency.isStored(name, membership.get())
+        ? find(name, version).thenApply(manifest -> !GgufOptions.isGguf(manifest))
+        : CompletableFuture.completedFuture(false);
   }
 
   private record Wanted(String name, ModelVersion version) {

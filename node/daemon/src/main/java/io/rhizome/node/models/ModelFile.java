@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import io.rhizome.node.executor.GgufOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -14,8 +15,8 @@ import java.util.zip.ZipFile;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a file is TorchScript, ONNX or an unsupported format. Inspects the first bytes
- * and archive entry names, and executes nothing. Thread-safe; blocks on disk.
+ * Detects whether a file is TorchScript, ONNX, GGUF or an unsupported format. Inspects the first
+ * bytes and archive entry names, and executes nothing. Thread-safe; blocks on disk.
  */
 public final class ModelFile {
   /** The engine of ONNX files. */
@@ -37,6 +38,9 @@ public final class ModelFile {
       }
       if (isOnnx(head)) {
         return ONNX;
+      }
+      if (new String(head, StandardCharsets.ISO_8859_1).startsWith("GGUF")) {
+        return GgufOptions.ENGINE;
       }
       String objection = objection(file, head);
       if (objection != null) {

@@ -36,4 +36,12 @@ public interface ReadyModels {
 
   /** Returns this node's models, sorted by name and then oldest version first. */
   List<Residency> resident();
+
+  /** Returns whether this node has a version loaded, or evicted it. */
+  default boolean isServed(String model, long version) {
+    return resident().stream()
+        .anyMatch(
+            held ->
+                held.model().equals(model) && held.version() == version && held.state().isServed());
+  }
 }

@@ -16,6 +16,10 @@ final class LoadDomains {
   private final LoadDomain nodes;
   private final Function<String, LoadDomain> engines;
   private final ConcurrentMap<String, LoadDomain> byModel = new ConcurrentHashMap<>();
+
+  /** The manifests of stored models that got streams. Gossip does not name their engine. */
+  private final Set<String> streamedManifests = new HashSet<>();
+
   private long seenVersion = -1;
 
   /**
@@ -39,30 +43,44 @@ final class LoadDomains {
     return byModel.containsKey(model);
   }
 
+  /** Gives a stored language model a domain of its own, from its first stream on. */
+  void onStream(String model, MembershipView members) {
+    if (!isOfEngines(model)) {
+      members.models().filter(held -> held.model().equals(model)).forEach(this::addStreamed);
+    }
+  }
+
+  private synchronized void addStreamed(Residency held) {
+    streamedManifests.add(held.manifest());
+    byModel.computeIfAbsent(held.model(), engines);
+  }
+
   /**
    * Applies membership changes and sends due probes. Call a few times a second, never concurrently.
    */
   void tick(MembershipView members) {
     if (members.version() != seenVersion) {
       seenVersion = members.version();
-      Set<String> models = modelsOfEngines(members);
-      byModel.keySet().retainAll(models);
-      models.forEach(model -> byModel.computeIfAbsent(model, engines));
+      updateDomains(members);
       byModel.values().forEach(domain -> domain.peers().retain(members.members().keySet()));
     }
     nodes.probes().tick();
     byModel.values().forEach(domain -> domain.probes().tick());
   }
 
-  private static Set<String> modelsOfEngines(MembershipView members) {
+  private synchronized void updateDomains(MembershipView members) {
+    Set<String> manifests = new HashSet<>();
     Set<String> models = new HashSet<>();
     for (Member member : members.members().values()) {
       for (Residency held : member.state().models()) {
-        if (EngineResidency.isEngineModel(held)) {
+        if (EngineResidency.isEngineModel(held) || streamedManifests.contains(held.manifest())) {
           models.add(held.model());
+          manifests.add(held.manifest());
         }
       }
     }
-    return models;
+    streamedManifests.retainAll(manifests);
+    byModel.keySet().retainAll(models);
+    models.forEach(model -> byModel.computeIfAbsent(model, engines));
   }
 }

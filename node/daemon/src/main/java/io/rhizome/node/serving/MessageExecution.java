@@ -76,14 +76,6 @@ final class MessageExecution extends RequestExecution implements Cancellable {
     }
   }
 
-  /** Returns whether this node has that version loaded, or evicted it. */
-  private boolean isServed(String model, long version) {
-    return node.models().resident().stream()
-        .anyMatch(
-            held ->
-                held.model().equals(model) && held.version() == version && held.state().isServed());
-  }
-
   private static void close(InputStream unwanted) {
     try {
       unwanted.close();
@@ -109,7 +101,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
       Cancellable begun = run.get();
       if (begun != null) {
         running = begun;
-      } else if (step.cold() || isServed(inbound.request().model(), step.version())) {
+      } else if (step.cold() || node.models().isServed(inbound.request().model(), step.version())) {
         ColdRun cold = new ColdRun(node.coldLoads(), inbound, step.version(), context, run, this);
         running = cold;
         cold.begin(node.clock().getAsLong());

@@ -233,6 +233,7 @@ public final class Serving {
       reply.fail(refusal);
       return EngineCall.NONE;
     }
+    domains.onStream(inbound.request().model(), membership.get());
     RouteLimits limits = limits(inbound.request());
     InboundStream limited =
         new InboundStream(

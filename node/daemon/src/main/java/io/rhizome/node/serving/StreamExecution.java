@@ -153,12 +153,24 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     }
   }
 
+  static ErrorCode errorCode(EngineFailure.Kind kind) {
+    return switch (kind) {
+      case OVERLOADED -> ErrorCode.OVERLOADED;
+      case REFUSED -> ErrorCode.UNAVAILABLE;
+      case UNSUITABLE -> ErrorCode.UNSUITABLE;
+      case BROKEN -> ErrorCode.MAY_HAVE_RUN;
+      case CANCELLED -> ErrorCode.CANCELLED;
+    };
+  }
+
   /** An attempt at an engine of this node. */
   private final class Local extends Attempt implements EngineReply {
+    private final Step.RunHere step;
     private EngineCall engine = EngineCall.NONE;
 
     Local(Step.RunHere step) {
       super(step);
+      this.step = step;
     }
 
     @Override
@@ -168,7 +180,14 @@ final class StreamExecution extends RequestExecution implements EngineCall {
         onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0));
         return;
       }
-      engine = node.engines().call(inbound.request().model(), inbound.message(), this);
+      String model = inbound.request().model();
+      if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
+        ModelServerRun run = new ModelServerRun(node, inbound, step, context, this);
+        engine = run;
+        run.begin();
+      } else {
+        engine = node.engines().call(model, inbound.message(), this);
+      }
       begun(engine);
     }
 
@@ -200,15 +219,9 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     public void onFailed(EngineFailure failure) {
-      ErrorCode code =
-          switch (failure.kind()) {
-            case OVERLOADED -> ErrorCode.OVERLOADED;
-            case REFUSED -> ErrorCode.UNAVAILABLE;
-            case UNSUITABLE -> ErrorCode.UNSUITABLE;
-            case BROKEN -> ErrorCode.MAY_HAVE_RUN;
-            case CANCELLED -> ErrorCode.CANCELLED;
-          };
-      ServingError error = new ServingError(code, failure.message(), failure.retryNanos());
+
+      ServingError error =
+          new ServingError(errorCode(failure.kind()), failure.message(), failure.retryNanos());
       context.execute(() -> onFailure(this, error, null));
     }
   }

@@ -9,6 +9,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.it.bench.Result;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
@@ -71,7 +72,7 @@ class InferenceItemRunnerTest {
       new InferenceItemRunner(
           serving(routing),
           ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE),
-          "digits"::equals,
+          request -> CompletableFuture.completedFuture(request.model().equals("digits")),
           (spec, request) -> new TreeSet<>(avoided),
           () -> (task, delayNanos) -> () -> {},
           "here",

@@ -43,7 +43,7 @@ class NodeConfigTest {
                 false,
                 "",
                 new TreeMap<>(),
-                new NodeConfig.Workers(0, 256, DeviceChoice.AUTO, null),
+                new NodeConfig.Workers(0, 256, DeviceChoice.AUTO, null, null),
                 List.of(),
                 new NodeConfig.RequestLimits(
                     Duration.ofSeconds(30), 16_777_216, Duration.ofMinutes(10)),
@@ -97,6 +97,7 @@ class NodeConfigTest {
               queue: 7
               device: gpu:1
               onnxLibraries: cuda
+              llamaServer: llama
             engines:
               - http://127.0.0.1:11434
               - https://gpu.example/llm/v1
@@ -147,7 +148,12 @@ class NodeConfigTest {
                 true,
                 "hall-1",
                 labels,
-                new NodeConfig.Workers(3, 7, new DeviceChoice(new Device(1)), dir.resolve("cuda")),
+                new NodeConfig.Workers(
+                    3,
+                    7,
+                    new DeviceChoice(new Device(1)),
+                    dir.resolve("cuda"),
+                    dir.resolve("llama")),
                 List.of("http://127.0.0.1:11434", "https://gpu.example/llm/v1"),
                 new NodeConfig.RequestLimits(
                     Duration.ofMillis(1500), 524_288, Duration.ofMinutes(2)),

@@ -33,6 +33,14 @@ class HubSnapshotTest {
   }
 
   @Test
+  void choosesAmongGgufFiles() throws Exception {
+    assertThat(of("README.md", "q4.gguf").model("").path()).isEqualTo("q4.gguf");
+    assertThat(of("q4.gguf", "q8.gguf").model("q8.gguf").path()).isEqualTo("q8.gguf");
+    assertThatThrownBy(() -> of("q4.gguf", "q8.gguf").model(""))
+        .hasMessageContaining("--file: [q4.gguf, q8.gguf]");
+  }
+
+  @Test
   void refusesPickledFiles() {
     assertThatThrownBy(() -> of("pytorch_model.bin").model("pytorch_model.bin"))
         .hasMessageContaining("is a pickled file, which runs its author's code");

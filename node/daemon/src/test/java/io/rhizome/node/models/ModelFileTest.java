@@ -89,7 +89,6 @@ class ModelFileTest {
     refuses(text("\u0089HDF\r\n"), "Keras", "keras.saving.load_model(\"given.pt\")");
     refuses(archive("config.json", "model.weights.h5"), "Keras", "m.export(\"model.onnx\"");
     refuses(text("\u001c\0\0\0TFL3"), "TensorFlow Lite", "tf2onnx.convert --tflite given.pt");
-    refuses(text("GGUF\3"), "GGUF", "optimum-cli export onnx --model NAME FOLDER");
   }
 
   @Test

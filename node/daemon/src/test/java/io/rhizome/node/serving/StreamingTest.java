@@ -133,12 +133,13 @@ class StreamingTest {
     assertThat(sent.requested).isEqualTo(2);
     sent.result.onHead(200, Map.of("rhizome-served-by", "a"));
     sent.result.onChunk(text("x"));
-    assertThat(node(others, A).outstanding()).isEqualTo(1);
+    assertThat(outstandingStreams(others)).isEqualTo(1);
+    assertThat(node(others, A).outstanding()).isZero();
     sent.result.onCompleted(report(Outcome.ANSWERED));
 
     assertThat(client.told).containsExactly("200", "x", "completed");
     assertThat(client.headers).containsEntry("rhizome-served-by", "a");
-    assertThat(node(others, A).outstanding()).isZero();
+    assertThat(outstandingStreams(others)).isZero();
     assertThat(others.serving.counters().forwarded()).isEqualTo(1);
     assertThat(others.pendingTimers()).isZero();
   }
@@ -269,6 +270,17 @@ class StreamingTest {
 
   private static HopReport report(Outcome outcome) {
     return new HopReport(outcome, 0, 8, 0, 1_000, 1_000, 0);
+  }
+
+  private static int outstandingStreams(ServingFixture mesh) {
+    return mesh.serving
+        .context()
+        .domains()
+        .of("digits")
+        .view(mesh.now())
+        .node(A)
+        .orElseThrow()
+        .outstanding();
   }
 
   private static NodeView node(ServingFixture mesh, NodeId id) {

@@ -6,14 +6,18 @@ import io.rhizome.store.Manifest;
 import java.nio.file.Path;
 
 /**
- * Runs models in this process, with one blocking call per request. Streaming or external engines
- * implement {@link Executor} instead.
+ * Runs models in this process, with one blocking call per request, or in a {@link ModelServer}.
  *
  * <p>{@link #close} is called once. All other methods are called from a single thread.
  */
 interface Engine extends AutoCloseable {
   /** Returns the engine's name in manifests. */
   String name();
+
+  /** Returns whether this machine has the programs that the engine needs. Thread-safe. */
+  default boolean isAvailable() {
+    return true;
+  }
 
   /**
    * Performs the one-time setup on this machine, if still needed. Blocks. Fails like {@link

@@ -80,6 +80,12 @@ public interface Executor extends AutoCloseable {
    */
   Cancellable infer(Inference request, Responses responses);
 
+  /** Returns the server of a loaded GGUF model. Fails with {@code NOT_LOADED} for other models. */
+  default ModelServer server(Digest id) throws InferenceException {
+    throw new InferenceException(
+        InferenceException.Code.NOT_LOADED, "model " + id.shortName() + " has no server here");
+  }
+
   /**
    * Returns the request's batching constraints, or empty if it must run alone. Does not validate
    * the request.

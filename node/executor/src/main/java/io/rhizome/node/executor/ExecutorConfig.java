@@ -11,8 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param queueCapacity requests that may wait for a worker, at least 0
  * @param onnxLibraries a directory with ONNX Runtime's libraries, such as those for CUDA; null for
  *     its own, which use the CPU
+ * @param llamaServer the program that runs GGUF models; null to search the {@code PATH}
  */
-public record ExecutorConfig(int workers, int queueCapacity, @Nullable Path onnxLibraries) {
+public record ExecutorConfig(
+    int workers, int queueCapacity, @Nullable Path onnxLibraries, @Nullable Path llamaServer) {
   private static final int QUEUE_PER_WORKER = 64;
   private static final int MAX_WORKERS = 1024;
   private static final int MAX_QUEUE = 1 << 20;
@@ -30,7 +32,7 @@ public record ExecutorConfig(int workers, int queueCapacity, @Nullable Path onnx
 
   /** Limits of an executor that uses ONNX Runtime's own libraries. */
   public ExecutorConfig(int workers, int queueCapacity) {
-    this(workers, queueCapacity, null);
+    this(workers, queueCapacity, null, null);
   }
 
   /** Returns one worker per core and 64 queue slots per worker. */

@@ -44,15 +44,23 @@ final class FreeMemory {
     if (needed > left) {
       throw new InferenceException(
           Code.OUT_OF_MEMORY,
-          "model '%s' takes about %d MiB of memory, but this machine or its control group has %d MiB left; unload another model, or load it on a larger node"
-              .formatted(model.name(), needed >> 20, left >> 20));
+          "model '%s' takes about %d MiB of memory, but this machine or its control group has %d MiB left; %sunload another model, or load it on a larger node"
+              .formatted(
+                  model.name(),
+                  needed >> 20,
+                  left >> 20,
+                  GgufOptions.isGguf(model)
+                      ? "lower its parameter 'context' or 'parallel', "
+                      : ""));
     }
   }
 
-  /** Estimates a model's memory from its file sizes. */
+  /** Estimates a model's memory from its file sizes and, for GGUF, its context. */
   static long estimate(Manifest model) {
     long files = fileBytes(model);
-    return files + Math.max(files / OVERHEAD_DIVISOR, Math.min(files, SMALL_MODEL_BYTES));
+    return files
+        + Math.max(files / OVERHEAD_DIVISOR, Math.min(files, SMALL_MODEL_BYTES))
+        + GgufOptions.runtimeBytes(model);
   }
 
   static long fileBytes(Manifest model) {

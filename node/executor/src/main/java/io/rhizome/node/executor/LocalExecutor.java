@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs models in this process, on a fixed pool of workers with a bounded queue. A separate thread
- * loads and unloads models. The engines are {@code pytorch}, {@code onnx}, {@code echo} and {@code
- * timer}.
+ * loads and unloads models. The engines are {@code pytorch}, {@code onnx}, {@code gguf} (in child
+ * processes), {@code echo} and {@code timer}.
  *
  * <p>At most {@code workers + queueCapacity} requests are in flight; further ones fail immediately
  * with {@code OVERLOADED}. Deadlines are checked when a worker starts a request and when the model
@@ -86,6 +86,7 @@ public final class LocalExecutor implements Executor {
         List.of(
             new TorchEngine(),
             new OnnxEngine(config.onnxLibraries()),
+            new GgufEngine(config.llamaServer()),
             new EchoEngine(),
             new TimerEngine()),
         GpuMonitor.start(System.getenv()));
@@ -147,9 +148,9 @@ public final class LocalExecutor implements Executor {
     return pool;
   }
 
-  /** The engines by the names that manifests use. */
+  /** The available engines by the names that manifests use. */
   public List<String> engines() {
-    return engines.stream().map(Engine::name).toList();
+    return engines.stream().filter(Engine::isAvailable).map(Engine::name).toList();
   }
 
   @Override
@@ -202,12 +203,14 @@ public final class LocalExecutor implements Executor {
       model = engine.load(manifest, directory, device);
       boolean inline = engine.runsInline() && steps.isEmpty();
       ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device);
-      WarmUp.run(resident);
-      long taken = memory.usedBytes(device) - before;
-      OptionalInt known = trials.mostRows(id, device);
-      int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident);
-      resident.setMaxBatchRows(mostRows);
-      trials.add(id, manifest, device, taken, mostRows);
+      if (!(model instanceof ModelServer)) {
+        WarmUp.run(resident);
+        long taken = memory.usedBytes(device) - before;
+        OptionalInt known = trials.mostRows(id, device);
+        int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident);
+        resident.setMaxBatchRows(mostRows);
+        trials.add(id, manifest, device, taken, mostRows);
+      }
       good = true;
       return resident;
     } finally {
@@ -254,6 +257,15 @@ public final class LocalExecutor implements Executor {
     Slot slot = slots.get(id);
     ResidentModel resident = slot == null ? null : slot.resident;
     return resident == null ? Device.CPU : resident.device();
+  }
+
+  @Override
+  public ModelServer server(Digest id) throws InferenceException {
+    Slot slot = slots.get(id);
+    ResidentModel resident = slot == null ? null : slot.resident;
+    return resident != null && resident.model() instanceof ModelServer server
+        ? server
+        : Executor.super.server(id);
   }
 
   @Override
@@ -370,6 +382,9 @@ public final class LocalExecutor implements Executor {
       if (now > config.limit()) {
         throw new InferenceException(
             Code.OVERLOADED, "the queue is full: " + config.limit() + " requests are in flight");
+      }
+      if (resident.model() instanceof ModelServer) {
+        throw LlamaSupervisor.rejectTensors(resident.manifest().name());
       }
       DeclaredSteps steps = resident.steps();
       List<Tensor> inputs = Tensors.inputs(steps.inputs(request.inputs()), request.inputs());

@@ -56,7 +56,9 @@ final class TrialResults {
   long neededMemory(Digest id, Manifest model, Device device) {
     Result known = results.get(new Key(id, device.isGpu()));
     long kept = known == null ? FreeMemory.estimate(model) : known.bytes();
-    return device.isGpu() ? kept : kept + FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR;
+    return device.isGpu() || GgufOptions.isGguf(model)
+        ? kept
+        : kept + FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR;
   }
 
   /** Returns the largest worthwhile batch size, or empty if it was never measured. */

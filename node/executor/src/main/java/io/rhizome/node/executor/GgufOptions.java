@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor;
+
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.store.Manifest;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The manifest parameters of a GGUF model. They let a node estimate the model's memory without its
+ * files.
+ *
+ * @param contextTokens the longest prompt with its answer
+ * @param parallel the number of requests that run at once, each with a context of its own
+ * @param threads the number of CPU threads; 0 leaves the choice to llama.cpp
+ * @param cacheBytesPerToken the size of one token's keys and values in all layers
+ * @param embeddings true if the model computes embeddings instead of text
+ */
+public record GgufOptions(
+    int contextTokens, int parallel, int threads, int cacheBytesPerToken, boolean embeddings) {
+  /** The engine's name in manifests. */
+  public static final String ENGINE = "gguf";
+
+  private static final String CONTEXT = "context";
+  private static final String PARALLEL = "parallel";
+  private static final String THREADS = "threads";
+  private static final String CACHE = "cache_bytes_per_token";
+  private static final String EMBEDDINGS = "embeddings";
+  private static final List<String> NAMES = List.of(CONTEXT, PARALLEL, THREADS, CACHE, EMBEDDINGS);
+
+  private static final int DEFAULT_CONTEXT_TOKENS = 4_096;
+  private static final int DEFAULT_PARALLEL = 2;
+  private static final int MAX_CONTEXT_TOKENS = 1 << 24;
+  private static final int MAX_THREADS = 512;
+  private static final int MAX_CACHE_BYTES_PER_TOKEN = 1 << 28;
+
+  /** The memory of the server itself and of its compute buffers. */
+  private static final long PROCESS_BYTES = 128 << 20;
+
+  /** Returns whether a model is a GGUF model, which answers OpenAI's API instead of tensors. */
+  public static boolean isGguf(Manifest manifest) {
+    return manifest.engine().equals(ENGINE);
+  }
+
+  /** Returns the parameters for a file with these properties; 0 stands for an unknown context. */
+  public static Map<String, String> defaults(
+      long trainedTokens, long cacheBytesPerToken, boolean embeddings) {
+    long context =
+        trainedTokens > 0
+            ? Math.min(trainedTokens, DEFAULT_CONTEXT_TOKENS)
+            : DEFAULT_CONTEXT_TOKENS;
+    return Map.of(
+        CONTEXT,
+        Long.toString(context),
+        CACHE,
+        Long.toString(cacheBytesPerToken),
+        EMBEDDINGS,
+        Boolean.toString(embeddings));
+  }
+
+  /** Fails with {@code UNLOADABLE} if a parameter is unknown or invalid. */
+  public static void validate(Map<String, String> parameters) throws InferenceException {
+    for (String name : parameters.keySet()) {
+      if (!NAMES.contains(name)) {
+        throw new InferenceException(
+            Code.UNLOADABLE,
+            "GGUF models have no parameter '%s'; use one of %s".formatted(name, NAMES));
+      }
+    }
+    var unused = of(parameters);
+  }
+
+  /** Ignores unknown parameters, because one placement may set them for several engines. */
+  static GgufOptions of(Map<String, String> parameters) throws InferenceException {
+    String embeddings = parameters.getOrDefault(EMBEDDINGS, "false");
+    if (!embeddings.matches("true|false")) {
+      throw invalid(EMBEDDINGS, "true or false", embeddings);
+    }
+    return new GgufOptions(
+        number(parameters, CONTEXT, DEFAULT_CONTEXT_TOKENS, 1, MAX_CONTEXT_TOKENS),
+        number(parameters, PARALLEL, DEFAULT_PARALLEL, 1, LlamaSupervisor.MAX_REQUESTS),
+        number(parameters, THREADS, 0, 0, MAX_THREADS),
+        number(parameters, CACHE, 0, 0, MAX_CACHE_BYTES_PER_TOKEN),
+        Boolean.parseBoolean(embeddings));
+  }
+
+  /** Returns the memory that a model needs besides its weights; 0 for other engines. */
+  static long runtimeBytes(Manifest manifest) {
+    if (!isGguf(manifest)) {
+      return 0;
+    }
+    try {
+      GgufOptions options = of(manifest.parameters());
+      return PROCESS_BYTES + options.totalTokens() * options.cacheBytesPerToken();
+    } catch (InferenceException e) {
+      return 0; // The load reports the invalid parameter.
+    }
+  }
+
+  long totalTokens() {
+    return (long) contextTokens * parallel;
+  }
+
+  private static int number(
+      Map<String, String> parameters, String name, int absent, int min, int max)
+      throws InferenceException {
+    String text = parameters.getOrDefault(name, Integer.toString(absent));
+    int value = text.matches("\\d{1,9}") ? Integer.parseInt(text) : -1;
+    if (value < min || value > max) {
+      throw invalid(name, "a whole number from " + min + " to " + max, text);
+    }
+    return value;
+  }
+
+  private static InferenceException invalid(String name, String expected, String value) {
+    return new InferenceException(
+        Code.UNLOADABLE, "parameter '%s' must be %s, not '%s'".formatted(name, expected, value));
+  }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor;
+
+import io.rhizome.node.executor.InferenceException.Code;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@code llama-server} of one model running. A thread starts the process, probes it, and
+ * replaces it if it exits or hangs. A failure of the first start fails the load instead.
+ */
+final class LlamaSupervisor implements LoadedModel, ModelServer {
+  /** The limit of running and queued requests. */
+  static final int MAX_REQUESTS = 64;
+
+  private static final Logger log = LoggerFactory.getLogger(LlamaSupervisor.class);
+
+  private static final Duration START_PROBE_INTERVAL = Duration.ofMillis(50);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(9);
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
+  private static final int MAX_FAILED_PROBES = 5;
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
+
+  private final String model;
+  private final List<String> command;
+  private final int contextTokens;
+  private final Thread thread = new Thread(this::supervise, "rhizome-llama-supervisor");
+  private final CompletableFuture<Boolean> firstStart = new CompletableFuture<>();
+  private final Semaphore requests = new Semaphore(MAX_REQUESTS);
+  private volatile @Nullable Instance instance;
+  private volatile String lastFailure = "llama-server was stopped";
+
+  private LlamaSupervisor(String model, List<String> command, int contextTokens) {
+    this.model = model;
+    this.command = List.copyOf(command);
+    this.contextTokens = contextTokens;
+  }
+
+  /** Blocks until the server is ready. Fails with {@code UNLOADABLE} and the server's own error. */
+  static LlamaSupervisor start(String model, List<String> command, int contextTokens)
+      throws InferenceException {
+    LlamaSupervisor supervisor = new LlamaSupervisor(model, command, contextTokens);
+    supervisor.thread.setDaemon(true);
+    supervisor.thread.start();
+    if (!supervisor.firstStart.join()) {
+      throw new InferenceException(
+          Code.UNLOADABLE,
+          supervisor.lastFailure + "; check that the file is complete and llama.cpp is up to date");
+    }
+    return supervisor;
+  }
+
+  private void supervise() {
+    RestartBackoff backoff = new RestartBackoff();
+    try {
+      long healthyNanos = runProcess();
+      while (firstStart.isDone()) {
+        long delayMillis = backoff.nextDelayMillis(healthyNanos);
+        log.warn("model '{}' restarts in {} ms: {}", model, delayMillis, lastFailure);
+        Thread.sleep(delayMillis);
+        healthyNanos = runProcess();
+      }
+    } catch (InterruptedException e) {
+      log.info("stopped llama-server of model '{}'", model);
+    } finally {
+      firstStart.complete(false);
+    }
+  }
+
+  /** Runs one process until it fails, and returns the time for which it was healthy. */
+  private long runProcess() throws InterruptedException {
+    try (LlamaProcess process = new LlamaProcess(command)) {
+      awaitHealthy(process);
+      long healthySinceNanos = System.nanoTime();
+      log.info("llama-server runs model '{}' at {}", model, process.url);
+      instance = new Instance(process.url, process.key, contextTokens);
+      firstStart.complete(true);
+      lastFailure = awaitFailure(process);
+      return System.nanoTime() - healthySinceNanos;
+    } catch (IOException e) {
+      lastFailure = String.valueOf(e.getMessage());
+      return 0;
+    } finally {
+      instance = null;
+    }
+  }
+
+  private static void awaitHealthy(LlamaProcess process) throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
+    do {
+      if (process.awaitExit(START_PROBE_INTERVAL)) {
+        throw new IOException(process.describeExit());
+      }
+      if (System.nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
+        throw new IOException(
+            "llama-server was not ready after " + START_TIMEOUT.toMinutes() + " minutes");
+      }
+    } while (!process.isHealthy());
+  }
+
+  private static String awaitFailure(LlamaProcess process) throws InterruptedException {
+    int failedProbes = 0;
+    while (failedProbes < MAX_FAILED_PROBES) {
+      if (process.awaitExit(PROBE_INTERVAL)) {
+        return process.describeExit();
+      }
+      failedProbes = process.isHealthy() ? 0 : failedProbes + 1;
+    }
+    return "llama-server failed " + MAX_FAILED_PROBES + " health probes in a row";
+  }
+
+  @Override
+  public Optional<Instance> instance() {
+    return Optional.ofNullable(instance);
+  }
+
+  @Override
+  public Instance acquire() throws InferenceException {
+    Instance running = instance;
+    if (running == null) {
+      throw new InferenceException(
+          Code.NOT_LOADED, "model '" + model + "' is restarting: " + lastFailure);
+    }
+    if (!requests.tryAcquire()) {
+      throw new InferenceException(
+          Code.OVERLOADED, "model '" + model + "' has " + MAX_REQUESTS + " requests already");
+    }
+    return running;
+  }
+
+  @Override
+  public void release() {
+    requests.release();
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    throw rejectTensors(model);
+  }
+
+  static InferenceException rejectTensors(String model) {
+    return new InferenceException(
+        Code.INVALID_ARGUMENT,
+        "model '"
+            + model
+            + "' takes no tensors; call it at /v1/chat/completions or /v1/embeddings");
+  }
+
+  /** Waits a limited time for running requests, then stops the server. */
+  @Override
+  public void close() {
+    try {
+      if (!requests.tryAcquire(MAX_REQUESTS, DRAIN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+        log.warn("model '{}' is unloaded although requests still run", model);
+      }
+      thread.interrupt();
+      thread.join();
+    } catch (InterruptedException e) {
+      thread.interrupt();
+      Thread.currentThread().interrupt();
+    }
+  }
+}
