@@ -80,7 +80,7 @@ public final class ActivityMeter {
     }
 
     private LinkActivity link(NodeId peer, Link to) {
-      Link from = first.links().getOrDefault(peer, Link.UNUSED);
+      Link from = first.links().getOrDefault(peer, to);
       return LinkActivity.newBuilder()
           .setPeer(peer.toString())
           .setRttMicros(to.rttMicros())

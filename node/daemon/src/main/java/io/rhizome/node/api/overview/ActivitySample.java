@@ -14,9 +14,7 @@ import java.util.Map;
 public record ActivitySample(
     NodeActivity gauges, Map<NodeId, Link> links, Map<ModelKey, Model> models) {
   /** The round-trip time to a peer, and the requests forwarded to it since node start. */
-  public record Link(long rttMicros, long requests) {
-    static final Link UNUSED = new Link(-1, 0);
-  }
+  public record Link(long rttMicros, long requests) {}
 
   /** The requests of a model version since node start. */
   public record Model(long succeeded, long failed, long succeededNanos) {
