@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -61,6 +62,19 @@ class ModelsTest {
   @AfterEach
   void closeModels() {
     models.close();
+  }
+
+  @Test
+  void publishesALoadOnlyWhileItRuns() throws Exception {
+    membership.holder(1, digits);
+    source.holder(1, digits, "weights", "labels");
+    List<RunningLoad> seen = new CopyOnWriteArrayList<>();
+
+    done(models.load("digits", 0, step -> models.runningLoad().ifPresent(seen::add)));
+
+    assertThat(seen.stream().map(load -> load.model() + " " + load.progress().stage()).distinct())
+        .containsExactly("digits FETCHING", "digits VERIFYING", "digits LOADING");
+    assertThat(models.runningLoad()).isEmpty();
   }
 
   @Test
