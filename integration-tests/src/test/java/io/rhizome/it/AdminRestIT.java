@@ -23,22 +23,31 @@ import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.Signature;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** The routes below {@code /admin/v1}, on two nodes that require keys. */
+/**
+ * The routes below {@code /admin/v1} and the examples at {@code /docs}, on two nodes that require
+ * keys.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 final class AdminRestIT {
@@ -47,6 +56,21 @@ final class AdminRestIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final HexFormat HEX = HexFormat.of();
+  private static final Pattern EXAMPLE =
+      Pattern.compile(
+          "(?s)<details name=\"(\\w+)\"[^>]*><summary>(\\w+)</summary><pre[^>]*>(.*?)</pre>");
+  private static final Map<String, String> EXAMPLE_OUTPUT =
+      Map.of(
+          "models",
+          "digits",
+          "image",
+          "node-1",
+          "chat",
+          "assistant",
+          "mesh",
+          "ALIVE",
+          "proof",
+          "clients: keys");
   private static final String ECHO = "{\"name\":\"echo\"}";
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -201,6 +225,45 @@ final class AdminRestIT {
     assertError(post("policy/proposals", "{\"id\":\"00\"}"), 400, "id must be 16 bytes");
     assertError(post("policy/proposals", "{"), 400, "malformed");
     assertError(post("nodes/x/load", ECHO), 400, "a node id has 52");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "curl, curl, sh -c, 4",
+    "Python, python3, python3 -c, 4",
+    "JavaScript, node, node --input-type=module -e, 5"
+  })
+  void theExamplesRunAsTheyStand(String language, String program, String interpreter, int count)
+      throws Exception {
+    Path root = Checkout.find().root();
+    Assumptions.assumeTrue(
+        Command.run(root, LIMIT, List.of("env", program, "--version")).exit() == 0,
+        program + " is not installed");
+    HttpResponse<String> page = send(HttpRequest.newBuilder(URI.create(url() + "/docs")));
+    assertThat(page.headers().firstValue("content-security-policy").orElseThrow())
+        .startsWith("default-src 'self';");
+    List<MatchResult> examples =
+        EXAMPLE
+            .matcher(page.body())
+            .results()
+            .filter(example -> example.group(2).equals(language))
+            .toList();
+    assertThat(examples).hasSize(count);
+    for (MatchResult example : examples) {
+      String topic = example.group(1);
+      List<String> words =
+          new ArrayList<>(
+              List.of(
+                  "env",
+                  "no_proxy=127.0.0.1",
+                  "RHIZOME_URL=" + url(),
+                  "RHIZOME_API_KEY=" + (topic.equals("mesh") ? viewer : client),
+                  "RHIZOME_OPERATOR_KEY=" + mesh.operatorKey()));
+      words.addAll(List.of(interpreter.split(" ", -1)));
+      words.add(example.group(3));
+      assertThat(Command.run(root, LIMIT, words).orThrow().out())
+          .contains(EXAMPLE_OUTPUT.get(topic));
+    }
   }
 
   private void apply(String yaml) throws Exception {

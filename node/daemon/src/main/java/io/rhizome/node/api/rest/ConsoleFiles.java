@@ -46,13 +46,20 @@ final class ConsoleFiles {
 
   private ConsoleFiles() {}
 
-  /** Adds the scripts, styles and images below {@code /console/}. */
+  /** Adds the scripts, styles and images below {@code /console/}, and the page {@code /docs}. */
   static void addTo(ServerBuilder server) {
     server
         .route()
         .pathPrefix("/console/")
         .methods(HttpMethod.GET, HttpMethod.HEAD)
         .build((ctx, request) -> serve(resourceFor(ctx.mappedPath()), ctx, request));
+    // The page's links are relative, so they would break below a trailing slash.
+    RestServer.at(server, "/docs", HttpMethod.GET, HttpMethod.HEAD)
+        .build(
+            (ctx, request) ->
+                ctx.path().endsWith("/")
+                    ? HttpResponse.ofRedirect("../docs")
+                    : serve("console/docs/index.html", ctx, request));
   }
 
   /** Serves the console's HTML page. */

@@ -121,7 +121,11 @@ class HttpClientsTest {
 
     assertThat(paths).hasSizeGreaterThan(20);
     for (var path : paths.properties()) {
-      String real = path.getKey().replace("{model}", "echo").replaceAll("\\{\\w+}", "3");
+      String real =
+          path.getKey()
+              .replace("{model}", "echo")
+              .replace("{file}", "main.js")
+              .replaceAll("\\{\\w+}", "3");
       for (var method : (Iterable<String>) path.getValue()::fieldNames) {
         HttpResponse<byte[]> answer =
             method.equals("get") ? node.get(real) : node.post(real, new byte[0]);

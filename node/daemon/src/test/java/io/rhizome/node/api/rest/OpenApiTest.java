@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.server.Route;
+import io.rhizome.v1.ExplainResponse;
+import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.ListJobsResponse;
+import io.rhizome.v1.LoadModelProgress;
+import io.rhizome.v1.PolicyStatusResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class OpenApiTest {
+  @Test
+  void documentsEveryRoute() throws IOException {
+    Set<String> documented = new TreeSet<>();
+    for (var path : document().path("paths").properties()) {
+      path.getValue()
+          .fieldNames()
+          .forEachRemaining(method -> documented.add(normalize(method, path.getKey())));
+    }
+    try (RestFixture node = new RestFixture()) {
+      assertThat(documented)
+          .containsAll(node.routes().stream().flatMap(OpenApiTest::operations).distinct().toList());
+    }
+  }
+
+  @Test
+  void everyReferenceResolves() throws IOException {
+    JsonNode document = document();
+    assertThat(document.findValuesAsText("$ref"))
+        .noneMatch(reference -> document.at(reference.substring(1)).isMissingNode());
+  }
+
+  @Test
+  void schemasOfProtobufMessagesNameOnlyExistingFields() throws IOException {
+    JsonNode schemas = document().at("/components/schemas");
+    Stream.of(
+            GetOverviewResponse.getDescriptor(),
+            ExplainResponse.getDescriptor(),
+            ListJobsResponse.getDescriptor(),
+            PolicyStatusResponse.getDescriptor(),
+            LoadModelProgress.getDescriptor())
+        .forEach(message -> assertFieldsExist(schemas, message));
+  }
+
+  private static void assertFieldsExist(JsonNode schemas, Descriptor message) {
+    for (var property : schemas.required(message.getName()).path("properties").properties()) {
+      FieldDescriptor field = message.findFieldByName(property.getKey());
+      assertThat(field).as("%s.%s", message.getName(), property.getKey()).isNotNull();
+      if (property.getValue().findValue("$ref") != null) {
+        assertFieldsExist(schemas, field.getMessageType());
+      }
+    }
+  }
+
+  private static Stream<String> operations(Route route) {
+    return route.methods().stream()
+        .filter(method -> method != HttpMethod.HEAD && method != HttpMethod.OPTIONS)
+        .map(method -> normalize(method.name(), route.patternString()));
+  }
+
+  /** Replaces path parameters and wildcards with an asterisk, and drops a trailing slash. */
+  private static String normalize(String method, String path) {
+    return method.toUpperCase(Locale.ROOT)
+        + " "
+        + path.replaceAll("/[{:*][^/]*", "/*").replaceAll("(?<=.)/$", "");
+  }
+
+  private static JsonNode document() throws IOException {
+    try (InputStream file = OpenApiTest.class.getResourceAsStream("/openapi.json")) {
+      return new ObjectMapper().readTree(file);
+    }
+  }
+}
