@@ -70,7 +70,7 @@ final class AdminCalls {
     HttpService service = open(handler);
     HttpService withKey = guard.of(permission, service);
     return (ctx, request) -> {
-      if (!request.headers().contains(OPERATOR)) {
+      if (!hasProof(ctx)) {
         return withKey.serve(ctx, request);
       }
       try {
@@ -120,6 +120,11 @@ final class AdminCalls {
     } catch (MalformedException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /** Returns whether the request carries a proof, which {@link #guarded} verifies. */
+  static boolean hasProof(ServiceRequestContext ctx) {
+    return ctx.request().headers().contains(OPERATOR);
   }
 
   /** Reads the operator's proof from the request's headers. */

@@ -79,7 +79,9 @@ final class AdminEndpoints {
     get(
         server,
         "jobs",
-        observe(query -> CompletableFuture.supplyAsync(this::listJobs, jobThreads)));
+        calls.guarded(
+            Permission.OBSERVE,
+            (ctx, query) -> CompletableFuture.supplyAsync(() -> listJobs(ctx), jobThreads)));
     get(
         server,
         "policy/status",
@@ -155,9 +157,12 @@ final class AdminEndpoints {
             .build());
   }
 
-  private JsonNode listJobs() {
+  /** Lists the jobs of all tenants, except for anonymous callers, who see only their own. */
+  private JsonNode listJobs(ServiceRequestContext ctx) {
+    boolean anonymous = !AdminCalls.hasProof(ctx) && RestGuard.caller(ctx).role() == null;
     try {
-      return MessageJson.of(JobMessages.list(jobs.listAllTenants()));
+      return MessageJson.of(
+          JobMessages.list(anonymous ? jobs.list(RestGuard.caller(ctx)) : jobs.listAllTenants()));
     } catch (JobException e) {
       throw new CompletionException(e);
     }

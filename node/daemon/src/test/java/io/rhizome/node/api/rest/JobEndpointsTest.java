@@ -280,6 +280,16 @@ class JobEndpointsTest {
         "may not use model 'echo'");
   }
 
+  @Test
+  void aViewerListsTheJobsOfTenantsButAnAnonymousCallerDoesNot() throws Exception {
+    String acme = node.policy.key("acme", Role.CLIENT);
+    String viewer = node.policy.key("other", Role.VIEWER);
+    node.post("/v1/jobs?model=echo&id=a", ITEM.getBytes(StandardCharsets.UTF_8), "x-api-key", acme);
+
+    assertThat(text(get("/admin/v1/jobs", viewer))).contains("\"tenant\":\"acme\"");
+    assertThat(text(node.get("/admin/v1/jobs"))).isEqualTo("{\"jobs\":[]}");
+  }
+
   private HttpResponse<byte[]> get(String path, String key) throws Exception {
     return node.send(node.to(path).header("x-api-key", key).build());
   }
