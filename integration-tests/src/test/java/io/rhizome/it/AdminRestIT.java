@@ -39,8 +39,6 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -49,7 +47,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * keys.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Execution(ExecutionMode.SAME_THREAD)
 final class AdminRestIT {
   private static final int HOLDER = 1;
   private static final int ENTRY = 2;
@@ -150,6 +147,20 @@ final class AdminRestIT {
               .isPositive();
           assertThat(sites.at("/north/coordinate_micros")).hasSize(8);
         });
+  }
+
+  @Test
+  void theOverviewCountsTheAnswersOfAnAttachedEngine() throws Exception {
+    ok(
+        HttpRequest.newBuilder(URI.create(url() + "/v1/completions"))
+            .header("x-api-key", client)
+            .POST(BodyPublishers.ofString("{\"model\":\"llama3.2-3b\",\"prompt\":\"Hello\"}")));
+
+    eventually(
+        () ->
+            assertThat(read("mesh").findParents("succeeded"))
+                .extracting(model -> model.path("name").asText())
+                .contains("llama3.2-3b"));
   }
 
   @Test

@@ -37,7 +37,7 @@ public final class RequestCounters {
   private final CountByKind<Failure.Kind> rejectedByPeers = new CountByKind<>(Failure.Kind.class);
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
-  private final ConcurrentMap<ModelKey, ModelCounters> engineModels = new ConcurrentHashMap<>();
+
   private volatile @Nullable Consumer<Request> entryObserver;
 
   /** Identifies a model version by name and version counter. */
@@ -102,15 +102,7 @@ public final class RequestCounters {
 
   /** Returns the counters of a loaded model. Never pass an unvalidated name from a client. */
   ModelCounters model(String name, long version) {
-    return countersIn(models, new ModelKey(name, version));
-  }
-
-  /** Returns the counters of a model that an attached engine serves. */
-  ModelCounters engineModel(String name, long version) {
-    return countersIn(engineModels, new ModelKey(name, version));
-  }
-
-  private ModelCounters countersIn(ConcurrentMap<ModelKey, ModelCounters> models, ModelKey key) {
+    ModelKey key = new ModelKey(name, version);
     ModelCounters known = models.get(key);
     if (known != null) {
       return known;
@@ -188,10 +180,5 @@ public final class RequestCounters {
   /** The local executor's counters by model. The map is a copy; the counters are live. */
   public SortedMap<ModelKey, ModelCounters> models() {
     return new TreeMap<>(models);
-  }
-
-  /** Like {@link #models()}, for the models of attached engines. */
-  public SortedMap<ModelKey, ModelCounters> engineModels() {
-    return new TreeMap<>(engineModels);
   }
 }

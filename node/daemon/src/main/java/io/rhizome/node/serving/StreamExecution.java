@@ -168,6 +168,9 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     private final Step.RunHere step;
     private EngineCall engine = EngineCall.NONE;
 
+    /** Counts a complete answer of an attached engine. A model server counts its own. */
+    private Runnable countAnswer = () -> {};
+
     Local(Step.RunHere step) {
       super(step);
       this.step = step;
@@ -186,6 +189,12 @@ final class StreamExecution extends RequestExecution implements EngineCall {
         engine = run;
         run.begin();
       } else {
+        long startNanos = node.clock().getAsLong();
+        countAnswer =
+            () ->
+                node.counters()
+                    .model(model, step.version())
+                    .addSuccess(0, 0, node.clock().getAsLong() - startNanos, 0);
         engine = node.engines().call(model, inbound.message(), this);
       }
       begun(engine);
@@ -214,6 +223,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     public void onCompleted() {
+      context.execute(countAnswer);
       context.execute(() -> StreamExecution.this.onCompleted(this, null));
     }
 

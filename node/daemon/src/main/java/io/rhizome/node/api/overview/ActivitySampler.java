@@ -12,7 +12,6 @@ import io.rhizome.node.serving.RequestCounters.ModelKey;
 import io.rhizome.v1.NodeActivity;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.TransferActivity;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -35,14 +34,14 @@ public record ActivitySampler(
       links.put(peer.id(), new ActivitySample.Link(rttMicros, counters.hopsTo(peer.id())));
     }
     Map<ModelKey, ActivitySample.Model> requests = new TreeMap<>();
-    for (var byModel : List.of(counters.models(), counters.engineModels())) {
-      byModel.forEach(
-          (key, model) ->
-              requests.put(
-                  key,
-                  new ActivitySample.Model(
-                      model.succeeded(), model.failed(), model.requestNanos())));
-    }
+    counters
+        .models()
+        .forEach(
+            (key, model) ->
+                requests.put(
+                    key,
+                    new ActivitySample.Model(
+                        model.succeeded(), model.failed(), model.requestNanos())));
     return new ActivitySample(gauges.build(), links, requests);
   }
 
