@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.rollout;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.rollout.CanaryAnalysis.Finding;
+import io.rhizome.scheduler.rollout.CanaryAnalysis.Result;
+import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
+import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
+import io.rhizome.scheduler.rollout.RolloutProgress.WaveState;
+import io.rhizome.scheduler.rollout.RolloutView.Host;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's part in one rollout. Nodes exchange progress and samples, and any node takes the step
+ * that the samples justify. Messages may be lost, repeated or reordered. Not thread-safe.
+ *
+ * <pre>
+ * RUNNING    the trial passes                       the next wave, or COMPLETED after the last
+ * RUNNING    too few requests for skipAfter         the next wave joins the trial, or COMPLETED
+ *                                                   after the last if an earlier trial passed
+ * RUNNING    the trial fails, or a load is invalid  REVERTED
+ * COMPLETED  a peer has reverted                    REVERTED
+ * </pre>
+ *
+ * <p>Time alone never reverts a rollout, and moves it on only at a node that sees half of the mesh.
+ * A site that was cut off therefore brings back only decisions that it has evidence for.
+ */
+public final class Rollout {
+  /** The interval between calls of {@link #onRound}. */
+  public static final long ROUND_NANOS = 1_000_000_000L;
+
+  /** The number of nodes whose samples are pooled. The busiest ones are kept. */
+  static final int MAX_SAMPLES = 32;
+
+  /** The share of a site's holders that must serve the new version before it gets requests. */
+  private static final double ENOUGH_LOADED = 0.5;
+
+  /** The time that a trial waits for the other holders, whose absence distorts latency. */
+  private static final long STRAGGLER_NANOS = 60 * ROUND_NANOS;
+
+  private static final int EAGER_ROUNDS = 10;
+  private static final int QUIET_ROUNDS = 30;
+  private static final int RANDOM_PEER_EVERY = 8;
+  private static final int MAX_NAMED_NODES = 5;
+
+  private final RolloutPlan plan;
+  private final RandomGenerator random;
+  private final RolloutCopies copies;
+
+  /** The key of this node's sample. A restart changes it, so the earlier sample still counts. */
+  private final long sampleKey;
+
+  private final SortedMap<Long, TrialSample> samples = new TreeMap<>();
+  private TrialSample own = TrialSample.EMPTY;
+  private RolloutProgress progress;
+  private VersionSplit split;
+  private String waitingFor = "";
+  private long lastRoundNanos;
+  private long loadedNanos;
+  private long idleNanos;
+  private long roundsSinceStep;
+
+  /** The message that nodes exchange. The samples belong to the current trial. */
+  public record Summary(RolloutProgress progress, SortedMap<Long, TrialSample> samples) {}
+
+  /**
+   * The work of a round, to begin after {@link #progress} is on disk.
+   *
+   * @param peers the nodes to exchange summaries with
+   * @param operation must be answered by {@link #onOperationEnded}
+   */
+  public record Effects(List<NodeId> peers, @Nullable Operation operation) {}
+
+  /** Begins or resumes a rollout. */
+  public Rollout(
+      RolloutPlan plan, RolloutProgress progress, long nowNanos, RandomGenerator random) {
+    this.plan = plan;
+    this.progress = progress;
+    this.random = random;
+    copies = new RolloutCopies(plan);
+    sampleKey = random.nextLong();
+    lastRoundNanos = nowNanos;
+    split =
+        new VersionSplit(
+            plan.from(), plan.to(), progress.phase() == Phase.COMPLETED ? 100 : 0, false);
+  }
+
+  /** Runs a round, given the outcomes of the requests that entered here since the last one. */
+  public Effects onRound(
+      long nowNanos, RolloutView view, VersionSample baseline, VersionSample canary) {
+    // A suspended process has observed nothing in the meantime.
+    long elapsedNanos = Math.min(nowNanos - lastRoundNanos, 2 * ROUND_NANOS);
+    lastRoundNanos = nowNanos;
+    if (split.isTrial()
+        && stateOf(view.self().site()) == WaveState.TRIAL
+        && own.requests() + baseline.requests() + canary.requests() > 0) {
+      own = own.plus(new TrialSample(own.nanos() + elapsedNanos, baseline, canary));
+      addSample(sampleKey, own);
+    }
+    if (progress.phase() == Phase.RUNNING) {
+      judge(elapsedNanos, view);
+      progress =
+          progress.addHostSites(
+              view.hostSites(plan).stream()
+                  .filter(site -> isListed(site) && plan.waveOf(site) <= progress.wave())
+                  .toList());
+    }
+    updateSplit(elapsedNanos, view);
+    return new Effects(pickPeers(view), copies.next(nowNanos, progress, view).orElse(null));
+  }
+
+  /** Merges a peer's summary; {@link IllegalArgumentException} if it does not fit the plan. */
+  public void onSummary(Summary summary) {
+    RolloutProgress other = summary.progress();
+    if (other.wave() > plan.lastWave()
+        || !other.hostSites().stream().allMatch(this::isListed)
+        || summary.samples().size() > MAX_SAMPLES) {
+      throw new IllegalArgumentException(
+          "the summary has an unknown wave or site, or too many samples");
+    }
+    moveTo(progress.merge(other));
+    if (progress.phase() == Phase.RUNNING && other.passed() == progress.passed()) {
+      summary.samples().forEach(this::addSample);
+    }
+  }
+
+  /** Ends the operation of an earlier round. A failed one is repeated with back-off. */
+  public void onOperationEnded(long nowNanos, boolean succeeded) {
+    copies.onEnded(nowNanos, succeeded);
+  }
+
+  /** Reverts a running rollout, because this node's engine rejects the new version. */
+  public void onUnloadable(String reason) {
+    if (progress.phase() == Phase.RUNNING) {
+      moveTo(progress.end(Phase.REVERTED, describeWave("failed", reason)));
+    }
+  }
+
+  /** The state to keep on disk. */
+  public RolloutProgress progress() {
+    return progress;
+  }
+
+  /** The message for peers. */
+  public Summary summary() {
+    return new Summary(progress, new TreeMap<>(samples));
+  }
+
+  /** The routing of this node as of the last round. */
+  public VersionSplit split() {
+    return split;
+  }
+
+  /** The reason why the current wave has not ended; empty after a verdict. */
+  public String waitingFor() {
+    return waitingFor;
+  }
+
+  private void judge(long elapsedNanos, RolloutView view) {
+    Finding finding =
+        plan.analysis()
+            .judge(samples.values().stream().reduce(TrialSample.EMPTY, TrialSample::plus));
+    waitingFor = finding.reason();
+    if (finding.result() == Result.FAILED) {
+      moveTo(progress.end(Phase.REVERTED, describeWave("failed", finding.reason())));
+    } else if (finding.result() == Result.PASSED) {
+      endWave(progress.wave() + 1, describeWave("passed", finding.reason()));
+    } else if (finding.result() == Result.TOO_FEW_REQUESTS) {
+      skipIfIdle(elapsedNanos, view);
+    } else {
+      waitingFor = findLostSite(view).orElse(waitingFor);
+    }
+  }
+
+  private void skipIfIdle(long elapsedNanos, RolloutView view) {
+    List<String> sites =
+        view.sites().stream().filter(site -> stateOf(site) == WaveState.TRIAL).toList();
+    Optional<String> obstacle = obstacle(sites, view);
+    if (obstacle.isPresent()) {
+      waitingFor = obstacle.get();
+      idleNanos = 0;
+      return;
+    }
+    idleNanos += elapsedNanos;
+    if (sites.isEmpty()) {
+      waitingFor = "no living node is at the sites of this wave";
+    }
+    boolean last = progress.wave() == plan.lastWave();
+    long limitNanos =
+        last && sites.isEmpty() ? plan.analysis().durationNanos() : plan.skipAfterNanos();
+    if (idleNanos >= limitNanos && (!last || progress.passed() > 0)) {
+      endWave(progress.passed(), describeWave("was skipped", waitingFor));
+    }
+  }
+
+  /** Finds a cause for the lack of requests that forbids skipping the sites on trial. */
+  private Optional<String> obstacle(List<String> sites, RolloutView view) {
+    for (long version : List.of(plan.from(), plan.to())) {
+      if (!view.isStored(version)) {
+        return Optional.of("no living node has version " + version + "; push it");
+      }
+    }
+    if (view.hostSites(plan).isEmpty()) {
+      return Optional.of("no living node serves version " + plan.from() + "; load it");
+    }
+    Optional<String> lost = findLostSite(view);
+    if (lost.isPresent()) {
+      return lost;
+    }
+    for (String site : sites) {
+      if (view.loadedShare(site, plan) < ENOUGH_LOADED) {
+        return Optional.of(
+            "version "
+                + plan.to()
+                + " is not loaded yet on "
+                + view.holdersFor(site, plan).stream()
+                    .filter(node -> !node.serves(plan.to()))
+                    .map(Host::name)
+                    .limit(MAX_NAMED_NODES)
+                    .collect(Collectors.joining(", ")));
+      }
+    }
+    return 2 * view.nodes().size() >= view.admitted()
+        ? Optional.empty()
+        : Optional.of(
+            "requests are too few, and only "
+                + view.nodes().size()
+                + " of "
+                + view.admitted()
+                + " nodes are in reach");
+  }
+
+  private Optional<String> findLostSite(RolloutView view) {
+    List<String> hosts = view.hostSites(plan);
+    return progress.hostSites().stream()
+        .filter(site -> stateOf(site) == WaveState.TRIAL && !hosts.contains(site))
+        .findFirst()
+        .map(
+            site ->
+                "site "
+                    + site
+                    + " lost its copies during its wave; restore them, or take it out of spec.waves");
+  }
+
+  private void endWave(int passed, String reason) {
+    moveTo(
+        progress.wave() == plan.lastWave()
+            ? progress.end(Phase.COMPLETED, reason)
+            : progress.beginNextWave(passed, reason));
+  }
+
+  private String describeWave(String event, String reason) {
+    return "wave " + (progress.wave() + 1) + " " + event + ": " + reason;
+  }
+
+  private void moveTo(RolloutProgress next) {
+    boolean trialEnded = next.phase() != progress.phase() || next.passed() != progress.passed();
+    if (trialEnded) {
+      samples.clear();
+      own = TrialSample.EMPTY;
+    }
+    if (trialEnded || next.wave() != progress.wave()) {
+      idleNanos = 0;
+      roundsSinceStep = 0;
+      waitingFor = "";
+    }
+    progress = next;
+  }
+
+  private void addSample(long key, TrialSample sample) {
+    samples.merge(key, sample, BinaryOperator.maxBy(TrialSample.BY_SIZE));
+    if (samples.size() > MAX_SAMPLES) {
+      samples.remove(
+          Collections.min(samples.entrySet(), Map.Entry.comparingByValue(TrialSample.BY_SIZE))
+              .getKey());
+    }
+  }
+
+  private void updateSplit(long elapsedNanos, RolloutView view) {
+    WaveState state = stateOf(view.self().site());
+    double loaded = view.loadedShare(view.self().site(), plan);
+    loadedNanos =
+        state == WaveState.TRIAL && loaded >= ENOUGH_LOADED ? loadedNanos + elapsedNanos : 0;
+    int percent =
+        switch (state) {
+          case WAITING, REVERTED -> 0;
+          case TRIAL -> loaded == 1 || loadedNanos >= STRAGGLER_NANOS ? plan.percent() : 0;
+          case PROMOTED -> loaded >= ENOUGH_LOADED ? 100 : 0;
+        };
+    split =
+        new VersionSplit(
+            plan.from(),
+            plan.to(),
+            percent,
+            state == WaveState.TRIAL || state == WaveState.PROMOTED);
+  }
+
+  /**
+   * Picks nodes that are a power of two ahead on the ring, which spreads news in logarithmic time
+   * over few connections. An occasional random peer gets around nodes that do not answer.
+   */
+  private List<NodeId> pickPeers(RolloutView view) {
+    boolean eager = roundsSinceStep++ < EAGER_ROUNDS;
+    int size = view.nodes().size();
+    if (size == 1
+        || !(eager || progress.phase() == Phase.RUNNING || roundsSinceStep % QUIET_ROUNDS == 0)) {
+      return List.of();
+    }
+    int position = view.nodes().indexOf(view.self());
+    int powers = Integer.SIZE - Integer.numberOfLeadingZeros(size - 1);
+    SortedSet<NodeId> peers = new TreeSet<>();
+    for (int i = eager ? 3 : 1; i > 0; i--) {
+      int distance =
+          random.nextInt(RANDOM_PEER_EVERY) == 0
+              ? random.nextInt(1, size)
+              : 1 << random.nextInt(powers);
+      peers.add(view.nodes().get((position + distance) % size).id());
+    }
+    return List.copyOf(peers);
+  }
+
+  private WaveState stateOf(String site) {
+    return progress.stateOf(plan.waveOf(site));
+  }
+
+  private boolean isListed(String site) {
+    return plan.waveOf(site) < plan.lastWave();
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.rollout;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The outcomes of the requests that one version got.
+ *
+ * @param latencies the number of answered requests by {@linkplain #bucket bucket}
+ */
+public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
+  /** The number of buckets. They grow by a tenth each, from 0.1 ms to six minutes. */
+  public static final int BUCKETS = 160;
+
+  /** No requests. */
+  public static final VersionSample EMPTY = new VersionSample(0, new TreeMap<>());
+
+  private static final double FIRST_MILLIS = 0.1;
+  private static final double GROWTH = 1.1;
+
+  public VersionSample {
+    latencies = Collections.unmodifiableSortedMap(new TreeMap<>(latencies));
+    if (failed < 0
+        || latencies.entrySet().stream()
+            .anyMatch(
+                count -> count.getKey() < 0 || count.getKey() >= BUCKETS || count.getValue() < 0)) {
+      throw new IllegalArgumentException("a sample has a negative count or an unknown bucket");
+    }
+  }
+
+  /** The bucket that counts a latency. */
+  public static int bucket(long nanos) {
+    double multiple = Math.max(1, nanos / 1e6 / FIRST_MILLIS);
+    return (int) Math.min(BUCKETS - 1, Math.round(Math.log(multiple) / Math.log(GROWTH)));
+  }
+
+  VersionSample plus(VersionSample other) {
+    SortedMap<Integer, Long> sum = new TreeMap<>(latencies);
+    other.latencies.forEach((bucket, count) -> sum.merge(bucket, count, Long::sum));
+    return new VersionSample(failed + other.failed, sum);
+  }
+
+  long answered() {
+    return latencies.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  long requests() {
+    return failed + answered();
+  }
+
+  /** The error rate, moved by {@code z} standard errors: a bound of Wilson's score interval. */
+  double errorRate(double z) {
+    double n = (double) requests();
+    return (failed + z * z / 2 + z * Math.sqrt(failed * (n - failed) / n + z * z / 4))
+        / (n + z * z);
+  }
+
+  /**
+   * A latency quantile, its rank moved by {@code z} standard errors; 0 or infinite beyond the
+   * sample.
+   */
+  double quantileMillis(double quantile, double z) {
+    double rank = answered() * quantile + z * Math.sqrt(answered() * quantile * (1 - quantile));
+    if (rank <= 0) {
+      return 0;
+    }
+    for (Map.Entry<Integer, Long> count : latencies.entrySet()) {
+      rank -= count.getValue();
+      if (rank <= 0) {
+        return FIRST_MILLIS * Math.pow(GROWTH, count.getKey());
+      }
+    }
+    return Double.POSITIVE_INFINITY;
+  }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.rollout;
+
+import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.COMPLETED;
+import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.REVERTED;
+import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.RUNNING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.rhizome.scheduler.rollout.RolloutMesh.Machine;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+
+/** The number of a repetition is its seed. */
+final class RolloutTest {
+  private static final int SEEDS = 5;
+
+  private RolloutMesh mesh;
+  private Machine first;
+
+  @BeforeEach
+  void createMesh(RepetitionInfo repetition) {
+    mesh = new RolloutMesh(repetition.getCurrentRepetition(), 3);
+    first = mesh.machines.get(0);
+  }
+
+  @RepeatedTest(SEEDS)
+  void completesAGoodVersionWaveByWave() {
+    mesh.run(20);
+    assertThat(mesh.at("a")).allMatch(node -> node.canaryRequests > 0);
+    assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0 && node.operations == 0);
+    mesh.run(20);
+    assertThat(mesh.at("c")).allMatch(node -> node.canaryRequests == 0);
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void revertsAFailingVersionInTheFirstWaveAndRemembersIt() {
+    mesh.machines.forEach(node -> node.canaryErrorRate = 0.2);
+    mesh.settle("abc", REVERTED, 1);
+    mesh.machines.forEach(Machine::restart);
+    mesh.run(30);
+    assertThat(first.disk.reason()).startsWith("wave 1 failed: the new version failed");
+    assertThat(first.served).containsExactly(1L);
+    assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0);
+  }
+
+  @RepeatedTest(SEEDS)
+  void revertsEarlierWavesIfALaterSiteIsSlow() {
+    mesh.at("b").forEach(node -> node.canaryMillis = 60);
+    mesh.settle("abc", REVERTED, 1);
+    assertThat(first.disk.reason()).startsWith("wave 2 failed").contains("latency");
+  }
+
+  @RepeatedTest(SEEDS)
+  void aSiteThatWasCutOffDecidesNothingAndCatchesUp() {
+    mesh.at("b")
+        .forEach(
+            node -> {
+              node.partition = 1;
+              node.stored.add(2L);
+            });
+    mesh.settle("ac", COMPLETED, 2);
+    assertThat(mesh.at("b")).allMatch(node -> node.disk.equals(RolloutProgress.START));
+    mesh.at("b").forEach(node -> node.partition = 0);
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void aFailureBehindAPartitionOverridesCompletion() {
+    mesh.at("a")
+        .forEach(
+            node -> {
+              node.partition = 1;
+              node.canaryErrorRate = 1;
+              node.stored.add(2L);
+            });
+    mesh.settle("bc", COMPLETED, 2);
+    mesh.at("a").forEach(node -> node.partition = 0);
+    mesh.settle("abc", REVERTED, 1);
+  }
+
+  @RepeatedTest(SEEDS)
+  void holdsIfTheHoldersOfAWaveDie() {
+    first.served.clear();
+    mesh.run(4);
+    mesh.at("a").forEach(node -> node.alive = node == first);
+    mesh.run(200);
+    assertThat(mesh.at("bc")).allMatch(node -> node.operations == 0);
+    assertThat(first.rollout.waitingFor()).contains("site a lost its copies");
+  }
+
+  @RepeatedTest(SEEDS)
+  void neverPromotesWithoutRequests() {
+    mesh.machines.forEach(node -> node.requestsPerRound = 0);
+    mesh.run(350);
+    assertThat(mesh.machines)
+        .allMatch(node -> node.disk.phase() == RUNNING && node.rollout.split().isTrial());
+    first.requestsPerRound = 20;
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void triesASiteWithoutCopiesOnThoseOfOthers() {
+    mesh.at("a").forEach(node -> node.served.clear());
+    mesh.run(20);
+    assertThat(first.canaryRequests).isPositive();
+    mesh.settle("bc", COMPLETED, 2);
+    assertThat(first.served).isEmpty();
+  }
+
+  @RepeatedTest(SEEDS)
+  void nodesThatCannotTakePartKeepTheOldVersion() {
+    first.full = true;
+    mesh.at("b").get(0).lastRelease = true;
+    mesh.settle("c", COMPLETED, 2);
+    assertThat(first.served).containsExactly(1L);
+    assertThat(first.operations).isBetween(2, 10);
+    first.full = false;
+    mesh.settle("a", COMPLETED, 2);
+  }
+
+  @RepeatedTest(1)
+  void revertsAVersionThatDoesNotLoad() {
+    first.rollout.onUnloadable("unknown operator");
+    mesh.settle("abc", REVERTED, 1);
+  }
+
+  @RepeatedTest(1)
+  void rejectsASummaryOfAnotherPlan() {
+    RolloutProgress other = new RolloutProgress(RUNNING, 0, 3, "", new TreeSet<>());
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> first.rollout.onSummary(new Rollout.Summary(other, new TreeMap<>())));
+  }
+
+  @RepeatedTest(1)
+  void poolsABoundedNumberOfSmallSamples() {
+    mesh = new RolloutMesh(1, Rollout.MAX_SAMPLES + 2);
+    mesh.machines.forEach(
+        node -> {
+          node.requestsPerRound = 1;
+          node.canaryErrorRate = 0.2;
+        });
+    mesh.settle("abc", REVERTED, 1);
+  }
+
+  @RepeatedTest(40)
+  void reachesTheRightVerdictThroughCrashesAndPartitions(RepetitionInfo repetition) {
+    boolean good = repetition.getCurrentRepetition() % 2 == 0;
+    mesh.machines.forEach(node -> node.canaryErrorRate = good ? 0 : 0.3);
+    for (int fault = 0; fault < 30; fault++) {
+      Machine victim = mesh.machines.get(mesh.random.nextInt(mesh.machines.size()));
+      switch (mesh.random.nextInt(4)) {
+        case 0 -> victim.alive = false;
+        case 1 -> victim.restart();
+        case 2 -> victim.partition = mesh.random.nextInt(3);
+        default -> mesh.at(victim.site).forEach(node -> node.partition = victim.partition);
+      }
+      mesh.run(mesh.random.nextInt(10));
+      assertThat(mesh.machines).allMatch(node -> good || node.disk.passed() == 0);
+    }
+    mesh.machines.forEach(
+        node -> {
+          node.partition = 0;
+          node.restart();
+        });
+    mesh.settle("abc", good ? COMPLETED : REVERTED, good ? 2 : 1);
+  }
+}
