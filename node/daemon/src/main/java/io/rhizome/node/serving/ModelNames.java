@@ -13,11 +13,14 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.serving.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.rollout.VersionSplit;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -25,7 +28,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * model, and unversioned requests are split among the loaded ones. Only the entry node resolves
  * names. A forwarded request carries the model's own name and one version, and also the requested
  * name, because other policy rules may refer to either.
+ *
+ * <p>A rollout of the model picks the version instead, for all names that follow it.
  *
  * <p>An unversioned request may fall back to another version; see {@link #others}. Thread-safe;
  * does not block.
@@ -46,6 +53,7 @@ public final class ModelNames {
   private final Function<String, Holders> holders;
   private final FailingVersions failing = new FailingVersions();
   private volatile SortedMap<String, Name> names = Collections.emptySortedMap();
+  private volatile Map<String, ? extends VersionSteering> rollouts = Map.of();
 
   private ModelNames(Function<String, Holders> holders) {
     this.holders = holders;
@@ -77,6 +85,10 @@ public final class ModelNames {
 
   /** A name defined by policy. Without {@code percents}, the current version gets all traffic. */
   private record Name(String model, SortedSet<Long> versions, SortedMap<Long, Integer> percents) {
+    boolean follows(VersionSplit split) {
+      return percents.isEmpty() && mayAnswer(split.from()) && mayAnswer(split.to());
+    }
+
     boolean mayAnswer(long version) {
       return percents.isEmpty()
           ? versions.isEmpty() || versions.contains(version)
@@ -128,6 +140,10 @@ public final class ModelNames {
    */
   public Optional<Target> resolve(String model, long version, RandomGenerator random) {
     Name name = names.get(model);
+    VersionSteering rollout = version == 0 ? rolloutOf(model) : null;
+    if (rollout != null) {
+      return Optional.of(steered(model, served -> rollout.split().pick(served, random)));
+    }
     if (name == null || name.versions().isEmpty()) {
       return Optional.of(new Target(model, version == 0 ? defaultVersion(model) : version));
     }
@@ -137,6 +153,54 @@ public final class ModelNames {
           : Optional.empty();
     }
     return Optional.of(target(model, name, pickVersion(name, random)));
+  }
+
+  /** Sets the rollouts, by the names of their models. The map must not change afterwards. */
+  public void steerBy(Map<String, ? extends VersionSteering> byModel) {
+    rollouts = byModel;
+  }
+
+  /** The names of a model that do not follow its rollout, each with its versions. */
+  public SortedMap<String, Set<Long>> namesOutside(String model, VersionSplit split) {
+    SortedMap<String, Set<Long>> outside = new TreeMap<>();
+    names.forEach(
+        (asked, name) -> {
+          if (name.model().equals(model) && !name.follows(split)) {
+            outside.put(asked, name.versions());
+          }
+        });
+    return outside;
+  }
+
+  /** Begins to measure an unversioned request, if a rollout has this node's site on trial. */
+  public TrialRequest beginTrial(Target target) {
+    VersionSteering rollout = rolloutOf(target.alias().isEmpty() ? target.model() : target.alias());
+    return rollout != null && rollout.split().isTrial()
+        ? new TrialRequest(rollout, target.version())
+        : TrialRequest.NONE;
+  }
+
+  private @Nullable VersionSteering rolloutOf(String asked) {
+    if (rollouts.isEmpty()) {
+      return null;
+    }
+    Name name = names.get(asked);
+    if (name == null) {
+      return rollouts.get(asked);
+    }
+    VersionSteering rollout = rollouts.get(name.model());
+    return rollout != null && name.follows(rollout.split()) ? rollout : null;
+  }
+
+  /** Resolves a name that follows a rollout, by a choice among its served versions. */
+  private Target steered(String asked, ToLongFunction<Set<Long>> choice) {
+    Name name = names.get(asked);
+    if (name == null) {
+      return new Target(asked, choice.applyAsLong(holders.apply(asked).serving().keySet()));
+    }
+    Set<Long> served = new LinkedHashSet<>(holders.apply(name.model()).serving().keySet());
+    served.retainAll(name.versions());
+    return target(asked, name, choice.applyAsLong(served));
   }
 
   /** All names that policy gives to models. */
@@ -205,12 +269,20 @@ public final class ModelNames {
     if (version != 0) {
       return OtherVersions.NONE;
     }
+    VersionSteering rollout = rolloutOf(model);
+    TrialRequest trial = beginTrial(first);
     return new OtherVersions() {
+      @Override
+      public TrialRequest trial() {
+        return trial;
+      }
+
       @Override
       public List<Long> list() {
         Name name = names.get(model);
         return holders.apply(first.model()).serving().keySet().stream()
             .filter(other -> other != chosen() && (name == null || name.mayAnswer(other)))
+            .filter(other -> rollout == null || rollout.split().isFallback(other))
             .toList();
       }
 
@@ -245,6 +317,10 @@ public final class ModelNames {
 
   /** Resolves a name to its current version, unless a version is given. */
   public Target current(String model, long version) {
+    VersionSteering rollout = version == 0 ? rolloutOf(model) : null;
+    if (rollout != null) {
+      return steered(model, rollout.split()::current);
+    }
     Name name = names.get(model);
     return name == null || name.versions().isEmpty()
         ? new Target(model, version)

@@ -20,6 +20,11 @@ public interface OtherVersions {
   /** Lists the other versions that are served now, the best first. */
   List<Long> list();
 
+  /** The receiver of the outcome on the version chosen first. */
+  default TrialRequest trial() {
+    return TrialRequest.NONE;
+  }
+
   /**
    * The request was answered.
    *

@@ -25,6 +25,7 @@ final class VersionFallback {
 
   /** The request for the next version; null if there is none, or if no other would do better. */
   @Nullable InboundRequest next(InboundRequest failed, ServingError error) {
+    onFailed();
     if (!mayDoBetter(failed.request(), error.code())) {
       return null;
     }
@@ -60,7 +61,12 @@ final class VersionFallback {
     return first == null ? last : first;
   }
 
+  void onFailed() {
+    others.trial().end(false);
+  }
+
   void onAnswered() {
+    others.trial().end(true);
     others.onAnswered(first != null && first.code() == ErrorCode.MODEL_FAILED);
   }
 }

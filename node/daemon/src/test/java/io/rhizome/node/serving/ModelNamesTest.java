@@ -17,7 +17,10 @@ import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.rollout.VersionSplit;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -67,6 +70,52 @@ final class ModelNamesTest {
 
     put("prod", "{\"model\":\"digits\",\"versions\":[4]}");
     assertThat(names.resolve("prod", 0, random)).contains(new Target("digits", 4, "prod"));
+  }
+
+  /** Lets a rollout steer digits from version 1 to 2, and returns the outcomes that it gets. */
+  private List<String> steer(int percent) {
+    List<String> outcomes = new ArrayList<>();
+    holders = new Holders(nodes(1L, 2L, 3L));
+    names.steerBy(
+        Map.of(
+            "digits",
+            new VersionSteering() {
+              @Override
+              public VersionSplit split() {
+                return new VersionSplit(1, 2, percent, percent > 0);
+              }
+
+              @Override
+              public void record(long version, boolean answered, long nanos) {
+                outcomes.add(version + " " + answered);
+              }
+            }));
+    return outcomes;
+  }
+
+  @Test
+  void aRolloutSteersUnversionedRequestsOfNamesThatListBothVersions() {
+    put("prod", "{\"model\":\"digits\",\"versions\":[1,2]}");
+    put("beta", "{\"model\":\"digits\",\"versions\":[2]}");
+    steer(0);
+    assertThat(names.resolve("digits", 0, random)).contains(new Target("digits", 1));
+    assertThat(names.resolve("digits", 3, random)).contains(new Target("digits", 3));
+    assertThat(names.described("prod", 0)).isEqualTo(new Target("digits", 1, "prod"));
+    assertThat(names.resolve("beta", 0, random)).contains(new Target("digits", 2, "beta"));
+    assertThat(names.others("digits", 0, new Target("digits", 1)).list()).isEmpty();
+    assertThat(names.namesOutside("digits", new VersionSplit(1, 2, 0, false)))
+        .containsOnlyKeys("beta");
+  }
+
+  @Test
+  void aTrialCountsOnlyTheFirstOutcomeOfUnversionedRequests() {
+    List<String> outcomes = steer(50);
+    VersionFallback fallback =
+        new VersionFallback(names.others("digits", 0, new Target("digits", 2)));
+    fallback.onFailed();
+    fallback.onAnswered();
+    new VersionFallback(names.others("digits", 2, new Target("digits", 2))).onFailed();
+    assertThat(outcomes).containsExactly("2 false");
   }
 
   @Test

@@ -33,6 +33,7 @@ import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
 import io.rhizome.node.serving.TokenCounters;
 import io.rhizome.node.serving.TraceContext;
+import io.rhizome.node.serving.TrialRequest;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.scheduler.Request;
 import java.util.HashMap;
@@ -84,6 +85,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   private String servedBy = "";
   private Permit permit = () -> {};
   private EngineCall call = EngineCall.NONE;
+  private TrialRequest trial = TrialRequest.NONE;
   private boolean ended;
 
   EngineAnswer(
@@ -158,6 +160,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     parts.access().requireTokens(RestGuard.caller(ctx));
     permit = parts.access().admit(RestGuard.caller(ctx));
     model = target.model();
+    trial = parts.served().names().beginTrial(target);
     meter = new AnswerMeter(body instanceof JsonRequestBody ? bytes.length : 0, System.nanoTime());
     // A stream has no total time limit, only the idle timeout of the serving layer.
     ctx.clearRequestTimeout();
@@ -226,6 +229,9 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     context.execute(
         () -> {
           servedBy = passed.getOrDefault(SERVED_BY, "");
+          if (status >= HttpStatus.BAD_REQUEST.code()) {
+            trial.end(false);
+          }
           // Errors cost no tokens.
           meter = status < HttpStatus.BAD_REQUEST.code() ? meter : null;
           relay.begin(status, passed);
@@ -239,6 +245,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
           if (meter != null) {
             meter.add(bytes, System.nanoTime());
           }
+          trial.end(true);
           relay.add(bytes);
         });
   }
@@ -285,6 +292,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     if (!ended) {
       ended = true;
       timer.cancel();
+      trial.end(false);
       call.cancel();
       permit.end();
       if (meter != null && meter.hasAnswer()) {

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving;
+
+import io.rhizome.scheduler.rollout.VersionSplit;
+
+/**
+ * The versions that a rollout assigns to requests, and their outcomes. Thread-safe; does not block.
+ */
+public interface VersionSteering {
+  /** The current split of unversioned requests that enter the mesh here. */
+  VersionSplit split();
+
+  /** Counts the outcome on the version that was picked, before any fallback. */
+  void record(long version, boolean answered, long nanos);
+}
