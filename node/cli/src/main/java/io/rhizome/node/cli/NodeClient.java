@@ -30,10 +30,13 @@ import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
 import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListRolloutsRequest;
+import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.RolloutServiceGrpc;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -195,6 +198,14 @@ final class NodeClient implements AutoCloseable {
             PlacementServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
         .getPlacement(GetPlacementRequest.getDefaultInstance());
+  }
+
+  /** The state of all rollouts, as the node knows it. */
+  ListRolloutsResponse rollouts() {
+    return asOperator(
+            RolloutServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+        .listRollouts(ListRolloutsRequest.getDefaultInstance());
   }
 
   /** Returns a stub for one policy status call. */

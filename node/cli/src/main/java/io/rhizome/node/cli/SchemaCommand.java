@@ -13,7 +13,9 @@ import picocli.CommandLine.Spec;
 final class SchemaCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
 
-  @Parameters(paramLabel = "KIND", description = "Model, Placement, Route, Tenant, Mesh or Site.")
+  @Parameters(
+      paramLabel = "KIND",
+      description = "Model, Placement, Rollout, Route, Tenant, Mesh or Site.")
   String kind = "";
 
   @Override

@@ -13,6 +13,7 @@ import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.RolloutServiceGrpc;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ public final class AdminGuard implements ServerInterceptor {
           AdminServiceGrpc.SERVICE_NAME,
           EngineServiceGrpc.SERVICE_NAME,
           PlacementServiceGrpc.SERVICE_NAME,
+          RolloutServiceGrpc.SERVICE_NAME,
           PolicyServiceGrpc.SERVICE_NAME);
 
   private static final List<String> OPEN =
@@ -41,6 +43,7 @@ public final class AdminGuard implements ServerInterceptor {
           AdminServiceGrpc.getShowModelMethod().getFullMethodName(),
           EngineServiceGrpc.getListEnginesMethod().getFullMethodName(),
           PlacementServiceGrpc.getGetPlacementMethod().getFullMethodName(),
+          RolloutServiceGrpc.getListRolloutsMethod().getFullMethodName(),
           PolicyServiceGrpc.getProposeMethod().getFullMethodName(),
           PolicyServiceGrpc.getPolicyStatusMethod().getFullMethodName());
 

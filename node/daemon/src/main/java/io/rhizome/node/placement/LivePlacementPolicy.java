@@ -12,6 +12,7 @@ import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.PlacementView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +38,7 @@ public final class LivePlacementPolicy implements PlacementPolicy {
   /**
    * Creates a policy that is empty until {@link #watch} is called.
    *
-   * @param rollouts gives the only version of a model to place while a rollout manages the others
+   * @param rollouts gives the version of a model to place while a rollout manages the others
    */
   public LivePlacementPolicy(
       PolicyStore store,
@@ -98,8 +99,16 @@ public final class LivePlacementPolicy implements PlacementPolicy {
                       rule.quotas(),
                       rule.routes(),
                       rule.device(),
-                      new PlacementRule.Versions(List.of(List.of(kept.getAsLong())), false));
+                      underRollout(rule.versions(), kept.getAsLong()));
             });
+  }
+
+  /** Places the version that a rollout keeps, and those of aliases that exclude it. */
+  private static PlacementRule.Versions underRollout(PlacementRule.Versions versions, long kept) {
+    List<List<Long>> groups = new ArrayList<>(versions.groups());
+    groups.removeIf(group -> group.isEmpty() || group.contains(kept));
+    groups.add(List.of(kept));
+    return new PlacementRule.Versions(groups, false);
   }
 
   /** The rules for loading a model on this node. */

@@ -19,7 +19,9 @@ public enum Kind {
   /** Rules for the whole mesh. */
   MESH("Mesh"),
   /** A physical location of nodes. */
-  SITE("Site");
+  SITE("Site"),
+  /** The replacement of a model version, in waves of sites. */
+  ROLLOUT("Rollout");
 
   private final String text;
 

@@ -20,6 +20,7 @@ final class SemanticChecks {
       case MODEL -> model(spec);
       case PLACEMENT -> placement(spec);
       case ROUTE -> route(spec);
+      case ROLLOUT -> rollout(spec);
       case TENANT, MESH, SITE -> Optional.empty();
     };
   }
@@ -60,6 +61,24 @@ final class SemanticChecks {
     return min <= max
         ? PlacementSpec.checkOverrides(spec)
         : fault("/spec/replicas/min", "%d is more than max, %d".formatted(min, max));
+  }
+
+  private static Optional<Fault> rollout(JsonNode spec) {
+    long to = spec.path("to").asLong();
+    if (to == spec.path("from").asLong()) {
+      return fault("/spec/to", "%d is also spec.from; name the new version".formatted(to));
+    }
+    TreeSet<String> sites = new TreeSet<>();
+    for (int i = 0; i < spec.path("waves").size(); i++) {
+      for (JsonNode site : spec.path("waves").path(i).path("sites")) {
+        if (!sites.add(site.asText())) {
+          return fault(
+              "/spec/waves/" + i + "/sites",
+              "site '%s' is listed twice; keep it in one wave".formatted(site.asText()));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private static Optional<Fault> route(JsonNode spec) {

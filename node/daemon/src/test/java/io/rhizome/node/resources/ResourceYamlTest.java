@@ -71,6 +71,10 @@ class ResourceYamlTest {
             pricePerGb: 0.05
             monthlyCapGb: 100
             expectedOutages: [{start: "02:30", duration: 15m}]
+      ---
+      kind: Rollout
+      name: digits
+      spec: {from: 3, to: 4, waves: [{sites: [berlin]}]}
       """;
 
   @Test

@@ -9,6 +9,7 @@ import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.RolloutServiceGrpc;
 import java.util.Optional;
 
 /** Maps the methods of the public gRPC port to permissions. */
@@ -30,6 +31,8 @@ final class MethodPermissions {
           name.equals("ListEngines") ? Optional.of(Permission.OBSERVE) : Optional.empty();
       case PlacementServiceGrpc.SERVICE_NAME ->
           name.equals("GetPlacement") ? Optional.of(Permission.OBSERVE) : Optional.empty();
+      case RolloutServiceGrpc.SERVICE_NAME ->
+          name.equals("ListRollouts") ? Optional.of(Permission.OBSERVE) : Optional.empty();
       case JobServiceGrpc.SERVICE_NAME -> Optional.of(Permission.INFER);
       case PolicyServiceGrpc.SERVICE_NAME ->
           switch (name) {

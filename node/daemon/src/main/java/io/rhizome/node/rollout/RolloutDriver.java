@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.rollout;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.grpc.ManagedChannel;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.RolloutState;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.scheduler.rollout.Rollout;
+import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
+import io.rhizome.scheduler.rollout.RolloutView;
+import io.rhizome.v1.ListRolloutsResponse;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives the rollouts of policy on one thread, which starts with the first Rollout document. Each
+ * round decides, writes to disk, and only then routes, loads and tells peers. Thread-safe; does not
+ * block.
+ */
+public final class RolloutDriver implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RolloutDriver.class);
+  private static final int MAX_ROLLOUTS = 256;
+
+  private final Ports ports;
+  private final RolloutFile file;
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1, work -> new Thread(work, "rhizome-rollouts"), new ThreadPoolExecutor.DiscardPolicy());
+  private final AtomicBoolean started = new AtomicBoolean();
+  private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
+  private final List<String> ignored = new ArrayList<>();
+  private Map<String, LiveRollout> rollouts = Map.of();
+  private volatile Map<String, LiveRollout> published = Map.of();
+  private volatile ListRolloutsResponse status = ListRolloutsResponse.getDefaultInstance();
+
+  /**
+   * The components that rollouts depend on.
+   *
+   * @param admitted the number of nodes in the mesh, living or not
+   */
+  public record Ports(
+      Supplier<MembershipView> membership,
+      IntSupplier admitted,
+      Models models,
+      ModelNames names,
+      MeshChannels channels) {}
+
+  private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
+
+  /** Reads the stored progress, which blocks. Nothing runs before {@link #watch}. */
+  public RolloutDriver(Path file, Ports ports) {
+    this.file = new RolloutFile(file);
+    this.ports = ports;
+  }
+
+  /** Follows the documents of a store. */
+  public void watch(PolicyStore store) {
+    var unused = PolicyWatcher.ofKinds(store, Kind.ROLLOUT.text()::equals, this::onPolicyChange);
+  }
+
+  /** The version of a model that placement keeps; empty if the model has no rollout. */
+  public OptionalLong stableVersion(String model) {
+    LiveRollout rollout = published.get(model);
+    return rollout == null ? OptionalLong.empty() : OptionalLong.of(rollout.stableVersion());
+  }
+
+  /** The state of all rollouts after the latest round. */
+  public ListRolloutsResponse status() {
+    return status;
+  }
+
+  RolloutState exchange(RolloutState theirs) {
+    LiveRollout rollout = published.get(theirs.getModel());
+    if (rollout == null) {
+      return RolloutState.getDefaultInstance();
+    }
+    rollout.receive(theirs);
+    return rollout.publishedState();
+  }
+
+  private void onPolicyChange(PolicySnapshot policy) {
+    if (!started.get() && policy.list(Kind.ROLLOUT.text()).isEmpty()) {
+      return;
+    }
+    boolean pending = changedPolicy.getAndSet(policy) != null;
+    if (!started.getAndSet(true)) {
+      var unused =
+          thread.scheduleWithFixedDelay(this::tick, 0, Rollout.ROUND_NANOS, TimeUnit.NANOSECONDS);
+    } else if (!pending) {
+      thread.execute(this::tick);
+    }
+  }
+
+  private void tick() {
+    try {
+      PolicySnapshot policy = changedPolicy.getAndSet(null);
+      if (policy != null) {
+        readDocuments(policy);
+      }
+      MembershipView members = ports.membership().get();
+      if (members.member(members.self()).isPresent()) {
+        runRound(new RolloutViews(members, ports.admitted().getAsInt(), rollouts.keySet()));
+      }
+    } catch (RuntimeException e) {
+      log.error("a rollout round failed", e);
+    }
+  }
+
+  private void readDocuments(PolicySnapshot policy) {
+    List<Resource> resources =
+        policy.list(Kind.ROLLOUT.text()).values().stream()
+            .sorted(Comparator.comparingLong(Resource::version))
+            .toList();
+    Map<String, LiveRollout> next = new TreeMap<>();
+    ignored.clear();
+    for (Resource resource : resources) {
+      if (next.size() == MAX_ROLLOUTS) {
+        ignored.add(
+            "%s and later ones are ignored: the limit is %d rollouts; delete finished ones"
+                .formatted(resource.key(), MAX_ROLLOUTS));
+        break;
+      }
+      try {
+        next.put(resource.key().name(), resume(resource));
+      } catch (PolicyException | JsonProcessingException e) {
+        ignored.add("this release cannot read a rollout; upgrade the node: " + e.getMessage());
+      }
+    }
+    ignored.forEach(log::warn);
+    file.retain(
+        resources.stream().map(RolloutDocument.Id::of).collect(Collectors.toSet()),
+        policy.version());
+    rollouts = next;
+  }
+
+  private LiveRollout resume(Resource resource) throws PolicyException, JsonProcessingException {
+    LiveRollout rollout = rollouts.get(resource.key().name());
+    if (rollout == null || !rollout.id.equals(RolloutDocument.Id.of(resource))) {
+      rollout = new LiveRollout(RolloutDocument.parse(resource));
+      file.get(rollout.id).ifPresent(rollout::receive);
+    }
+    return rollout;
+  }
+
+  private void runRound(RolloutViews views) {
+    ListRolloutsResponse.Builder report = ListRolloutsResponse.newBuilder().addAllWarnings(ignored);
+    List<Decided> decisions = new ArrayList<>();
+    rollouts.forEach(
+        (model, rollout) -> {
+          Set<Long> retained = new TreeSet<>();
+          ports
+              .names()
+              .namesOutside(model, rollout.split())
+              .forEach(
+                  (name, versions) -> {
+                    retained.addAll(versions);
+                    report.addWarnings(
+                        "Model/%s does not follow Rollout/%s; to follow, it must list both versions and have no traffic split"
+                            .formatted(name, model));
+                  });
+          RolloutView view = views.of(model, retained);
+          decisions.add(new Decided(rollout, view, rollout.runRound(view)));
+          file.put(rollout.state());
+          report.addRollouts(rollout.describe(view));
+          rollout.failure().ifPresent(report::addWarnings);
+        });
+    try {
+      file.flush();
+    } catch (IOException e) {
+      // A full disk must not prevent a revert. The peers keep the state as well.
+      report.addWarnings("this node cannot save the state of rollouts: " + e.getMessage());
+    }
+    rollouts.values().forEach(LiveRollout::publish);
+    published = rollouts;
+    ports.names().steerBy(rollouts);
+    status = report.build();
+    decisions.forEach(this::execute);
+  }
+
+  private void execute(Decided decided) {
+    LiveRollout rollout = decided.rollout();
+    Operation operation = decided.effects().operation();
+    if (operation != null) {
+      var unused =
+          rollout
+              .begin(operation, ports.models())
+              .whenCompleteAsync(
+                  (done, error) -> rollout.onEnded(operation, decided.view().self().name(), error),
+                  thread);
+    }
+    for (NodeId peer : decided.effects().peers()) {
+      ManagedChannel channel = ports.channels().to(peer);
+      if (channel != null) {
+        RolloutPeerService.call(channel, rollout.publishedState(), rollout::receive);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

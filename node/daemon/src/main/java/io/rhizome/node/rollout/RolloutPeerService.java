@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.rollout;
+
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
+import io.rhizome.mesh.v1.RolloutState;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Both ends of the exchange of rollout states between nodes. Does not block. */
+public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeerServiceImplBase {
+  private static final Logger log = LoggerFactory.getLogger(RolloutPeerService.class);
+  private static final long TIMEOUT_SECONDS = 5;
+
+  private final RolloutDriver driver;
+
+  /** Creates a service that hands states to that driver. */
+  public RolloutPeerService(RolloutDriver driver) {
+    this.driver = driver;
+  }
+
+  @Override
+  public void exchange(RolloutState request, StreamObserver<RolloutState> observer) {
+    observer.onNext(driver.exchange(request));
+    observer.onCompleted();
+  }
+
+  /** Calls a peer. A failure needs no handling, because the next round picks other peers. */
+  static void call(ManagedChannel channel, RolloutState ours, Consumer<RolloutState> theirs) {
+    RolloutPeerServiceGrpc.newStub(channel)
+        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .exchange(
+            ours,
+            new StreamObserver<>() {
+              @Override
+              public void onNext(RolloutState state) {
+                theirs.accept(state);
+              }
+
+              @Override
+              public void onError(Throwable error) {
+                log.debug(
+                    "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
+              }
+
+              @Override
+              public void onCompleted() {}
+            });
+  }
+}
