@@ -17,6 +17,7 @@ import io.rhizome.node.api.grpc.PlacementService;
 import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
 import io.rhizome.node.api.grpc.RelayedAdminService;
+import io.rhizome.node.api.grpc.RolloutService;
 import io.rhizome.node.api.grpc.RouteExplainer;
 import io.rhizome.node.api.overview.ActivityClient;
 import io.rhizome.node.api.overview.ActivityMeter;
@@ -31,6 +32,7 @@ import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.placement.PlacementControl;
+import io.rhizome.node.rollout.RolloutDriver;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.LoadSurvey;
@@ -114,7 +116,7 @@ final class ApiWiring {
     return new ActivityService(new ActivityMeter(sampler, System::nanoTime));
   }
 
-  ApiServer startGrpc(PlacementControl placement) throws IOException {
+  ApiServer startGrpc(PlacementControl placement, RolloutDriver rollouts) throws IOException {
     InferenceService inference =
         new InferenceService(
             policy.access,
@@ -131,6 +133,7 @@ final class ApiWiring {
                 admin,
                 new EngineService(requests.engines),
                 new PlacementService(placement, named),
+                new RolloutService(rollouts::status),
                 policyService,
                 new JobService(jobs, cluster.loops::timers, cluster.jobThreads),
                 new AccessGuard(

@@ -21,6 +21,7 @@ import io.rhizome.node.mesh.PolicyFeedService;
 import io.rhizome.node.mesh.RaftService;
 import io.rhizome.node.mesh.VotingEpoch;
 import io.rhizome.node.placement.PlacementPeerService;
+import io.rhizome.node.rollout.RolloutPeerService;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.PrivateDirectory;
@@ -94,7 +95,7 @@ public final class Node implements AutoCloseable {
     JobsModule jobs = openJobs();
     ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, status(jobs), this::isReady);
     mesh = startMeshServer(jobs, ports);
-    api = ports.startGrpc(placement.control);
+    api = ports.startGrpc(placement.control, placement.rollouts);
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followAdmissions(gossip, mesh, revocation);
@@ -143,6 +144,7 @@ public final class Node implements AutoCloseable {
                 new EpochExchangeService(policy.epochs, policy.store()::status),
                 new RaftService(policy.voters, policy.quorum::acceptInvitation),
                 new PlacementPeerService(placement.driver),
+                new RolloutPeerService(placement.rollouts),
                 jobs.service(),
                 jobs.exchange(),
                 ports.activity(),
@@ -239,6 +241,7 @@ public final class Node implements AutoCloseable {
     ready = false;
     api.setReady(false);
     placement.driver.close();
+    placement.rollouts.close();
     ClusterWiring.leave(gossip);
     streams.close();
     long end = System.nanoTime() + limit.toNanos();

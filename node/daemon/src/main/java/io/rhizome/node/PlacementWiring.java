@@ -7,12 +7,13 @@ import io.rhizome.node.placement.LocalReplicas;
 import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.placement.PlacementDriver;
 import io.rhizome.node.placement.PlacementFacts;
-import java.util.OptionalLong;
+import io.rhizome.node.rollout.RolloutDriver;
 
-/** Wires placement to policy, models and serving. */
+/** Wires placement and rollouts to policy, models and serving. */
 final class PlacementWiring {
   final PlacementDriver driver;
   final PlacementControl control;
+  final RolloutDriver rollouts;
 
   PlacementWiring(ClusterWiring cluster, PolicyWiring policy, ServingWiring requests) {
     Models models = requests.local.models();
@@ -24,9 +25,18 @@ final class PlacementWiring {
             models,
             requests.local.executor(),
             ServingWiring.executorConfig(cluster.config).workers());
+    rollouts =
+        cluster.shutdown.add(
+            new RolloutDriver(
+                cluster.config.data().resolve("rollouts"),
+                new RolloutDriver.Ports(
+                    cluster.membership,
+                    () -> cluster.admitted.current().nodes().size(),
+                    models,
+                    requests.names,
+                    cluster.channels)));
     LivePlacementPolicy rules =
-        new LivePlacementPolicy(
-            policy.store(), requests.routing, facts, model -> OptionalLong.empty());
+        new LivePlacementPolicy(policy.store(), requests.routing, facts, rollouts::stableVersion);
     LocalReplicas replicas =
         new LocalReplicas(
             models, requests.serving, facts, rules, cluster.config.data().resolve("drained"));
@@ -34,5 +44,6 @@ final class PlacementWiring {
     control = new PlacementControl(driver, rules, replicas, facts);
     models.setLoadRules(rules::loadRules);
     rules.watch(driver::onPolicyChange);
+    rollouts.watch(policy.store());
   }
 }

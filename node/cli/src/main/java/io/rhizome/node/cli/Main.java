@@ -48,6 +48,7 @@ public final class Main implements Runnable {
           ModelCommand.class,
           EngineCommand.class,
           PlacementCommand.class,
+          RolloutCommand.class,
           PinCommand.class,
           UnpinCommand.class,
           DrainCommand.class,

@@ -64,6 +64,7 @@ final class MessageExecution extends RequestExecution implements Cancellable {
 
   @Override
   void fail(ServingError error) {
+    versions.onFailed();
     reply.fail(error);
   }
 
