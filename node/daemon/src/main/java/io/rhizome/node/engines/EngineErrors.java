@@ -24,6 +24,10 @@ final class EngineErrors {
           "exceed_context_size|context_length_exceeded|maximum context length|context size"
               + "|longer than the model's context|does not support|not a multimodal model");
 
+  /** Parts of the errors that llama.cpp sends with 500 or 501 although the request is at fault. */
+  private static final Pattern REQUEST_AT_FAULT =
+      Pattern.compile("Failed to parse (messages|tools)|not_supported_error");
+
   private EngineErrors() {}
 
   /**
@@ -43,6 +47,9 @@ final class EngineErrors {
   }
 
   private static @Nullable Kind kind(int status, String body) {
+    if ((status == 500 || status == 501) && REQUEST_AT_FAULT.matcher(body).find()) {
+      return Kind.UNSUITABLE;
+    }
     return switch (status) {
       // The node has a wrong key for the engine, or other engines have that route or model.
       case 401, 403, 404, 405, 501 -> Kind.REFUSED;

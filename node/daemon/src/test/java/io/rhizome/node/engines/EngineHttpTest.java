@@ -147,6 +147,9 @@ class EngineHttpTest {
     "404 Not Found, no such model, REFUSED",
     "401 Unauthorized, wrong key, REFUSED",
     "400 Bad Request, This model's maximum context length is 512 tokens, UNSUITABLE",
+    "500 Error, Failed to parse messages: Missing 'role' in message, UNSUITABLE",
+    "500 Error, Failed to parse tools: Unsupported tool type, UNSUITABLE",
+    "501 Not Implemented, not_supported_error, UNSUITABLE",
     "500 Error, out of memory, BROKEN"
   })
   void takesErrorsThatOtherEnginesMaySpareForFailures(String status, String body, String kind)
