@@ -14,15 +14,18 @@ import java.util.regex.Pattern;
 final class TokenReader {
   private static final Pattern NUMBER =
       Pattern.compile(
-          "\"(?:(prompt_tokens|input_tokens|prompt_eval_count)"
+          "\"(?:(prompt_tokens|input_tokens|prompt_eval_count)|(cache_read_input_tokens)"
               + "|completion_tokens|output_tokens|eval_count)\"\\s{0,4}:\\s{0,4}(\\d{1,9})");
 
   /** The longest match. */
-  private static final int MAX_CARRIED = 40;
+  private static final int MAX_CARRIED = 43;
 
   private String carried = "";
   private int input = -1;
   private int output = -1;
+
+  /** Anthropic's API leaves cached tokens out of the input; OpenAI's includes them. */
+  private int cachedInput;
 
   /** Reads the next bytes of the answer. */
   void read(byte[] chunk) {
@@ -30,8 +33,10 @@ final class TokenReader {
     String text = carried + new String(chunk, StandardCharsets.ISO_8859_1);
     Matcher number = NUMBER.matcher(text);
     while (number.find()) {
-      int tokens = Integer.parseInt(number.group(2));
-      if (number.group(1) == null) {
+      int tokens = Integer.parseInt(number.group(3));
+      if (number.group(2) != null) {
+        cachedInput = Math.max(cachedInput, tokens);
+      } else if (number.group(1) == null) {
         output = Math.max(output, tokens);
       } else {
         input = Math.max(input, tokens);
@@ -42,7 +47,7 @@ final class TokenReader {
 
   /** The input tokens, or -1 if the engine reported none. */
   int input() {
-    return input;
+    return input < 0 ? input : input + cachedInput;
   }
 
   /** The output tokens, or -1 if the engine reported none. */
