@@ -41,6 +41,7 @@ final class LlamaProcess implements AutoCloseable {
   private static final int PROBE_TIMEOUT_MILLIS = 2_000;
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final int OUTPUT_TIMEOUT_MILLIS = 500;
+  private static final int KILLED_STATUS = 128 + 9;
   private static final int MAX_TAIL_CHARS = 4_096;
   private static final Pattern ERROR = Pattern.compile("(?i)\\b(error|failed)\\b");
 
@@ -102,8 +103,16 @@ final class LlamaProcess implements AutoCloseable {
     return process.waitFor(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 
+  /** Forgets the output so far, whose errors the server has survived. */
+  void discardOutput() {
+    tail = "";
+  }
+
   /** Describes an ended process by its status and the first error in its last output. */
   String describeExit() throws InterruptedException {
+    if (process.exitValue() == KILLED_STATUS) {
+      return "llama-server was killed, perhaps for lack of memory";
+    }
     reader.join(OUTPUT_TIMEOUT_MILLIS);
     List<String> lines = tail.strip().lines().toList();
     String last = lines.isEmpty() ? "no output" : lines.get(lines.size() - 1);

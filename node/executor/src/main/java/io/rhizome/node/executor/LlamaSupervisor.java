@@ -112,7 +112,12 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
       if (process.awaitExit(PROBE_INTERVAL)) {
         return process.describeExit();
       }
-      failedProbes = process.isHealthy() ? 0 : failedProbes + 1;
+      if (process.isHealthy()) {
+        failedProbes = 0;
+        process.discardOutput();
+      } else {
+        failedProbes++;
+      }
     }
     return "llama-server failed " + MAX_FAILED_PROBES + " health probes in a row";
   }
@@ -126,8 +131,10 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   public Instance acquire() throws InferenceException {
     Instance running = instance;
     if (running == null) {
+      // The server's output may quote other clients' requests.
+
       throw new InferenceException(
-          Code.NOT_LOADED, "model '" + model + "' is restarting: " + lastFailure);
+          Code.NOT_LOADED, "model '" + model + "' is restarting; the node's log has the cause");
     }
     if (!requests.tryAcquire()) {
       throw new InferenceException(

@@ -46,6 +46,15 @@ class GgufEngineTest {
   }
 
   @Test
+  void doesNotBlameAnEarlierErrorForAKill() {
+    List<String> command = List.of("sh", "-c", "echo error: earlier; kill -9 $$");
+
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1))
+        .hasMessageContaining("was killed")
+        .hasMessageNotContaining("earlier");
+  }
+
+  @Test
   void doublesTheRestartDelayUntilAServerStaysHealthy() {
     RestartBackoff backoff = new RestartBackoff();
 
