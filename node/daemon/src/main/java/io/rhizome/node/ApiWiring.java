@@ -112,7 +112,11 @@ final class ApiWiring {
   private ActivityService activityService(NodeStatus status) {
     ActivitySampler sampler =
         new ActivitySampler(
-            status::now, requests.serving.counters(), requests.local.models(), cluster.membership);
+            status::now,
+            requests.sites.inventory,
+            requests.serving.counters(),
+            requests.local.models(),
+            cluster.membership);
     return new ActivityService(new ActivityMeter(sampler, System::nanoTime));
   }
 

@@ -25,6 +25,8 @@ import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.sites.GossipTraffic;
+import io.rhizome.node.sites.LinkTraffic;
 import io.rhizome.node.telemetry.LogFormat;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,6 +61,7 @@ final class ClusterWiring {
   final ExecutorService blocking;
   final ExecutorService jobThreads;
   final Membership membership;
+  final LinkTraffic traffic;
   final MeshChannels channels;
 
   ClusterWiring(NodeConfig config, ShutdownSequence shutdown) throws IOException {
@@ -91,7 +94,10 @@ final class ClusterWiring {
     blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
     jobThreads = BlockingThreads.start(shutdown, "jobs-calls");
     membership = new Membership(id, admitted);
-    channels = shutdown.add(new MeshChannels(loops, tls, membership, config.request().maxBytes()));
+    traffic = new LinkTraffic(siteOf(id), this::siteOf);
+    channels =
+        shutdown.add(
+            new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
     meshId = admissions.known().mesh().orElseThrow();
   }
 
@@ -103,6 +109,10 @@ final class ClusterWiring {
   /** The node's region, or an empty string. */
   String region() {
     return advertisement.labels().getOrDefault("region", "");
+  }
+
+  private String siteOf(NodeId node) {
+    return admitted.labels(node).getOrDefault("site", "");
   }
 
   /** True if the node never ran before. Valid only before gossip starts. */
@@ -121,6 +131,7 @@ final class ClusterWiring {
             ? shutdown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds))
             : null);
     membership.attachGossip(gossip);
+    gossip.observeDatagrams(new GossipTraffic(traffic, membership));
     membership.onChange(gossip, channels::onMembershipChange);
     return gossip;
   }

@@ -133,6 +133,7 @@ public final class Node implements AutoCloseable {
             cluster.tls,
             cluster.id,
             cluster.admitted,
+            cluster.traffic,
             requests.serving,
             requests.local.models().exports(),
             List.of(
@@ -145,6 +146,7 @@ public final class Node implements AutoCloseable {
                 new RaftService(policy.voters, policy.quorum::acceptInvitation),
                 new PlacementPeerService(placement.driver),
                 new RolloutPeerService(placement.rollouts),
+                requests.sites.exchange,
                 jobs.service(),
                 jobs.exchange(),
                 ports.activity(),
@@ -172,6 +174,7 @@ public final class Node implements AutoCloseable {
         List.of(
             revocation::warnings,
             jobs::warnings,
+            requests.sites.inventory::warnings,
             cluster.certificates::warnings,
             this::pauseWarnings));
   }

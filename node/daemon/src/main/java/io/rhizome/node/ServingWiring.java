@@ -23,6 +23,7 @@ import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.Tracing;
 import io.rhizome.node.telemetry.Metrics;
 import io.rhizome.node.telemetry.OtlpTracing;
+import io.rhizome.node.telemetry.SiteMetrics;
 import io.rhizome.node.telemetry.SlowRequestLog;
 import io.rhizome.node.telemetry.TraceIds;
 import io.rhizome.scheduler.admission.AdmissionConfig;
@@ -50,6 +51,7 @@ final class ServingWiring {
   final InFlightBytes inFlight;
   final GrpcForwarder forwarder;
   final PolicyRouting routing;
+  final SiteWiring sites;
   final Serving serving;
   final ModelNames names;
   final ManifestResolver manifests;
@@ -67,6 +69,7 @@ final class ServingWiring {
     routing =
         PolicyRouting.watching(
             policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
+    sites = new SiteWiring(cluster, policy, local.executor(), routing);
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -108,6 +111,7 @@ final class ServingWiring {
                 ProcessMemory::rssBytes,
                 local.executor()::gpus,
                 engines::list,
+                new SiteMetrics(cluster.traffic.site(), sites.inventory),
                 tracing));
   }
 

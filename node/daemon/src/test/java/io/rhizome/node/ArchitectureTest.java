@@ -86,6 +86,8 @@ class ArchitectureTest {
           .definedBy("io.rhizome.node.quorum..")
           .layer("cluster")
           .definedBy("io.rhizome.node.cluster..")
+          .layer("sites")
+          .definedBy("io.rhizome.node.sites..")
           .layer("routing")
           .definedBy("io.rhizome.node.routing..")
           .layer("serving")
@@ -116,8 +118,10 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("wiring", "mesh")
           .whereLayer("cluster")
           .mayOnlyBeAccessedByLayers("wiring")
+          .whereLayer("sites")
+          .mayOnlyBeAccessedByLayers("wiring", "placement", "mesh")
           .whereLayer("routing")
-          .mayOnlyBeAccessedByLayers("wiring")
+          .mayOnlyBeAccessedByLayers("wiring", "sites")
           .whereLayer("serving")
           .mayOnlyBeAccessedByLayers(
               "wiring", "rollout", "placement", "batch", "api", "mesh", "telemetry", "routing")
@@ -133,5 +137,5 @@ class ArchitectureTest {
               "wiring", "placement", "batch", "api", "mesh", "serving", "models", "telemetry")
           .whereLayer("identity")
           .mayOnlyBeAccessedByLayers(
-              "wiring", "batch", "api", "mesh", "quorum", "cluster", "engines");
+              "wiring", "sites", "batch", "api", "mesh", "quorum", "cluster", "engines");
 }

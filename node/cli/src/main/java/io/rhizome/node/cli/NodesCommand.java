@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListNodesResponse;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.NodeOverview;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +30,8 @@ import picocli.CommandLine.Spec;
     footer = {
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
       "WAIT: expected queue delay. RUN: typical service time.",
-      "GPUS: utilisation and memory of each GPU."
+      "GPUS: utilisation and memory of each GPU.",
+      "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month."
     })
 final class NodesCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -35,9 +40,19 @@ final class NodesCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
 
+  @Option(names = "--resources", description = "Show cores, memory, disk, power and GPUs.")
+  boolean resources;
+
+  @Option(names = "--links", description = "Show the links to other sites, with traffic and cost.")
+  boolean links;
+
   @Override
   public Integer call() {
     try (NodeClient client = node.connect()) {
+      if (resources || links) {
+        printInventories(client, spec.commandLine().getOut());
+        return 0;
+      }
       ListNodesResponse nodes =
           client.admin().listNodes(ListNodesRequest.newBuilder().setWithLoad(true).build());
       PrintWriter out = spec.commandLine().getOut();
@@ -53,7 +68,7 @@ final class NodesCommand implements Callable<Integer> {
                   List.of(
                       "NAME", "ID", "STATUS", "SITE", "RTT", "API", "LOAD", "WAIT", "RUN",
                       "MODELS")));
-      for (NodeInfo info : byName(nodes.getNodesList())) {
+      for (NodeInfo info : byName(nodes.getNodesList(), NodeChoice::name)) {
         String gpus =
             info.getGpusList().stream().map(GpuText::of).collect(Collectors.joining("; "));
         table.row(
@@ -78,6 +93,22 @@ final class NodesCommand implements Callable<Integer> {
     }
   }
 
+  private void printInventories(NodeClient client, PrintWriter out) {
+    GetOverviewResponse overview =
+        client.admin().getOverview(GetOverviewRequest.getDefaultInstance());
+    if (json) {
+      out.println(Json.document(Json.of(overview)));
+      return;
+    }
+    List<NodeOverview> nodes = byName(overview.getNodesList(), NodeOverview::getName);
+    if (resources) {
+      InventoryTables.resources(nodes).print(out);
+    }
+    if (links) {
+      InventoryTables.links(nodes).print(out);
+    }
+  }
+
   /** Builds a row, with {@code gpus} as the second to last cell unless it is null. */
   private static String[] cells(@Nullable String gpus, List<String> others) {
     List<String> cells = new ArrayList<>(others);
@@ -87,11 +118,9 @@ final class NodesCommand implements Callable<Integer> {
     return cells.toArray(String[]::new);
   }
 
-  private static List<NodeInfo> byName(List<NodeInfo> nodes) {
+  private static <T> List<T> byName(List<T> nodes, Function<T, String> name) {
     return nodes.stream()
-        .sorted(
-            Comparator.<NodeInfo>comparingInt(info -> NodeChoice.name(info).length())
-                .thenComparing(NodeChoice::name))
+        .sorted(Comparator.<T>comparingInt(each -> name.apply(each).length()).thenComparing(name))
         .toList();
   }
 
@@ -112,7 +141,7 @@ final class NodesCommand implements Callable<Integer> {
     return info.getSelf() || micros < 0 ? "" : millis(micros);
   }
 
-  private static String millis(long micros) {
+  static String millis(long micros) {
     return String.format(Locale.ROOT, "%.2f ms", micros / 1000.0);
   }
 }

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * @param engines {@code engines}; URLs of engines, in addition to those attached at run time
  * @param request per-request limits
  * @param transfer model download limits
+ * @param power the machine's rated power draw
  * @param telemetry tracing and logging settings
  * @param policy policy replication settings
  * @param jobs batch job settings
@@ -68,6 +69,7 @@ public record NodeConfig(
     List<String> engines,
     RequestLimits request,
     Transfer transfer,
+    Power power,
     Telemetry telemetry,
     Policy policy,
     Jobs jobs) {
@@ -222,6 +224,14 @@ public record NodeConfig(
   public record Transfer(long maxRate) {}
 
   /**
+   * The machine's rated power draw.
+   *
+   * @param idleWatts {@code power.idleWatts}; the draw without load
+   * @param maxWatts {@code power.maxWatts}; the draw at full load, 0 if unknown
+   */
+  public record Power(int idleWatts, int maxWatts) {}
+
+  /**
    * Tracing and logging settings.
    *
    * @param otlp {@code telemetry.otlp}; the OTLP/HTTP collector, such as {@code
@@ -277,6 +287,7 @@ public record NodeConfig(
             largestRequest(settings),
             settings.duration("request.streamIdleTimeout", Duration.ofMinutes(10))),
         new Transfer(settings.rate("transfer.maxRate")),
+        power(settings),
         new Telemetry(
             settings.url("telemetry.otlp"),
             settings.choice("log.format", List.of("text", "json")).equals("json"),
@@ -295,6 +306,14 @@ public record NodeConfig(
               .formatted(most >> 20, settings.heapBytes() >> 20, bytes, HeapShares.heapFor(bytes)));
     }
     return bytes;
+  }
+
+  private static Power power(Settings settings) {
+    int max =
+        settings.number(
+            "power.maxWatts", 0, 0, 100_000, "a whole number of watts from 0 (unknown) to 100000");
+    String expected = "a whole number of watts from 0 to 'power.maxWatts' (" + max + ")";
+    return new Power(settings.number("power.idleWatts", 0, 0, max, expected), max);
   }
 
   private static Jobs jobs(Settings settings, int mesh) {

@@ -58,6 +58,12 @@ final class ForwardService {
     this.maxBudgetNanos = maxBudgetNanos;
   }
 
+  /** True if the gRPC method forwards an inference request. */
+  static boolean carriesRequest(String method) {
+    return method.equals(RawMessages.FORWARD_INFER.getFullMethodName())
+        || method.equals(ForwardServiceGrpc.getStreamMethod().getFullMethodName());
+  }
+
   ServerServiceDefinition definition() {
     ServiceDescriptor descriptor =
         ServiceDescriptor.newBuilder(ForwardServiceGrpc.SERVICE_NAME)

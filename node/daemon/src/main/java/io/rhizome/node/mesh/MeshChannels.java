@@ -13,6 +13,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.sites.LinkTraffic;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +43,7 @@ public final class MeshChannels implements AutoCloseable {
   private final MeshTls tls;
   private final Supplier<MembershipView> membership;
   private final int maxMessageBytes;
+  private final LinkTraffic traffic;
   private final ConcurrentMap<Key, Connection> connections = new ConcurrentHashMap<>();
   private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
 
@@ -63,11 +65,16 @@ public final class MeshChannels implements AutoCloseable {
   }
 
   public MeshChannels(
-      EventLoops loops, MeshTls tls, Supplier<MembershipView> membership, int maxMessageBytes) {
+      EventLoops loops,
+      MeshTls tls,
+      Supplier<MembershipView> membership,
+      int maxMessageBytes,
+      LinkTraffic traffic) {
     this.loops = loops;
     this.tls = tls;
     this.membership = membership;
     this.maxMessageBytes = maxMessageBytes;
+    this.traffic = traffic;
   }
 
   /**
@@ -135,7 +142,7 @@ public final class MeshChannels implements AutoCloseable {
   private Connection connect(Key key, Member member) {
     Endpoint address = member.state().mesh();
 
-    ManagedChannel channel =
+    NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address.host(), address.port())
             .channelType(loops.clientChannel())
             .eventLoopGroup(key.loop())
@@ -146,9 +153,9 @@ public final class MeshChannels implements AutoCloseable {
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
-            .maxInboundMessageSize(maxMessageBytes)
-            .build();
-    return new Connection(channel, address, member.incarnation(), System.nanoTime());
+            .maxInboundMessageSize(maxMessageBytes);
+    traffic.to(key.peer()).ifPresent(link -> LinkMeter.install(builder, loops, link));
+    return new Connection(builder.build(), address, member.incarnation(), System.nanoTime());
   }
 
   @Override

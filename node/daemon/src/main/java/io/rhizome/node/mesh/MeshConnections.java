@@ -7,6 +7,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.sites.LinkTraffic;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,6 +25,7 @@ final class MeshConnections {
   private static final long UNADMITTED_SECONDS = 30;
 
   private final AdmittedMembers admitted;
+  private final LinkTraffic traffic;
   private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
   private final AtomicInteger unadmitted = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
@@ -39,8 +41,9 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(AdmittedMembers admitted) {
+  MeshConnections(AdmittedMembers admitted, LinkTraffic traffic) {
     this.admitted = admitted;
+    this.traffic = traffic;
   }
 
   /** Tracks the connections that a server socket accepts. Call before binding it. */
@@ -97,6 +100,7 @@ final class MeshConnections {
     connection.peer = peer;
     connection.known = true;
     if (admitted.isNode(peer)) {
+      traffic.to(peer).ifPresent(link -> LinkMeter.install(connection.channel, link));
       return;
     }
     Channel channel = connection.channel;

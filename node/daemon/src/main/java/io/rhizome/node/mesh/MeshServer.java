@@ -6,16 +6,15 @@ import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.models.ModelExports;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.Serving;
+import io.rhizome.node.sites.LinkTraffic;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -58,6 +57,7 @@ public final class MeshServer implements AutoCloseable {
       MeshTls tls,
       NodeId self,
       AdmittedMembers admitted,
+      LinkTraffic traffic,
       Serving serving,
       ModelExports models,
       List<? extends BindableService> services,
@@ -66,7 +66,7 @@ public final class MeshServer implements AutoCloseable {
       BlockingCalls blocking,
       int maxMessageBytes)
       throws IOException {
-    MeshConnections connections = new MeshConnections(admitted);
+    MeshConnections connections = new MeshConnections(admitted, traffic);
     AdmittedPeerInterceptor admittedOnly = new AdmittedPeerInterceptor(admitted);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
@@ -99,8 +99,7 @@ public final class MeshServer implements AutoCloseable {
 
   /** Forwarded requests and joins count against the memory budget. Control traffic is exempt. */
   private static int largestMessage(String method, int requestBytes) {
-    if (method.equals(RawMessages.FORWARD_INFER.getFullMethodName())
-        || method.equals(ForwardServiceGrpc.getStreamMethod().getFullMethodName())) {
+    if (ForwardService.carriesRequest(method)) {
       return requestBytes;
     }
     return method.startsWith(JoinServiceGrpc.SERVICE_NAME + "/")

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -13,8 +12,9 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.resources.Kind;
 import io.rhizome.node.serving.Routing;
+import io.rhizome.node.sites.LocalInventory;
+import io.rhizome.node.sites.SiteAccounts;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.NodeResources;
@@ -22,8 +22,6 @@ import io.rhizome.scheduler.placement.PlacementView;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /** Supplies placement with the measurements of this node and the facts of sites. Thread-safe. */
@@ -33,6 +31,8 @@ public final class PlacementFacts implements PlacementView {
   private final Routing routing;
   private final Models models;
   private final LocalExecutor executor;
+  private final SiteAccounts sites;
+  private final LocalInventory inventory;
   private final int workers;
 
   /** Creates the facts of a node that runs so many requests at once. */
@@ -42,12 +42,16 @@ public final class PlacementFacts implements PlacementView {
       Routing routing,
       Models models,
       LocalExecutor executor,
+      SiteAccounts sites,
+      LocalInventory inventory,
       int workers) {
     this.membership = membership;
     this.store = store;
     this.routing = routing;
     this.models = models;
     this.executor = executor;
+    this.sites = sites;
+    this.inventory = inventory;
     this.workers = workers;
   }
 
@@ -62,8 +66,8 @@ public final class PlacementFacts implements PlacementView {
         models.freeDiskBytes(),
         models.freeSlots(),
         executor.engines(),
-        0,
-        0);
+        inventory.watts(),
+        inventory.wattsPerCore());
   }
 
   /** The needs of a stored model that a trusted key has signed. */
@@ -82,22 +86,7 @@ public final class PlacementFacts implements PlacementView {
 
   @Override
   public SiteFacts site(String name) {
-    return store.snapshot().list(Kind.SITE.text()).values().stream()
-        .filter(site -> site.key().name().equals(name))
-        .findFirst()
-        .map(site -> site(PlacementDocuments.json(site.body())))
-        .orElse(SiteFacts.NONE);
-  }
-
-  private static SiteFacts site(JsonNode spec) {
-    Map<String, SiteFacts.Link> links = new TreeMap<>();
-    for (JsonNode link : spec.path("links")) {
-      links.put(
-          link.path("to").asText(),
-          new SiteFacts.Link(link.path("pricePerGb").asDouble(0), Long.MAX_VALUE, false));
-    }
-    return new SiteFacts(
-        0, spec.path("powerBudgetWatts").asDouble(Double.POSITIVE_INFINITY), links);
+    return sites.facts(name);
   }
 
   @Override

@@ -50,6 +50,7 @@ final class Meters {
     bindSpans();
     bindPolicy();
     bindProcess();
+    registry.getPrometheusRegistry().register(sources.sites());
   }
 
   PrometheusMeterRegistry registry() {

@@ -38,6 +38,7 @@ public final class Metrics {
    * @param rssBytes resident memory of the process
    * @param gpus this machine's GPUs
    * @param engines the attached engines
+   * @param sites power draw and traffic between sites
    * @param tracing null if tracing is off
    */
   public record Sources(
@@ -51,6 +52,7 @@ public final class Metrics {
       LongSupplier rssBytes,
       Supplier<List<Gpu>> gpus,
       Supplier<List<EngineStatus>> engines,
+      SiteMetrics sites,
       @Nullable OtlpTracing tracing) {}
 
   public Metrics(Sources sources) {

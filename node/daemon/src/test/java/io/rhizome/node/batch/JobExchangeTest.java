@@ -30,6 +30,7 @@ import io.rhizome.node.mesh.PeerAuthentication;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.sites.LinkTraffic;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -127,7 +128,7 @@ class JobExchangeTest {
 
   private MeshChannels channels(int node) {
     MeshTls tls = new MeshTls(nodes.identity(node), nodes.admitted());
-    return new MeshChannels(loops, tls, () -> members, 1 << 20);
+    return new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
   }
 
   @AfterEach

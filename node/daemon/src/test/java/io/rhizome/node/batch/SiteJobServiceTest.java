@@ -21,6 +21,7 @@ import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerAuthentication;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.sites.LinkTraffic;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -85,7 +86,7 @@ class SiteJobServiceTest {
             .start();
     members = membership(new Endpoint("127.0.0.1", server.getPort()));
     MeshTls tls = new MeshTls(nodes.identity(0), nodes.admitted());
-    channels = new MeshChannels(loops, tls, () -> members, 1 << 20);
+    channels = new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
     peers = new GrpcSitePeers(channels, () -> members, "north");
     other = nodes.id(1).toString();
   }

@@ -48,6 +48,7 @@ class NodeConfigTest {
                 new NodeConfig.RequestLimits(
                     Duration.ofSeconds(30), 16_777_216, Duration.ofMinutes(10)),
                 new NodeConfig.Transfer(0),
+                new NodeConfig.Power(0, 0),
                 new NodeConfig.Telemetry("", false, Duration.ZERO),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5))));
@@ -107,6 +108,9 @@ class NodeConfigTest {
               streamIdleTimeout: 2m
             transfer:
               maxRate: 5GiB
+            power:
+              idleWatts: 20
+              maxWatts: 90
             telemetry:
               otlp: http://collector:4318
             log:
@@ -158,6 +162,7 @@ class NodeConfigTest {
                 new NodeConfig.RequestLimits(
                     Duration.ofMillis(1500), 524_288, Duration.ofMinutes(2)),
                 new NodeConfig.Transfer(5L << 30),
+                new NodeConfig.Power(20, 90),
                 new NodeConfig.Telemetry("http://collector:4318", true, Duration.ofMillis(500)),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1))));
@@ -238,6 +243,9 @@ class NodeConfigTest {
         ":2: 'request.defaultTimeout' must be a duration such as");
     refused("request:\n  maxBytes: 3GiB\n", ":2: 'request.maxBytes' must be a size below 2GiB");
     refused("request:\n  maxBytes: 0\n", ":2: 'request.maxBytes' must be a size below 2GiB");
+    refused(
+        "power:\n  idleWatts: 9\n",
+        ":2: 'power.idleWatts' must be a whole number of watts from 0 to 'power.maxWatts' (0)");
     refused(
         "transfer:\n  maxRate: fast\n",
         ":2: 'transfer.maxRate' must be bytes a second such as 20MiB or 512KiB, or 0 for no cap");

@@ -86,7 +86,7 @@ class GossipStreamsTest {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(tls.server())
-            .addTransportFilter(new PeerIdentity(new MeshConnections(admitted)))
+            .addTransportFilter(PeerAuthentication.transportFilter(admitted))
             .directExecutor()
             .addService(
                 ServerInterceptors.intercept(streams, new AdmittedPeerInterceptor(admitted)))

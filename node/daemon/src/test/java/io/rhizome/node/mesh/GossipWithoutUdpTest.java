@@ -163,7 +163,7 @@ class GossipWithoutUdpTest {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(new MeshTls(nodes.identity(node), nodes.admitted()).server())
-            .addTransportFilter(new PeerIdentity(new MeshConnections(nodes.admitted())))
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
             .directExecutor()
             .addService(
                 ServerInterceptors.intercept(made, new AdmittedPeerInterceptor(nodes.admitted())))

@@ -9,6 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.Roster;
+import io.rhizome.node.sites.LinkTraffic;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -23,7 +24,8 @@ class MeshConnectionsTest {
   private static final NodeId STRANGER = NodeId.of(new byte[NodeId.BYTES]);
 
   private final AdmittedMembers nobody = AdmissionFixtures.of(new Roster(List.of(), List.of()));
-  private final MeshConnections connections = new MeshConnections(nobody);
+  private final MeshConnections connections =
+      new MeshConnections(nobody, new LinkTraffic("", any -> ""));
   private final Listening socket = connections.watched(new Listening());
 
   private static final class Listening extends EmbeddedChannel implements ServerChannel {}

@@ -13,7 +13,9 @@ import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.TransferCounters;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.telemetry.Metrics;
+import io.rhizome.node.telemetry.SiteMetrics;
 import io.rhizome.scheduler.Load;
+import io.rhizome.v1.NodeInventory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -103,6 +105,7 @@ class ScrapeTest {
             () -> 1L << 40,
             () -> List.of(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 30, 37)),
             List::of,
+            new SiteMetrics("", NodeInventory::getDefaultInstance),
             null);
     return new Metrics(sources).scrape();
   }

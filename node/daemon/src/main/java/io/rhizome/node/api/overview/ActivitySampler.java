@@ -10,6 +10,7 @@ import io.rhizome.node.models.RunningLoad;
 import io.rhizome.node.serving.RequestCounters;
 import io.rhizome.node.serving.RequestCounters.ModelKey;
 import io.rhizome.v1.NodeActivity;
+import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.TransferActivity;
 import java.util.Map;
@@ -20,13 +21,15 @@ import java.util.function.Supplier;
 /** Reads this node's gauges and counters. Thread-safe; blocks while the status is read. */
 public record ActivitySampler(
     Supplier<StatusResponse> status,
+    Supplier<NodeInventory> inventory,
     RequestCounters counters,
     Models models,
     Supplier<MembershipView> membership)
     implements Supplier<ActivitySample> {
   @Override
   public ActivitySample get() {
-    NodeActivity.Builder gauges = NodeActivity.newBuilder().setStatus(status.get());
+    NodeActivity.Builder gauges =
+        NodeActivity.newBuilder().setStatus(status.get()).setInventory(inventory.get());
     models.runningLoad().map(ActivitySampler::describe).ifPresent(gauges::addTransfers);
     Map<NodeId, ActivitySample.Link> links = new TreeMap<>();
     for (Member peer : membership.get().members().values()) {

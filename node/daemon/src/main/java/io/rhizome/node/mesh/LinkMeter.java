@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.mesh;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.sites.LinkTraffic;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Counts the encrypted bytes of a connection between two sites. Other connections have no meter.
+ */
+final class LinkMeter extends ChannelDuplexHandler {
+  private final LinkTraffic.Counters link;
+
+  private LinkMeter(LinkTraffic.Counters link) {
+    this.link = link;
+  }
+
+  /** Meters a connection from now on, and returns it. */
+  static Channel install(Channel connection, LinkTraffic.Counters link) {
+    connection.pipeline().addFirst(new LinkMeter(link));
+    return connection;
+  }
+
+  /** Meters the connections of a gRPC channel, and counts the requests that it forwards. */
+  static void install(NettyChannelBuilder builder, EventLoops loops, LinkTraffic.Counters link) {
+    var sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
+    builder
+        .channelFactory(() -> install(sockets.newChannel(), link))
+        .intercept(new ForwardCounter(link.requests()));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (message instanceof ByteBuf bytes) {
+      link.receivedBytes().add(bytes.readableBytes());
+    }
+    context.fireChannelRead(message);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (message instanceof ByteBuf bytes) {
+      link.sentBytes().add(bytes.readableBytes());
+    }
+    var unused = context.write(message, promise);
+  }
+
+  private record ForwardCounter(LongAdder requests) implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, io.grpc.Channel next) {
+      if (ForwardService.carriesRequest(method.getFullMethodName())) {
+        requests.increment();
+      }
+      return next.newCall(method, options);
+    }
+  }
+}

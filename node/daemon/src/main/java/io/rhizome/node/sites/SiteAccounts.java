@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.sites;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.placement.SiteFacts;
+import io.rhizome.v1.SiteLink;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.time.LocalTime;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Applies the prices and limits of sites to the measured traffic. Thread-safe. Only the
+ * constructor, {@link #sample} and {@link #save} block.
+ */
+public final class SiteAccounts {
+  /** The time that placement gets to copy models before an expected outage. */
+  private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
+
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private final NodeId self;
+  private final String site;
+  private final LinkTraffic traffic;
+  private final UsageFiles files;
+  private final InstantSource clock;
+  private final Map<String, Sample> samples = new ConcurrentHashMap<>();
+  private volatile SiteTerms terms;
+  private volatile MonthlyUsage usage;
+
+  /** The traffic of this node on one link, as of the last sample. Rates are bytes per second. */
+  private record Sample(long bytes, double cost, long rate, long peakRate) {
+    static final Sample NONE = new Sample(0, 0, 0, 0);
+  }
+
+  /** Restores the month's usage from a directory, and follows the policy from then on. */
+  public SiteAccounts(
+      NodeId self, LinkTraffic traffic, PolicyStore policy, Path directory, InstantSource clock) {
+    this.self = self;
+    this.site = traffic.site();
+    this.traffic = traffic;
+    this.files = new UsageFiles(directory);
+    this.clock = clock;
+    this.terms = new SiteTerms(policy.snapshot());
+    this.usage = restoreMonth();
+    var unused =
+        PolicyWatcher.ofKinds(policy, Kind.SITE.text()::equals, now -> terms = new SiteTerms(now));
+  }
+
+  private MonthlyUsage restoreMonth() {
+    MonthlyUsage restored = new MonthlyUsage(month(), site, self);
+    files.restore(restored);
+    return restored;
+  }
+
+  /** Accounts for the traffic since the last call, which was so long ago. */
+  synchronized void sample(long elapsedNanos) {
+    if (!usage.month().equals(month())) {
+      save();
+      usage = restoreMonth();
+    }
+    traffic.bySite().forEach((to, counters) -> sampleLink(to, counters, elapsedNanos));
+  }
+
+  private void sampleLink(String to, LinkTraffic.Counters counters, long elapsedNanos) {
+    Sample last = samples.getOrDefault(to, Sample.NONE);
+    LinkTerms link = terms.link(site, to);
+    long bytes = counters.sentBytes().sum() + counters.receivedBytes().sum();
+    long added = bytes - last.bytes();
+    // A shorter interval would report a burst into socket buffers as the speed of the link.
+    long rate = Math.round(added / Math.max(1, elapsedNanos / NANOS_PER_SECOND));
+    samples.put(
+        to,
+        new Sample(bytes, last.cost() + link.cost(added), rate, Math.max(rate, last.peakRate())));
+    if (link.isMetered()) {
+      usage.add(to, added);
+    }
+  }
+
+  synchronized void save() {
+    files.save(usage);
+  }
+
+  /** The counts that a peer needs. Other sites need only the sums of links with a cap. */
+  public UsageCounts countsFor(NodeId peer) {
+    return isInSite(peer)
+        ? usage.allCounts()
+        : usage.siteSums((from, to) -> terms.link(from, to).hasCap());
+  }
+
+  /** Merges the counts of a peer. */
+  public void merge(UsageCounts counts) {
+    usage.merge(counts);
+  }
+
+  boolean isInSite(NodeId peer) {
+    return traffic.siteOf(peer).equals(site);
+  }
+
+  /** The current prices and limits of any site. */
+  public SiteFacts facts(String name) {
+    LocalTime now = timeOfDay();
+    Map<String, SiteFacts.Link> links = new TreeMap<>();
+    terms
+        .links(name)
+        .forEach(
+            (to, link) ->
+                links.put(
+                    to,
+                    new SiteFacts.Link(
+                        link.pricePerGb(),
+                        link.remainingBytes(usage.bytes(name, to)),
+                        link.expectsOutage(now, OUTAGE_LEAD))));
+    return new SiteFacts(terms.pricePerHour(name, now), terms.powerBudgetWatts(name), links);
+  }
+
+  SiteFacts ownFacts() {
+    return facts(site);
+  }
+
+  /** The links of this site that are not open, by the other site. */
+  Map<String, LinkState> avoidedLinks() {
+    Map<String, LinkState> states = new TreeMap<>();
+    terms
+        .links(site)
+        .forEach((to, link) -> states.put(to, link.state(timeOfDay(), usage.bytes(site, to))));
+    states.values().removeIf(LinkState.OPEN::equals);
+    return states;
+  }
+
+  /** Describes the links of this site that carried traffic or that policy describes. */
+  List<SiteLink> links(MembershipView view) {
+    Map<String, List<Long>> rtts = new HashMap<>();
+    for (Member peer : view.members().values()) {
+      if (peer.status().usable() && peer.rttNanos() >= 0) {
+        rtts.computeIfAbsent(traffic.siteOf(peer.id()), name -> new ArrayList<>())
+            .add(TimeUnit.NANOSECONDS.toMicros(peer.rttNanos()));
+      }
+    }
+    SortedMap<String, LinkTraffic.Counters> known = traffic.bySite();
+    terms.links(site).keySet().forEach(to -> known.putIfAbsent(to, new LinkTraffic.Counters()));
+    List<SiteLink> links = new ArrayList<>();
+    known.forEach(
+        (to, counters) -> links.add(describe(to, counters, rtts.getOrDefault(to, List.of()))));
+    return links;
+  }
+
+  private SiteLink describe(String to, LinkTraffic.Counters counters, List<Long> rttsMicros) {
+    LinkTerms link = terms.link(site, to);
+    Sample sample = samples.getOrDefault(to, Sample.NONE);
+    long monthBytes = usage.bytes(site, to);
+    return SiteLink.newBuilder()
+        .setTo(to)
+        .setRttMicros(
+            rttsMicros.stream().sorted().skip(rttsMicros.size() / 2).findFirst().orElse(-1L))
+        .setSentBytes(counters.sentBytes().sum())
+        .setReceivedBytes(counters.receivedBytes().sum())
+        .setRequests(counters.requests().sum())
+        .setCost(sample.cost())
+        .setBytesPerSecond(sample.rate())
+        .setPeakBytesPerSecond(sample.peakRate())
+        .setMonthBytes(link.isMetered() ? monthBytes : -1)
+        .setMonthCost(link.cost(monthBytes))
+        .setMonthlyCapBytes(link.hasCap() ? link.capBytes() : -1)
+        .setState(link.state(timeOfDay(), monthBytes).name())
+        .build();
+  }
+
+  private YearMonth month() {
+    return YearMonth.from(clock.instant().atOffset(ZoneOffset.UTC));
+  }
+
+  private LocalTime timeOfDay() {
+    return LocalTime.ofInstant(clock.instant(), ZoneOffset.UTC);
+  }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.sites;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.routing.TimeWindow;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The prices and limits in the {@code Site} resources of one policy version. Immutable. */
+final class SiteTerms {
+  private static final Logger log = LoggerFactory.getLogger(SiteTerms.class);
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final Compute UNLIMITED = new Compute(0, List.of(), Double.POSITIVE_INFINITY);
+
+  private final Map<String, Compute> compute = new HashMap<>();
+  private final Map<String, Map<String, LinkTerms>> links = new HashMap<>();
+
+  private record Price(TimeWindow window, double perHour) {}
+
+  private record Compute(double pricePerHour, List<Price> windows, double budgetWatts) {}
+
+  SiteTerms(PolicySnapshot policy) {
+    for (Resource site : policy.list(Kind.SITE.text()).values()) {
+      try {
+        addSite(site.key().name(), JSON.readTree(site.body()));
+      } catch (JsonProcessingException | RuntimeException e) {
+        log.warn(
+            "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
+      }
+    }
+  }
+
+  private void addSite(String name, JsonNode spec) {
+    List<Price> windows = new ArrayList<>();
+    for (JsonNode window : spec.path("priceWindows")) {
+      windows.add(new Price(TimeWindow.of(window), window.path("pricePerHour").asDouble()));
+    }
+    compute.put(
+        name,
+        new Compute(
+            spec.path("pricePerHour").asDouble(0),
+            windows,
+            spec.path("powerBudgetWatts").asDouble(Double.POSITIVE_INFINITY)));
+    for (JsonNode link : spec.path("links")) {
+      String other = link.path("to").asText();
+      if (!other.equals(name)) {
+        addLink(name, other, LinkTerms.of(link));
+        addLink(other, name, LinkTerms.of(link));
+      }
+    }
+  }
+
+  private void addLink(String site, String to, LinkTerms terms) {
+    links.computeIfAbsent(site, name -> new HashMap<>()).merge(to, terms, LinkTerms::and);
+  }
+
+  /** The price of the first window that contains the time, or else the site's base price. */
+  double pricePerHour(String site, LocalTime now) {
+    Compute terms = compute.getOrDefault(site, UNLIMITED);
+    return terms.windows().stream()
+        .filter(price -> price.window().contains(now))
+        .findFirst()
+        .map(Price::perHour)
+        .orElse(terms.pricePerHour());
+  }
+
+  /** The site's power budget; infinite if it has none. */
+  double powerBudgetWatts(String site) {
+    return compute.getOrDefault(site, UNLIMITED).budgetWatts();
+  }
+
+  /** The links of a site that either end describes, by the other site. */
+  Map<String, LinkTerms> links(String site) {
+    return links.getOrDefault(site, Collections.emptyMap());
+  }
+
+  LinkTerms link(String site, String to) {
+    return links(site).getOrDefault(to, LinkTerms.FREE);
+  }
+}
