@@ -146,6 +146,7 @@ final class AdminRestIT {
           assertThat(sites.at("/north/report/models/0/requests_per_second").asDouble())
               .isPositive();
           assertThat(sites.at("/north/coordinate_micros")).hasSize(8);
+          assertThat(sites.at("/north/report/inventory/memory_total_bytes").asLong()).isPositive();
         });
   }
 
