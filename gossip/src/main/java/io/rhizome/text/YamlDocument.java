@@ -154,7 +154,7 @@ public final class YamlDocument {
       String field = key.getValue();
       String below = child(pointer, field);
       if (object.has(field)) {
-        throw new InputException(at(line) + "key '" + dotted(below) + "' is there twice");
+        throw new InputException(at(line) + "key '" + dotted(below) + "' appears twice");
       }
       lines.put(below, line);
       requireNoLookalikes(below, key);

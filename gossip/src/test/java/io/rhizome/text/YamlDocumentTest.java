@@ -55,7 +55,7 @@ class YamlDocumentTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a: 1; b: 2; a: 3|f:3: key 'a' is there twice",
+        "a: 1; b: 2; a: 3|f:3: key 'a' appears twice",
         "- a|f:1: expected 'key: value' lines",
         "a: 1; ---; a: 2|f:3: a second document begins here",
         "a:; \tb: 1|f:2:1: found character '\\t(TAB)' that cannot start any token",

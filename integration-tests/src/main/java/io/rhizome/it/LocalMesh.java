@@ -27,7 +27,8 @@ public final class LocalMesh implements AutoCloseable {
   private final List<PublicPortClient> clients = new ArrayList<>();
   private final Thread atExit = new Thread(this::destroyAll, "local-mesh-at-exit");
 
-  private final PortPlan ports; private boolean quickJit;
+  private final PortPlan ports;
+  private boolean quickJit;
 
   private LocalMesh(Checkout checkout, Path directory, PortPlan ports) {
     this.ports = ports;
@@ -103,7 +104,10 @@ public final class LocalMesh implements AutoCloseable {
     int i = nodes.size() + 1;
     NodeProcess node =
         new NodeProcess(launcher, directory.resolve("node-" + i), ports.api(i), ports.http(i));
-    if (quickJit) { node.useQuickJit(); } nodes.add(node);
+    if (quickJit) {
+      node.useQuickJit();
+    }
+    nodes.add(node);
     clients.add(new PublicPortClient(ports.api(i)));
     return node;
   }
@@ -140,7 +144,8 @@ public final class LocalMesh implements AutoCloseable {
    * cores. Benchmarks of a node's own overhead may use it only in quick runs.
    */
   public void useQuickJit() {
-    quickJit = true; nodes.forEach(NodeProcess::useQuickJit);
+    quickJit = true;
+    nodes.forEach(NodeProcess::useQuickJit);
   }
 
   /** Starts all nodes and waits until they are ready. */

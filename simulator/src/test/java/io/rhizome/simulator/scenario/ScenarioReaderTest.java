@@ -120,7 +120,7 @@ class ScenarioReaderTest {
         "nodes: 5; duration: 1m; gossip: {gossipFanout: 1.5}|f.yaml:3: gossip.gossipFanout: '1.5' is",
         "nodes: 99999999999; duration: 1m|f.yaml:1: nodes: '99999999999' is not between",
         "nodes: -9223372036854775808; duration: 1m|f.yaml:1: nodes: '-9223372036854775808' is not",
-        "nodes: 5; duration: 1m; nodes: 6|f.yaml:3: key 'nodes' is there twice",
+        "nodes: 5; duration: 1m; nodes: 6|f.yaml:3: key 'nodes' appears twice",
         "nodes: 5; duration: 3s; timeline: [{at: 5s, crash: n01}]|f.yaml:3: timeline[0].at: the"
             + " scenario ends before this step",
         "nodes: 5; kind: rooting|f.yaml:2: kind: unknown kind 'rooting'; write routing or"

@@ -59,7 +59,7 @@ final class PlacementPlanCommand implements Callable<Integer> {
         spec.commandLine()
             .getErr()
             .println(
-                "warning: " + document.key() + " is no Placement; the plan uses what is stored");
+                "warning: " + document.key() + " is not a Placement; the plan uses what is stored");
       }
     }
     return request.build();

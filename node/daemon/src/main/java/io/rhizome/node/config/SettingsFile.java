@@ -35,7 +35,7 @@ final class SettingsFile {
       if (field.getValue() instanceof ObjectNode nested) {
         add(key + ".", at, nested);
       } else if (settings.put(key, setting(key, at, field.getValue())) != null) {
-        throw document.refuse(at, "key '" + key + "' is there twice");
+        throw document.refuse(at, "key '" + key + "' appears twice");
       }
     }
   }

@@ -112,7 +112,7 @@ public final class OnnxFile {
       if (datatype == null) {
         throw new ModelException(
             Code.INVALID,
-            "%s '%s' is no tensor of a type that requests can carry; export the model with tensors"
+            "%s '%s' is not a tensor of a type that requests can carry; export the model with tensors"
                     .formatted(what, value.name())
                 + " only (scikit-learn: options={\"zipmap\": False})");
       }

@@ -38,7 +38,7 @@ final class SemanticChecks {
       if (!versions.remove(version)) {
         return fault(
             "/spec/traffic/" + i + "/version",
-            "%d is not one of spec.versions, or is there twice".formatted(version));
+            "%d is not one of spec.versions, or appears twice".formatted(version));
       }
       sum += traffic.path(i).path("percent").asInt();
     }

@@ -286,7 +286,7 @@ class NodeConfigTest {
   void badYamlNamesLineAndColumn() {
     refused("mesh:\n  port: 1\n bind: x\n", ":3:2: ");
     refused("mesh: {port: 1\n", ":2:1: ");
-    refused("mesh:\n  port: 1\nmesh:\n  port: 2\n", ":3: key 'mesh' is there twice");
+    refused("mesh:\n  port: 1\nmesh:\n  port: 2\n", ":3: key 'mesh' appears twice");
     refused("- a\n", ":1: expected 'key: value' lines");
   }
 
