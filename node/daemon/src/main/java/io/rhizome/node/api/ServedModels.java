@@ -239,7 +239,7 @@ public final class ServedModels {
     return unused(key)
         .setLastInference(ran.lastMillis())
         .setInferenceCount(count)
-        .setExecutionCount(count)
+        .setExecutionCount(ran.executions())
         .setInferenceStats(
             InferStatistics.newBuilder()
                 .setSuccess(duration(count, ran.requestNanos()))

@@ -132,6 +132,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
       return;
     }
     List<LocalRun> runs = call.stream().map(LocalRun.class::cast).toList();
+    runs.stream().skip(1).forEach(run -> run.timing.joinedBatch());
     List<Cancellable> started =
         node.executor()
             .inferTogether(

@@ -36,6 +36,7 @@ public final class ModelCounters {
   private final LongAdder succeeded = new LongAdder();
   private final CountByKind<Reason> failed = new CountByKind<>(Reason.class);
   private final LongAdder failedNanos = new LongAdder();
+  private final LongAdder executions = new LongAdder();
   private final LongAdder pending = new LongAdder();
   private final LongAdder inputNanos = new LongAdder();
   private final LongAdder queueNanos = new LongAdder();
@@ -61,11 +62,20 @@ public final class ModelCounters {
     lastMillis.lazySet(wallMillis.getAsLong());
   }
 
+  void addExecution() {
+    executions.increment();
+  }
+
+  /** The number of successful model calls. A batch of requests counts once. */
+  public long executions() {
+    return executions.sum();
+  }
+
   void addPending(int change) {
     pending.add(change);
   }
 
-  /** The number of successful requests. Each counts as one inference and one execution. */
+  /** The number of successful requests. */
   public long succeeded() {
     return succeeded.sum();
   }

@@ -22,6 +22,7 @@ final class RunTimer {
   private long startedNanos;
   private long ranNanos;
   private boolean waiting;
+  private boolean sharesCall;
 
   RunTimer(ModelCounters counters, LongSupplier clock, Tracing.@Nullable Span parent) {
     this.counters = counters;
@@ -35,6 +36,11 @@ final class RunTimer {
     queuedNanos = clock.getAsLong();
     waiting = true;
     counters.addPending(1);
+  }
+
+  /** The request runs in the model call of another one, which counts as the execution. */
+  void joinedBatch() {
+    sharesCall = true;
   }
 
   /** A worker started the request. */
@@ -62,6 +68,9 @@ final class RunTimer {
     long queue = startedNanos - queuedNanos;
     long infer = ranNanos - startedNanos;
     counters.addSuccess(queuedNanos - begunNanos, queue, infer, clock.getAsLong() - ranNanos);
+    if (!sharesCall) {
+      counters.addExecution();
+    }
     if (span != null) {
       span.times(queue, infer);
       span.end();

@@ -51,7 +51,7 @@ final class TritonMetrics {
       }
     }
     each("nv_inference_count", "counter", "Inferences performed", ModelCounters::succeeded);
-    each("nv_inference_exec_count", "counter", "Model executions", ModelCounters::succeeded);
+    each("nv_inference_exec_count", "counter", "Model executions", ModelCounters::executions);
     each(
         "nv_inference_pending_request_count",
         "gauge",

@@ -76,6 +76,21 @@ class ServingTest {
   }
 
   @Test
+  void countsABatchAsOneExecution() throws Exception {
+    mesh.mostRows = 4;
+    mesh.holdsHere(1);
+    for (int i = 0; i < 12; i++) {
+      mesh.request(List.of(A));
+    }
+    for (int i = 0; i < 12; i++) {
+      mesh.runs.get(i).answer();
+    }
+    ModelCounters counters = mesh.serving.counters().model("digits", 1);
+    assertThat(counters.succeeded()).isEqualTo(12);
+    assertThat(counters.executions()).isEqualTo(9);
+  }
+
+  @Test
   void forwardsWhatOnlyAPeerHoldsWithBudgetPathHopLimitAndForWhom() throws Exception {
     mesh.holds(A, Status.ALIVE, 3);
     ServingFixture.Client client = mesh.request(List.of(), Duration.ofSeconds(2));
