@@ -48,6 +48,12 @@ public final class ModelCounters {
   }
 
   void addSuccess(long input, long queue, long infer, long output) {
+    executions.increment();
+    addBatchedSuccess(input, queue, infer, output);
+  }
+
+  /** Counts a request that ran in the model call of another one. */
+  void addBatchedSuccess(long input, long queue, long infer, long output) {
     succeeded.increment();
     inputNanos.add(input);
     queueNanos.add(queue);
@@ -60,10 +66,6 @@ public final class ModelCounters {
     failed.increment(Reason.of(code));
     failedNanos.add(nanos);
     lastMillis.lazySet(wallMillis.getAsLong());
-  }
-
-  void addExecution() {
-    executions.increment();
   }
 
   /** The number of successful model calls. A batch of requests counts once. */

@@ -67,9 +67,12 @@ final class RunTimer {
   void answered() {
     long queue = startedNanos - queuedNanos;
     long infer = ranNanos - startedNanos;
-    counters.addSuccess(queuedNanos - begunNanos, queue, infer, clock.getAsLong() - ranNanos);
-    if (!sharesCall) {
-      counters.addExecution();
+    long input = queuedNanos - begunNanos;
+    long output = clock.getAsLong() - ranNanos;
+    if (sharesCall) {
+      counters.addBatchedSuccess(input, queue, infer, output);
+    } else {
+      counters.addSuccess(input, queue, infer, output);
     }
     if (span != null) {
       span.times(queue, infer);
