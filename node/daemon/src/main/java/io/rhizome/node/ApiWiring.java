@@ -24,6 +24,7 @@ import io.rhizome.node.api.overview.ActivityMeter;
 import io.rhizome.node.api.overview.ActivitySampler;
 import io.rhizome.node.api.overview.ActivityService;
 import io.rhizome.node.api.overview.ActivitySurvey;
+import io.rhizome.node.api.overview.NodeStatus;
 import io.rhizome.node.api.rest.AdminBackend;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.batch.JobsModule;
@@ -113,7 +114,7 @@ final class ApiWiring {
     ActivitySampler sampler =
         new ActivitySampler(
             status::now,
-            requests.sites.inventory,
+            requests.sites.inventory(),
             requests.serving.counters(),
             requests.local.models(),
             cluster.membership);

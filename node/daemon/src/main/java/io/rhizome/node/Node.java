@@ -5,6 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.api.grpc.ApiServer;
+import io.rhizome.node.api.overview.NodeStatus;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.batch.JobsModule;
 import io.rhizome.node.cluster.PortCertificates;
@@ -146,7 +147,7 @@ public final class Node implements AutoCloseable {
                 new RaftService(policy.voters, policy.quorum::acceptInvitation),
                 new PlacementPeerService(placement.driver),
                 new RolloutPeerService(placement.rollouts),
-                requests.sites.exchange,
+                requests.sites.exchange(),
                 jobs.service(),
                 jobs.exchange(),
                 ports.activity(),
@@ -174,7 +175,7 @@ public final class Node implements AutoCloseable {
         List.of(
             revocation::warnings,
             jobs::warnings,
-            requests.sites.inventory::warnings,
+            requests.sites.inventory()::warnings,
             cluster.certificates::warnings,
             this::pauseWarnings));
   }

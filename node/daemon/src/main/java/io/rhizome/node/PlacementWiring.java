@@ -24,8 +24,8 @@ final class PlacementWiring {
             requests.routing,
             models,
             requests.local.executor(),
-            requests.sites.accounts,
-            requests.sites.inventory,
+            requests.sites.accounts(),
+            requests.sites.inventory(),
             ServingWiring.executorConfig(cluster.config).workers());
     rollouts =
         cluster.shutdown.add(

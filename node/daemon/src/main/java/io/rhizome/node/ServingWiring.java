@@ -9,18 +9,23 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.node.mesh.GrpcForwarder;
 import io.rhizome.node.mesh.GrpcModelSource;
+import io.rhizome.node.mesh.LinkUsageExchange;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.Tracing;
+import io.rhizome.node.sites.LocalInventory;
+import io.rhizome.node.sites.SiteAccounts;
+import io.rhizome.node.sites.SiteMonitor;
 import io.rhizome.node.telemetry.Metrics;
 import io.rhizome.node.telemetry.OtlpTracing;
 import io.rhizome.node.telemetry.SiteMetrics;
@@ -30,6 +35,7 @@ import io.rhizome.scheduler.admission.AdmissionConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.concurrent.ThreadLocalRandom;
@@ -46,12 +52,15 @@ final class ServingWiring {
   record LocalModels(
       LocalExecutor executor, AdmissionDriver admission, ModelSource source, Models models) {}
 
+  /** The node's inventory and the accounts of its site's links. */
+  record LocalSite(SiteAccounts accounts, LocalInventory inventory, LinkUsageExchange exchange) {}
+
   final LocalModels local;
   final LocalEngines engines;
   final InFlightBytes inFlight;
   final GrpcForwarder forwarder;
   final PolicyRouting routing;
-  final SiteWiring sites;
+  final LocalSite sites;
   final Serving serving;
   final ModelNames names;
   final ManifestResolver manifests;
@@ -69,7 +78,7 @@ final class ServingWiring {
     routing =
         PolicyRouting.watching(
             policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
-    sites = new SiteWiring(cluster, policy, local.executor(), routing);
+    sites = openSite(cluster, policy, local.executor(), routing);
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -111,7 +120,7 @@ final class ServingWiring {
                 ProcessMemory::rssBytes,
                 local.executor()::gpus,
                 engines::list,
-                new SiteMetrics(cluster.traffic.site(), sites.inventory),
+                new SiteMetrics(cluster.traffic.site(), sites.inventory()),
                 tracing));
   }
 
@@ -184,5 +193,30 @@ final class ServingWiring {
         ? tracing
         : new SlowRequestLog(
             threshold, tracing == null ? new TraceIds() : tracing, System::nanoTime, log::info);
+  }
+
+  private static LocalSite openSite(
+      ClusterWiring cluster, PolicyWiring policy, LocalExecutor executor, PolicyRouting routing) {
+    SiteAccounts accounts =
+        new SiteAccounts(
+            cluster.id,
+            cluster.traffic,
+            policy.store(),
+            cluster.config.data().resolve("links"),
+            InstantSource.system());
+    LocalInventory inventory =
+        new LocalInventory(cluster.config, executor, accounts, cluster.membership);
+    LinkUsageExchange exchange = new LinkUsageExchange(cluster.channels, accounts);
+    SiteMonitor monitor =
+        cluster.shutdown.add(
+            new SiteMonitor(
+                accounts,
+                inventory,
+                cluster.membership,
+                exchange::startWith,
+                routing::setAvoidedLinks));
+    cluster.loops.every(
+        SiteMonitor.TICK, new BackgroundTask(cluster.blocking, monitor::tick)::start);
+    return new LocalSite(accounts, inventory, exchange);
   }
 }

@@ -62,7 +62,7 @@ class ArchitectureTest {
           .and()
           .areTopLevelClasses()
           .should()
-          .haveNameMatching(".*[.](Node|NodeStatus|[A-Za-z]+Wiring|package-info)");
+          .haveNameMatching(".*[.](Node|[A-Za-z]+Wiring|package-info)");
 
   @ArchTest
   static final ArchRule pointsOneWay =
@@ -117,7 +117,7 @@ class ArchitectureTest {
           .whereLayer("quorum")
           .mayOnlyBeAccessedByLayers("wiring", "mesh")
           .whereLayer("cluster")
-          .mayOnlyBeAccessedByLayers("wiring")
+          .mayOnlyBeAccessedByLayers("wiring", "api")
           .whereLayer("sites")
           .mayOnlyBeAccessedByLayers("wiring", "placement", "mesh")
           .whereLayer("routing")

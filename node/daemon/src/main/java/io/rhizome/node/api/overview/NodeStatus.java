@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node;
+package io.rhizome.node.api.overview;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The status that a node reports to operators. Thread-safe. */
-final class NodeStatus {
+public final class NodeStatus {
   private final long startedNanos = System.nanoTime();
   private final NodeId id;
   private final NodeAdvertisement advertisement;
@@ -26,7 +26,7 @@ final class NodeStatus {
   private final LocalExecutor executor;
   private final List<Supplier<List<String>>> warnings;
 
-  NodeStatus(
+  public NodeStatus(
       NodeId id,
       NodeAdvertisement advertisement,
       Membership membership,
@@ -41,7 +41,7 @@ final class NodeStatus {
     this.warnings = warnings;
   }
 
-  StatusResponse now() {
+  public StatusResponse now() {
     Load load = serving.load();
     MembershipView view = membership.get();
     long usable =
