@@ -30,6 +30,14 @@ export async function send(
     throw new ApiError(0, "The node does not answer. Check the connection, or open another node's console.");
   });
   if (response.ok) return response;
+  if (response.status === 401 && Object.keys(headers ?? {}).length === 0) {
+    throw new ApiError(
+      401,
+      path.startsWith("admin/")
+        ? "Reading this needs a viewer's or an operator's key."
+        : "Sending requests needs a client's key.",
+    );
+  }
   const { error } = await response.json().catch(() => ({}));
   throw new ApiError(response.status, error?.message ?? error ?? `The request failed with HTTP ${response.status}.`);
 }

@@ -50,7 +50,7 @@ const COLUMNS = [
 function showJobs({ jobs }) {
   if (jobs.length === 0)
     return html`
-      <p class="card empty">This site has no jobs. Start one with “rhizome job submit”.</p>
+      <p class="card empty">There are no jobs to show. Start one with “rhizome job submit”.</p>
     `;
   return html`
     <section class="card">
@@ -62,7 +62,11 @@ function showJobs({ jobs }) {
 export function JobsView() {
   const poll = usePoll(() => read("admin/v1/jobs"));
   return html`
-    <${Heading} title="Jobs" summary="Batch jobs of all tenants at this node's site." poll=${poll} />
+    <${Heading}
+      title="Jobs"
+      summary="Batch jobs at this node's site. The jobs of tenants need a viewer's key."
+      poll=${poll}
+    />
     <${Polled} poll=${poll} show=${showJobs} />
   `;
 }

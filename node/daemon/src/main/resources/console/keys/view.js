@@ -35,7 +35,7 @@ export function KeysView() {
     <${Heading} title="Keys" summary="Keys stay in this tab." />
     <div class="thirds">
       <${KeyCard} role="viewer" title="Viewer" Input=${ApiKeyInput} verify=${verifyViewer}>
-        <p>Reads the mesh, its jobs and its policy. On loopback, only policy needs a key.</p>
+        <p>Reads the mesh, its jobs and its policy. Policy needs a key even on loopback.</p>
         <code>rhizome key create me --role viewer</code>
       <//>
       <${KeyCard} role="client" title="Client" Input=${ApiKeyInput} verify=${verifyClient}>

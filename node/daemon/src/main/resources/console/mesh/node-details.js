@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The panel with everything that is known about one node.
 import { bytes, count, duration, latency, rate } from "../ui/format.js";
-import { html } from "../ui/preact.js";
+import { html, useEffect, useRef } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { Usage } from "../ui/widgets.js";
 import { rttBetween } from "./snapshot.js";
@@ -26,7 +26,12 @@ const memoryUsage = (used, total) =>
       `
     : "–";
 
-export function NodeDetails({ node, mesh }) {
+export function NodeDetails({ selected, mesh }) {
+  const node = selected ?? mesh.self;
+  const heading = useRef();
+  useEffect(() => {
+    if (selected) heading.current.scrollIntoView({ block: "nearest" });
+  }, [selected?.id]);
   const { info, report } = node;
   const problems = [node.report_error, ...(report?.status.warnings ?? [])].filter(Boolean);
   const links = node.links
@@ -51,7 +56,7 @@ export function NodeDetails({ node, mesh }) {
   return html`
     <aside class="card" aria-label="Node details">
       <div class="row spread">
-        <h2>${node.name}${info.self && " (this node)"}</h2>
+        <h2 ref=${heading}>${node.name}${info.self && " (this node)"}</h2>
         <${Health} node=${node} />
       </div>
       ${problems.map(

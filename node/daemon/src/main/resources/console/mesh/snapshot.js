@@ -43,6 +43,7 @@ function health({ info, report, report_error }) {
   if (info.status === "DEAD") return { text: "dead", tone: "bad", symbol: "×" };
   if (info.status === "LEFT") return { text: "left", tone: "muted", symbol: "–" };
   if (info.status === "SUSPECT") return { text: "suspect", tone: "warn", symbol: "?" };
+  if (info.labels.paused) return { text: "paused", tone: "muted", symbol: "–" };
   if (report_error) return { text: "no report", tone: "warn", symbol: "?" };
   if (report?.status?.warnings.length) return { text: "warning", tone: "warn", symbol: "!" };
   return { text: "healthy", tone: "good", symbol: "" };

@@ -78,7 +78,7 @@ function Overview({ mesh, selected }) {
         </div>
         <${MeshMap} nodes=${nodes} selected=${selected} />
       </section>
-      <${NodeDetails} node=${selected ?? mesh.self} mesh=${mesh} />
+      <${NodeDetails} selected=${selected} mesh=${mesh} />
     </div>
     <section class="card">
       <${Table} label="Nodes" columns=${COLUMNS} rows=${nodes} descendingBy="Response time" />

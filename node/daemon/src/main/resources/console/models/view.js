@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Models view: transfers, and each model's versions with their holders and traffic.
+import { toHex, utf8 } from "../api/bytes.js";
 import { controlModel } from "../api/changes.js";
 import { useKeys } from "../keys/store.js";
 import { OperatorHint } from "../keys/view.js";
@@ -11,6 +12,9 @@ import { useAction } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Choice, Meter, NoModels, Problem } from "../ui/widgets.js";
+
+// EngineResidency starts the manifest id of an attached engine's model with these bytes.
+const ENGINE_MARK = toHex(utf8("engine\0\0"));
 
 const NODE_COLUMN = {
   title: "Node",
@@ -121,7 +125,9 @@ function Model({ name, replicas, nodes }) {
 
 function Version({ replicas, modelRate, nodes }) {
   const { operator } = useKeys();
-  const [{ name, version }] = replicas;
+  const [{ name, version, manifest_id }] = replicas;
+  const attached = manifest_id.includes(ENGINE_MARK);
+  const controllable = operator && !attached;
   const ready = new Set(replicas.filter(({ state }) => state === "READY").map(({ node }) => node));
   const targets = nodes.filter((node) => !ready.has(node));
   const share = sum(replicas, requestRate) / modelRate;
@@ -145,7 +151,7 @@ function Version({ replicas, modelRate, nodes }) {
   };
   return html`
     <div class="row">
-      <span class="badge">version ${version}</span>
+      <span class="badge">${attached ? "attached engine" : `version ${version}`}</span>
       ${
         modelRate > 0
           ? html`
@@ -158,11 +164,11 @@ function Version({ replicas, modelRate, nodes }) {
     </div>
     <${Table}
       label="Holders of version ${version}"
-      columns=${operator ? [...HOLDER_COLUMNS, actions] : HOLDER_COLUMNS}
+      columns=${controllable ? [...HOLDER_COLUMNS, actions] : HOLDER_COLUMNS}
       rows=${replicas}
     />
     ${
-      operator &&
+      controllable &&
       targets.length > 0 &&
       html`
         <${LoadControl} targets=${targets} control=${control} />

@@ -10,15 +10,14 @@ import { Difference } from "./difference.js";
 /** `actionsFor` returns the controls beside a change. */
 export function History({ kind, name, policyVersion, actionsFor }) {
   const [before, setBefore] = useState();
-  const poll = usePoll(
-    () => read("admin/v1/policy/history", { query: { kind, name, before } }),
-    [before, policyVersion],
-  );
+  // The history must not run ahead of the resources, from which a restore takes its expected version.
+  const query = { kind, name, before: before ?? policyVersion + 1 };
+  const poll = usePoll(() => read("admin/v1/policy/history", { query }), query);
   const record = ({ version, author, stamp_millis, changes }) => html`
     <article class="stack record" key=${version}>
       <p class="row muted">
         <span class="badge">version ${version}</span>
-        ${dateTime(stamp_millis)} · by ${shortId(author)}
+        ${dateTime(stamp_millis)} · by ${author.replace(/\w{52}/, shortId)}
       </p>
       ${changes.map(
         (change) => html`

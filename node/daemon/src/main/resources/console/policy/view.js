@@ -40,7 +40,7 @@ function planReplacement(policy, { kind, name, body, yaml }) {
 export function PolicyView({ mesh, parameters }) {
   const [draft, setDraft] = useState();
   const [applied, setApplied] = useState();
-  const poll = usePoll(readPolicy, [applied]);
+  const poll = usePoll(readPolicy, { applied });
   return html`
     <${Heading} title="Policy" summary=${poll.data && summarise(poll.data, mesh.data)} poll=${poll} />
     ${

@@ -8,9 +8,9 @@ const POLL_MILLIS = 2000;
 /**
  * Calls `load` repeatedly while the tab is visible, and returns `{data, receivedAt, error}`. The last data survives
  * a failure. A refused key stops the polling, because nodes throttle addresses that repeat invalid keys. A change of
- * the keys or of `inputs` starts over.
+ * the keys or of `query` starts over.
  */
-export function usePoll(load, inputs = []) {
+export function usePoll(load, query) {
   const keys = useKeys();
   const [state, setState] = useState({});
   useLayoutEffect(() => {
@@ -34,7 +34,7 @@ export function usePoll(load, inputs = []) {
       stopped = true;
       clearTimeout(timer);
     };
-  }, [keys, ...inputs]);
+  }, [keys, JSON.stringify(query)]);
   return state;
 }
 

@@ -20,5 +20,8 @@ export function useRoute() {
     return () => removeEventListener("hashchange", update);
   }, []);
   const [view, query] = hash.slice(2).split("?");
+  useLayoutEffect(() => {
+    scrollTo(0, 0);
+  }, [view]);
   return { view, parameters: Object.fromEntries(new URLSearchParams(query)) };
 }

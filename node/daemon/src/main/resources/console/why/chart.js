@@ -112,7 +112,7 @@ function Candidate({ holder, chosen, axis, site, change }) {
   const state = holder === chosen ? "chosen" : holder.excluded ? "excluded" : "";
   const age =
     holder.load_age_micros < 0
-      ? "no load report"
+      ? "queue and run not reported yet"
       : `load ${holder.in_flight}/${holder.limit}, ${duration(holder.load_age_micros / 1000)} old`;
   return html`
     <li class="candidate ${state}">

@@ -28,7 +28,7 @@ export function WhyView({ mesh, parameters }) {
 }
 
 function Explanation({ query, models, mesh }) {
-  const poll = usePoll(() => read("admin/v1/explain", { query }), [JSON.stringify(query)]);
+  const poll = usePoll(() => read("admin/v1/explain", { query }), query);
   const set = (name) => (value) => navigate("why", { ...query, [name]: value });
   const textInput = (name, placeholder) => html`
     <input
