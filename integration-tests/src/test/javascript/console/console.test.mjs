@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: Apache-2.0
+// Uses the console in Chromium. ConsoleIT starts the mesh and runs this file from the checkout's root.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { after, afterEach, test } from "node:test";
+import { LAN_HOST, launchBrowser } from "./browser.mjs";
+import { startProxy } from "./proxy.mjs";
+import { sampleResponses } from "./sample-mesh.mjs";
+
+const [nodeUrl, operatorKey, viewerKey, clientKey] = process.argv.slice(2);
+const MARKUP = "<img id=injected src=x>";
+const DESKTOP = { width: 1280, height: 800 };
+
+const responses = {};
+const proxy = await startProxy(nodeUrl, responses);
+const browser = await launchBrowser();
+const page = await browser.newPage({ viewport: DESKTOP, reducedMotion: "reduce" });
+let baseUrl;
+
+// Every test also checks for script errors, policy violations, foreign requests and injected elements.
+const faults = [];
+page.on("pageerror", (error) => faults.push(error.stack));
+page.on("console", (message) => /Content.Security.Policy/i.test(message.text()) && faults.push(message.text()));
+page.on("request", (request) => request.url().startsWith(baseUrl) || faults.push(`request to ${request.url()}`));
+
+afterEach(async () => {
+  Object.keys(responses).forEach((path) => delete responses[path]);
+  assert.deepEqual(faults.splice(0), []);
+  assert.equal(await page.locator("#injected").count(), 0);
+});
+
+after(async () => {
+  await browser.close();
+  proxy.close();
+});
+
+const region = (name) => page.getByRole("region", { name, exact: true });
+const click = (name, within = page) => within.getByRole("button", { name, exact: true }).first().click();
+const follow = (name) => page.getByRole("link", { name, exact: true }).first().click();
+const chooseModel = (name) => page.getByRole("combobox", { name: "Model" }).selectOption(name);
+
+async function sees(text, within = page.locator("main")) {
+  try {
+    await within.filter({ hasText: text }).first().waitFor();
+  } catch (error) {
+    assert.fail(`${error.message}\nThe page shows:\n${await page.innerText("body")}`);
+  }
+}
+
+/** Loads the console afresh, without keys. */
+async function open(url = proxy.url) {
+  if (baseUrl) await page.evaluate(() => sessionStorage.clear());
+  await page.goto("about:blank");
+  baseUrl = url;
+  return page.goto(url);
+}
+
+async function enterKey(role, key) {
+  await follow("Keys");
+  const input = page.getByLabel(`${role} key`);
+  await (role === "Operator" ? input.setInputFiles(key) : input.fill(key).then(() => input.press("Enter")));
+}
+
+async function useKey(role, key) {
+  await enterKey(role, key);
+  await sees("In use", region(role));
+}
+
+async function review(yaml) {
+  await page.getByLabel("YAML documents").fill(yaml);
+  await click("Review");
+}
+
+async function signAndApply() {
+  await click("Sign and apply");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+/** Keeps the model on node-3 busy during `check`, because an idle node reports no run time. */
+async function withSlowRequests(check) {
+  const body = JSON.stringify({ inputs: [{ name: "x", datatype: "FP32", shape: [1], data: [1] }] });
+  let checking = true;
+  async function sendRequests() {
+    while (checking) {
+      const response = await fetch(`${nodeUrl}v2/models/slow/infer`, { method: "POST", body });
+      assert.ok(response.ok, await response.text());
+    }
+  }
+  await Promise.all([sendRequests(), check().finally(() => (checking = false))]);
+}
+
+async function sendImage() {
+  await follow("Try it");
+  await chooseModel("digits");
+  await page.getByLabel("Choose or drop an image").setInputFiles("deploy/models/seven.png");
+  await sees(/^7$/, page.locator(".finding strong"));
+}
+
+test("a new user finds the slowest node, sends an image and sees why it went there", { timeout: 120_000 }, async () => {
+  const response = await open(nodeUrl);
+  assert.match(response.headers()["content-security-policy"], /^default-src 'self';/);
+  await sees(/Memory.*B of .*B/, page.locator("aside"));
+  await withSlowRequests(async () => {
+    await sees(/node-3\s*(\d{3} ms|[\d.]+ s)/, region("Slowest node"));
+    await sees("/s", page.locator(".flow"));
+  });
+  await sendImage();
+  await sees(/browser.*node-1.*node-2/, region("Path"));
+  await sees(/node-2.*network.*transfer.*queue.*run/, page.locator(".chosen"));
+});
+
+test("answers sentences, a chat and tensors", async () => {
+  await open();
+  await follow("Try it");
+  await chooseModel("sentiment");
+  await page.getByLabel("one sentence per line").fill(`A good film.\n${MARKUP}`);
+  await click("Send");
+  await sees(/POSITIVE\s*0.982/);
+  await sees(MARKUP, region("Answer"));
+  await chooseModel("talk");
+  await page.getByLabel("Message").fill(MARKUP);
+  await click("Send");
+  await sees(/node-1.*node-2/, region("Path"));
+  await sees(`${MARKUP}0 1 2`, page.getByRole("log"));
+  await chooseModel("slow");
+  await page.getByLabel("Tensors as JSON").waitFor();
+  await click("Send");
+  await sees("y FP32[1]");
+});
+
+test("builds the same signed bytes as the node", async () => {
+  const vectors = JSON.parse(readFileSync("node/daemon/src/test/resources/signing-vectors.json"));
+  const source = "../../../../../node/daemon/src/main/resources/console/api/signed-bytes.js";
+  const { proofBytes, proposalBytes } = await import(source);
+  for (const [examples, build] of [
+    [vectors.proofs, proofBytes],
+    [vectors.proposals, proposalBytes],
+  ]) {
+    assert.ok(examples.length > 0);
+    for (const example of examples) assert.equal(Buffer.from(await build(example)).toString("hex"), example.signed);
+  }
+});
+
+test("an operator loads and unloads a model on another node", async () => {
+  await open();
+  await enterKey("Operator", "deploy/models/seven.png");
+  await sees("seven.png is not a key file");
+  await useKey("Operator", operatorKey);
+  assert.deepEqual(await page.evaluate(() => Object.values({ ...localStorage, ...sessionStorage })), ["{}"]);
+  await follow("Models");
+  await sees("attached engine", region("talk"));
+  await region("slow").getByLabel("Load on").selectOption({ label: "node-2" });
+  await click("Load", region("slow"));
+  await sees("node-2 has loaded slow v1");
+  page.once("dialog", (lastReplicaWarning) => lastReplicaWarning.accept());
+  await click("Unload", region("sentiment"));
+  await sees("node-2 has unloaded sentiment v1");
+});
+
+test("an operator creates, edits, restores and deletes a rule, which Why names", async () => {
+  const route = (tier) => `kind: Route\nname: guarded\nspec: {models: slow, tiers: [${tier}]}\n`;
+  await open();
+  await useKey("Operator", operatorKey);
+  await follow("Policy");
+  await click("New");
+  await review(route("edge").replace("tiers", "tires"));
+  await sees("tires", page.getByRole("alert"));
+  await review(route("edge"));
+  await signAndApply();
+  await follow("Why");
+  await chooseModel("slow");
+  await sees(/node-3.*tiers \[edge\] exclude/, page.locator(".excluded"));
+  await follow("Policy");
+  await follow("Route/guarded");
+  await click("Edit");
+  const current = await page.getByLabel("YAML documents").inputValue();
+  assert.match(current, /^version: \d+$/m);
+  await review(current.replace("edge", "core"));
+  await signAndApply();
+  await sees("edge", region("History").locator("del"));
+  await click("Restore");
+  await signAndApply();
+  await sees("core", region("History").locator("del"));
+  await click("Delete");
+  await signAndApply();
+  await sees("Route/guarded (deleted)");
+});
+
+test("names, labels and errors stay text", async () => {
+  const texts = ["name", "site", "tier", "verdict", "condition", "report_error", "router"];
+  Object.assign(
+    responses,
+    JSON.parse(JSON.stringify(sampleResponses(5)), (key, value) => (texts.includes(key) ? MARKUP : value)),
+  );
+  const resource = { kind: "Site", name: MARKUP, yaml: MARKUP };
+  responses["admin/v1/jobs"] = { error: MARKUP };
+  responses["admin/v1/policy"] = { version: 1, resources: [resource] };
+  responses["admin/v1/policy/history"] = { records: [{ author: MARKUP, changes: [resource] }] };
+  await open();
+  const places = { Mesh: ".node", Models: ".model", Why: ".excluded", Jobs: ".notice", Policy: "ins" };
+  for (const [view, selector] of Object.entries(places)) {
+    await follow(view);
+    await sees(MARKUP, page.locator(selector));
+    assert.equal(await page.locator("#injected").count(), 0, view);
+  }
+});
+
+test("draws 100 nodes apart, distant sites further away, with traffic, transfers and jobs", async () => {
+  Object.assign(responses, sampleResponses(100));
+  await open();
+  await sees("virginia", page.locator(".map"));
+  const boxes = (selector) => page.$$eval(selector, (all) => all.map((each) => each.getBoundingClientRect().toJSON()));
+  const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
+  const marks = await boxes(".node .capacity");
+  assert.equal(marks.length, 100);
+  assert.ok(marks.every((a) => marks.every((b) => a === b || distance(a, b) > a.width)));
+  const [, frankfurt, virginia, factory] = await boxes(".site");
+  assert.ok(distance(factory, virginia) > 1.5 * distance(factory, frankfurt));
+  assert.ok((await boxes(".flow")).length > 0);
+  await follow("Models");
+  await sees(/fra-1.*256 MiB of 1 GiB/, page.getByRole("table", { name: "Transfers" }));
+  await follow("Jobs");
+  await sees(/june.*detector.*3 of 8/, page.getByRole("row"));
+});
+
+test("works by keyboard, in light and dark, and on a phone", async (context) => {
+  await open();
+  await sees("node-3", page.locator(".map"));
+  const focused = page.locator(".node:focus", { hasText: "node-2" });
+  for (let presses = 0; presses < 20 && (await focused.count()) === 0; presses++) await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await sees("node-2", page.locator("aside h2"));
+
+  const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  const light = await background();
+  await page.emulateMedia({ colorScheme: "dark" });
+  assert.notEqual(await background(), light);
+  await click("Switch between light and dark");
+  assert.equal(await background(), light);
+
+  context.after(() => page.setViewportSize(DESKTOP));
+  await page.setViewportSize({ width: 360, height: 740 });
+  await useKey("Viewer", viewerKey);
+  for (const view of ["Mesh", "Models", "Try it", "Why", "Jobs", "Policy"]) {
+    await follow(view);
+    await sees(view, page.locator("main:has(.card) h1"));
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, view);
+  }
+});
+
+test("keeps the last data and tells its age while the node is unreachable", async (context) => {
+  await open();
+  await sees("Live", page.locator(".age"));
+  context.after(() => page.context().setOffline(false));
+  await page.context().setOffline(true);
+  await sees(/Stale · [1-9]\d* s old.*The node does not answer/);
+  assert.equal(await page.locator(".node").count(), 3);
+});
+
+test("is read-only over plain HTTP off loopback, and says why", async () => {
+  await open(proxy.url.replace("127.0.0.1", LAN_HOST));
+  await sees("3 of 3");
+  await sees(/Read-only.*plain HTTP/, page.getByRole("note"));
+  await follow("Keys");
+  assert.ok(await page.getByLabel("Operator key").isDisabled());
+});
+
+// The last test leaves the mesh requiring keys.
+test("asks for a viewer's and a client's key once clients need keys", async () => {
+  await open();
+  await useKey("Operator", operatorKey);
+  await follow("Policy");
+  await click("New");
+  await review("kind: Mesh\nname: mesh\nspec: {clients: keys}\n");
+  await signAndApply();
+  await sees("Mesh/mesh", region("History"));
+  await open();
+  await sees("needs a viewer's or an operator's key");
+  await enterKey("Viewer", clientKey);
+  await region("Viewer").getByRole("alert").waitFor();
+  await useKey("Viewer", viewerKey);
+  await useKey("Client", clientKey);
+  await page.reload();
+  await sendImage();
+  await sees("The router chooses node-2");
+});
