@@ -47,6 +47,7 @@ public final class Bench {
         new RoutingBench(scale),
         new PlacementBench(scale),
         new JobsBench(scale),
+        new ConsoleBench(scale),
         new StreamBench(scale),
         new ServeBench(scale));
   }
