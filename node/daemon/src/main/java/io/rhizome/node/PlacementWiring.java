@@ -38,7 +38,7 @@ final class PlacementWiring {
                     requests.names,
                     cluster.channels)));
     LivePlacementPolicy rules =
-        new LivePlacementPolicy(policy.store(), requests.routing, facts, rollouts::stableVersion);
+        new LivePlacementPolicy(policy.store(), requests.routing, facts, rollouts::versions);
     LocalReplicas replicas =
         new LocalReplicas(
             models, requests.serving, facts, rules, cluster.config.data().resolve("drained"));

@@ -77,6 +77,14 @@ public final class PlacementPlanner {
       unversioned.demand.forEach(
           mesh.version(new VersionKey(model, current(versions, wanted)))::addDemand);
     }
+    PlacementRule.RolloutVersions rollout = rule.versions().rollout();
+    if (rollout != null && !wanted.contains(rollout.other())) {
+      VersionLedger other = versions.remove(rollout.other());
+      if (other != null) {
+        // A revert sends all traffic to the stable version at once.
+        mesh.version(new VersionKey(model, rollout.stable())).addTrafficOf(other);
+      }
+    }
     List<ReplicaSearch> placed = new ArrayList<>();
     for (long version : wanted) {
       ReplicaSearch search =
@@ -86,7 +94,7 @@ public final class PlacementPlanner {
     }
     List<VersionLedger> unused = new ArrayList<>(versions.values());
     unused.removeIf(version -> wanted.contains(version.key.version()) || !version.demand.isEmpty());
-    return new ModelSearch(placed, rule.versions().retireOthers() ? unused : List.of());
+    return new ModelSearch(placed, unused);
   }
 
   private void finish(ModelSearch model) {

@@ -2,10 +2,12 @@
 package io.rhizome.scheduler.placement;
 
 import io.rhizome.scheduler.RouteRules;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requirements of policy for one model.
@@ -30,15 +32,31 @@ public record PlacementRule(
   }
 
   /**
-   * The versions to place.
+   * The versions to place. Copies of others are unloaded once nobody needs them.
    *
    * @param groups the current version of each group is placed; an empty group stands for all
    *     versions
-   * @param retireOthers true if copies of other versions are unloaded once nobody needs them
+   * @param rollout null if the model has no rollout
    */
-  public record Versions(List<List<Long>> groups, boolean retireOthers) {
+  public record Versions(List<List<Long>> groups, @Nullable RolloutVersions rollout) {
     /** The version that answers requests that name none. */
-    public static final Versions CURRENT = new Versions(List.of(List.of()), true);
+    public static final Versions CURRENT = new Versions(List.of(List.of()), null);
+  }
+
+  /**
+   * The two versions of a rollout.
+   *
+   * @param stable the version that placement maintains, for the traffic of both
+   * @param other the version that the rollout loads and unloads itself
+   */
+  public record RolloutVersions(long stable, long other) {}
+
+  /** This rule for the stable version of a rollout, and for the groups that exclude it. */
+  public PlacementRule under(RolloutVersions rollout) {
+    List<List<Long>> groups = new ArrayList<>(versions.groups());
+    groups.removeIf(group -> group.isEmpty() || group.contains(rollout.stable()));
+    groups.add(List.of(rollout.stable()));
+    return new PlacementRule(nodes, quotas, routes, device, new Versions(groups, rollout));
   }
 
   /** A rule with one quota and no other limits. */

@@ -33,6 +33,24 @@ final class VersionLedger {
     demand.merge(site, rate, Double::sum);
   }
 
+  /** Counts the demand for another version, and its work on this version's nodes, as own. */
+  void addTrafficOf(VersionLedger other) {
+    other.demand.forEach(this::addDemand);
+    other.replicas.forEach(
+        (node, theirs) ->
+            replicas.computeIfPresent(
+                node,
+                (same, own) ->
+                    new Replica(
+                        key,
+                        own.state(),
+                        own.pinned(),
+                        own.profile(),
+                        Math.max(own.serviceSeconds(), theirs.serviceSeconds()),
+                        own.busyCores() + theirs.busyCores(),
+                        own.failure())));
+  }
+
   /** The reported profile that needs the most memory. */
   ModelProfile profile() {
     return profile;

@@ -196,6 +196,25 @@ class PlacementPlannerTest {
   }
 
   @Test
+  void keepsEnoughOldCopiesForARevertWhileTheNewVersionHasAllTraffic() {
+    VersionKey next = new VersionKey("m", 2);
+    for (String name : List.of("a1", "a2")) {
+      mesh.node(name).has(READY).has(new Replica(next, READY, false, PROFILE, 0.1, 2, ""));
+    }
+    mesh.node("a3").demand.put(next, 40.0);
+    assertThat(mesh.step(replicas(1, 9).under(new PlacementRule.RolloutVersions(1, 2)))).isEmpty();
+  }
+
+  @Test
+  void retiresAVersionThatTheRolloutDoesNotName() {
+    mesh.node("a1").has(READY);
+    mesh.node("a2").has(Replica.idle(new VersionKey("m", 2), READY, false, PROFILE));
+    mesh.node("a3").has(Replica.idle(new VersionKey("m", 3), READY, false, PROFILE));
+    assertThat(mesh.step(replicas(1, 1).under(new PlacementRule.RolloutVersions(2, 3))))
+        .containsExactly("UNLOAD a1 SUPERSEDED");
+  }
+
+  @Test
   void randomMeshesComeToRestWithoutFallingBelowTheMinimum() {
     for (int seed = 0; seed < 1_000; seed++) {
       Random random = new Random(seed);

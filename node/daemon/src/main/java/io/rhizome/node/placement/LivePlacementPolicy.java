@@ -11,12 +11,10 @@ import io.rhizome.node.serving.Routing;
 import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
+import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.placement.PlacementView;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -31,20 +29,20 @@ public final class LivePlacementPolicy implements PlacementPolicy {
   private final PolicyStore store;
   private final Routing routing;
   private final PlacementView view;
-  private final Function<String, OptionalLong> rollouts;
+  private final Function<String, Optional<RolloutVersions>> rollouts;
   private volatile PlacementDocuments enforced;
   private volatile boolean hasDocuments;
 
   /**
    * Creates a policy that is empty until {@link #watch} is called.
    *
-   * @param rollouts gives the version of a model to place while a rollout manages the others
+   * @param rollouts gives the versions of a model's rollout
    */
   public LivePlacementPolicy(
       PolicyStore store,
       Routing routing,
       PlacementView view,
-      Function<String, OptionalLong> rollouts) {
+      Function<String, Optional<RolloutVersions>> rollouts) {
     this.store = store;
     this.routing = routing;
     this.view = view;
@@ -87,28 +85,7 @@ public final class LivePlacementPolicy implements PlacementPolicy {
   }
 
   Optional<PlacementRule> rule(PlacementDocuments documents, String model) {
-    return documents
-        .rule(model)
-        .map(
-            rule -> {
-              OptionalLong kept = rollouts.apply(model);
-              return kept.isEmpty()
-                  ? rule
-                  : new PlacementRule(
-                      rule.nodes(),
-                      rule.quotas(),
-                      rule.routes(),
-                      rule.device(),
-                      underRollout(rule.versions(), kept.getAsLong()));
-            });
-  }
-
-  /** Places the version that a rollout keeps, and those of aliases that exclude it. */
-  private static PlacementRule.Versions underRollout(PlacementRule.Versions versions, long kept) {
-    List<List<Long>> groups = new ArrayList<>(versions.groups());
-    groups.removeIf(group -> group.isEmpty() || group.contains(kept));
-    groups.add(List.of(kept));
-    return new PlacementRule.Versions(groups, false);
+    return documents.rule(model).map(rule -> rollouts.apply(model).map(rule::under).orElse(rule));
   }
 
   /** The rules for loading a model on this node. */

@@ -56,6 +56,6 @@ final class PlacedVersions {
     if (groups.isEmpty() || (names.contains(model) && !byName.containsKey(model))) {
       groups.add(List.of());
     }
-    return new PlacementRule.Versions(groups, true);
+    return new PlacementRule.Versions(groups, null);
   }
 }

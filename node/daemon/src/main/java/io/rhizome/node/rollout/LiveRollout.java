@@ -6,6 +6,7 @@ import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.serving.VersionSteering;
 import io.rhizome.node.text.Printable;
+import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
 import io.rhizome.scheduler.rollout.RolloutPlan;
@@ -71,11 +72,10 @@ final class LiveRollout implements VersionSteering {
     }
   }
 
-  /** The version that placement keeps. */
-  long stableVersion() {
+  RolloutVersions versions() {
     return published.progress().phase() == RolloutProgress.Phase.COMPLETED
-        ? plan.to()
-        : plan.from();
+        ? new RolloutVersions(plan.to(), plan.from())
+        : new RolloutVersions(plan.from(), plan.to());
   }
 
   RolloutState publishedState() {

@@ -15,6 +15,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.serving.ModelNames;
+import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
 import io.rhizome.scheduler.rollout.RolloutView;
@@ -25,7 +26,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -87,10 +88,9 @@ public final class RolloutDriver implements AutoCloseable {
     var unused = PolicyWatcher.ofKinds(store, Kind.ROLLOUT.text()::equals, this::onPolicyChange);
   }
 
-  /** The version of a model that placement keeps; empty if the model has no rollout. */
-  public OptionalLong stableVersion(String model) {
-    LiveRollout rollout = published.get(model);
-    return rollout == null ? OptionalLong.empty() : OptionalLong.of(rollout.stableVersion());
+  /** The versions of a model's rollout, for placement; empty if it has none. */
+  public Optional<RolloutVersions> versions(String model) {
+    return Optional.ofNullable(published.get(model)).map(LiveRollout::versions);
   }
 
   /** The state of all rollouts after the latest round. */
