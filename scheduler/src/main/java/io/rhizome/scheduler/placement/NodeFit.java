@@ -79,13 +79,23 @@ final class NodeFit {
       if (rule.device().apply(node.labels()) == PlacementRule.DeviceKind.GPU) {
         return Obstacle.DEVICE;
       }
-      if (profile.memoryBytes() - has.evictableBytes() > has.freeMemoryBytes()) {
+      if (!fitsInMemory(has)) {
         return Obstacle.MEMORY;
       }
     }
     return node.site.watts + has.wattsPerCopy() > node.site.facts.powerBudgetWatts()
         ? Obstacle.POWER
         : null;
+  }
+
+  /** False if a node without a GPU reports that eviction cannot make room for its copy. */
+  boolean canReload(NodeLedger node) {
+    NodeResources has = node.node.report().resources();
+    return !node.node.reporting() || has.freeGpuBytes() > 0 || fitsInMemory(has);
+  }
+
+  private boolean fitsInMemory(NodeResources has) {
+    return profile.memoryBytes() - has.evictableBytes() <= has.freeMemoryBytes();
   }
 
   private @Nullable Obstacle obstacleToFetch(NodeLedger node) {

@@ -81,7 +81,8 @@ final class ReplicaSearch {
     evicted.sort(
         Comparator.comparing(version::isMovable).thenComparingDouble(NodeLedger::costToKeep));
     for (NodeLedger node : evicted) {
-      classify(node, rule.minimum() == 0 && holders.isEmpty());
+      boolean stranded = !version.demand.isEmpty() && !fit.canReload(node);
+      classify(node, rule.minimum() == 0 && holders.isEmpty() && !stranded);
     }
     if (!leaving.isEmpty()) {
       // An unload relies on reported copies only, so others cannot replace a copy that has to go.

@@ -215,6 +215,16 @@ class PlacementPlannerTest {
   }
 
   @Test
+  void movesARequestedCachedModelThatNoLongerFitsOnItsNode() {
+    mesh.node("a1").has(Replica.State.EVICTED).memory = 199;
+    mesh.node("a1").demand.put(MODEL, 0.1);
+    assertThat(mesh.step(replicas(0, 1))).isEmpty();
+    mesh.node("a2");
+    assertThat(mesh.step(replicas(0, 1))).containsExactly("LOAD a2 BELOW_MINIMUM");
+    assertThat(mesh.step(replicas(0, 1))).containsExactly("UNLOAD a1 SURPLUS");
+  }
+
+  @Test
   void randomMeshesComeToRestWithoutFallingBelowTheMinimum() {
     for (int seed = 0; seed < 1_000; seed++) {
       Random random = new Random(seed);

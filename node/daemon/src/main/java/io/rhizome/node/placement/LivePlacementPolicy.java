@@ -74,6 +74,10 @@ public final class LivePlacementPolicy implements PlacementPolicy {
     return !enforced.all().isEmpty();
   }
 
+  boolean isCached(String model) {
+    return enforced.isCached(model);
+  }
+
   /** All documents, as if these drafts had been applied. */
   PlacementDocuments withDrafts(Map<String, String> drafts) {
     return PlacementDocuments.read(store.snapshot(), drafts, routing::rules);

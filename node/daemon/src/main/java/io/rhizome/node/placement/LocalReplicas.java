@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports this node's copies and carries out intents on them. Only {@link #setDraining} is
@@ -94,8 +95,8 @@ public final class LocalReplicas {
           manifest
               .map(signed -> facts.profile(id, rules.applyTo(signed.manifest())))
               .orElse(UNTRUSTED);
-      if (rules.evictable()
-          && manifest.flatMap(models::device).filter(Device.CPU::equals).isPresent()) {
+      if (policy.isCached(held.model())
+          && takesMainMemory(held, manifest.flatMap(models::device).orElse(null))) {
         evictableBytes += profile.memoryBytes();
       }
       VersionKey key = new VersionKey(held.model(), held.version());
@@ -114,6 +115,13 @@ public final class LocalReplicas {
         draining || serving.isPaused(),
         replicas,
         meter.requestsPerSecond());
+  }
+
+  /** True if a copy is loaded on the CPU, or is being reloaded and so has no device yet. */
+  private boolean takesMainMemory(Residency held, @Nullable Device device) {
+    return held.state() == Residency.State.EVICTED
+        ? models.runningLoad().filter(load -> load.model().equals(held.model())).isPresent()
+        : Device.CPU.equals(device);
   }
 
   /** Begins an intent. {@code onProgress} is called on any thread. */

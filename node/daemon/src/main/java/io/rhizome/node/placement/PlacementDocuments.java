@@ -158,6 +158,11 @@ final class PlacementDocuments implements PlacementPolicy {
     return rules.computeIfAbsent(model, this::combine);
   }
 
+  /** True if placement may plan with a model's memory, because it can serve the model elsewhere. */
+  boolean isCached(String model) {
+    return rule(model).filter(rule -> rule.minimum() == 0).isPresent();
+  }
+
   private Optional<PlacementRule> combine(String model) {
     List<Document> applying = applyingTo(model);
     List<Quota> quotas = new ArrayList<>();

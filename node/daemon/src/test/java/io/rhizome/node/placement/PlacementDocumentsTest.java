@@ -113,6 +113,13 @@ class PlacementDocumentsTest {
   }
 
   @Test
+  void onlyCachedModelsOfferTheirMemoryToPlacement() {
+    apply("Placement", "c", "{model: cached, replicas: {min: 0}}");
+    apply("Placement", "w", "{model: warm}");
+    assertThat(List.of("cached", "warm", "by-hand")).filteredOn(read()::isCached).containsExactly("cached");
+  }
+
+  @Test
   void takesResidencyButNotTimeWindowsFromRoutes() {
     apply("Placement", "p", "{model: m}");
     assertThat(rule("m").routes()).isEqualTo(new RouteRules(List.of("eu"), List.of(), 0));
