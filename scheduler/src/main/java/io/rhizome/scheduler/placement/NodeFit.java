@@ -42,10 +42,14 @@ final class NodeFit {
     if (!rule.nodes().test(node.labels())) {
       return Obstacle.NOT_SELECTED;
     }
-    if (rule.routes().objectionToRun(node.node.place()) != null) {
+    if (violatesRoute(node)) {
       return Obstacle.ROUTE;
     }
     return node.node.report().draining() ? Obstacle.DRAINING : null;
+  }
+
+  boolean violatesRoute(NodeLedger node) {
+    return rule.routes().objectionToRun(node.node.place()) != null;
   }
 
   /** The reason why a node cannot take a new copy; null if it can. */

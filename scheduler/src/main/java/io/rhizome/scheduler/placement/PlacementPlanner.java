@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  * idle, have the files, and are cheap.
  *
  * <p><b>Constraints.</b> No copy is added against an {@link Obstacle}. A copy is unloaded only if
- * it is not pinned and the remaining ones are served, reported and meet the minimum. The last copy
- * of a model stays.
+ * it is not pinned and the remaining ones are served, reported and meet the minimum. A copy that
+ * violates a Route does not wait for the minimum. The last copy of a model stays.
  *
  * <p><b>Algorithm.</b> A local search starts from the copies that exist, so nothing moves without a
  * reason. Its steps are those of facility location: add a copy, drop one, or at the maximum swap

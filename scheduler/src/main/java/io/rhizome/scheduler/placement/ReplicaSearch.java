@@ -342,10 +342,13 @@ final class ReplicaSearch {
             .noneMatch(quota -> quota.covers(node) && quota.count(certain) < quota.min());
   }
 
-  /** True if all planned copies are served, and they suffice without a copy on this node. */
+  /**
+   * True if all planned copies are served, and they suffice without a copy on this node. A copy
+   * that violates a Route waits only for one other, because hard limits rank above the minimum.
+   */
   boolean allowsUnload(NodeLedger node) {
     return holders.stream().allMatch(holder -> version.has(holder, Replica.State::isServed))
-        && canSpare(node, holders);
+        && (fit.violatesRoute(node) ? !reported(holders).isEmpty() : canSpare(node, holders));
   }
 
   /** Sorts the unloads into those that are safe now and those that have to wait. */

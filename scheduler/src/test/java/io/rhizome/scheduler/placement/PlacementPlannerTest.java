@@ -225,6 +225,22 @@ class PlacementPlannerTest {
   }
 
   @Test
+  void unloadsACopyOutsideItsResidencyZoneEvenIfTheMinimumIsOutOfReach() {
+    PlacementRule rule =
+        new PlacementRule(
+            labels -> true,
+            replicas(2, 2).quotas(),
+            new RouteRules(List.of("eu"), List.of(), 0),
+            labels -> PlacementRule.DeviceKind.ANY,
+            PlacementRule.Versions.CURRENT);
+    mesh.node("a1").has(READY).place = new Place("", "a", "", "us", 0);
+    assertThat(mesh.step(rule)).isEmpty();
+    mesh.node("b1").place = new Place("", "b", "", "eu", 0);
+    assertThat(mesh.step(rule)).containsExactly("LOAD b1 BELOW_MINIMUM");
+    assertThat(mesh.step(rule)).containsExactly("UNLOAD a1 NOT_ALLOWED");
+  }
+
+  @Test
   void randomMeshesComeToRestWithoutFallingBelowTheMinimum() {
     for (int seed = 0; seed < 1_000; seed++) {
       Random random = new Random(seed);
