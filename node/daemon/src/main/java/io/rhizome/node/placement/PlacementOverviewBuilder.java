@@ -22,13 +22,19 @@ import java.util.TreeSet;
 /** Describes a plan, and the copies that it starts from, for operators. */
 final class PlacementOverviewBuilder {
   private final PlacementDocuments documents;
+  private final PlacementDocuments enforced;
   private final Map<NodeId, String> names = new HashMap<>();
   private final Map<VersionKey, List<PlacementOverview.Copy>> copies = new HashMap<>();
   private final Set<String> usedDocuments = new TreeSet<>();
+
+  /** The enforced documents that act on a model for which a plan-only document is shown. */
+  private final Set<String> actingDocuments = new TreeSet<>();
+
   private final PlacementOverview.Builder overview = PlacementOverview.newBuilder();
 
   private PlacementOverviewBuilder(PlacementDocuments documents) {
     this.documents = documents;
+    enforced = documents.enforced();
   }
 
   static PlacementOverview build(
@@ -81,6 +87,9 @@ final class PlacementOverviewBuilder {
     String name = target.key().model();
     List<String> placements = documents.applyingTo(name).stream().map(Document::name).toList();
     usedDocuments.addAll(placements);
+    if (isPlanOnly(name)) {
+      enforced.applyingTo(name).forEach(document -> actingDocuments.add(document.name()));
+    }
     PlacementOverview.Model.Builder model =
         overview
             .addModelsBuilder()
@@ -122,7 +131,9 @@ final class PlacementOverviewBuilder {
                   ? "an earlier release stored it; apply it again to enforce it"
                   : "set 'spec.mode' to enforce"));
     }
-    if (!usedDocuments.contains(document.name())) {
+    if (actingDocuments.contains(document.name())) {
+      overview.addNotes(subject + " still moves its models that are shown as plan only");
+    } else if (!usedDocuments.contains(document.name())) {
       overview.addNotes(
           "%s applies to no model: no living node has '%s', or a more specific Placement applies"
               .formatted(subject, document.spec().model()));

@@ -11,8 +11,10 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.PlacementPlan;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.Quota;
+import io.rhizome.scheduler.placement.VersionKey;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -116,7 +118,21 @@ class PlacementDocumentsTest {
   void onlyCachedModelsOfferTheirMemoryToPlacement() {
     apply("Placement", "c", "{model: cached, replicas: {min: 0}}");
     apply("Placement", "w", "{model: warm}");
-    assertThat(List.of("cached", "warm", "by-hand")).filteredOn(read()::isCached).containsExactly("cached");
+    assertThat(List.of("cached", "warm", "by-hand"))
+        .filteredOn(read()::isCached)
+        .containsExactly("cached");
+  }
+
+  @Test
+  void statusNamesTheDocumentThatActsInsteadOfAPlanOnlyOne() {
+    apply("Placement", "all", "{model: '*'}");
+    apply("Placement", "draft", "{model: m, mode: plan}");
+    PlacementPlan.Target target =
+        new PlacementPlan.Target(new VersionKey("m", 1), 1, 0, 0, Map.of());
+    PlacementPlan plan = new PlacementPlan(List.of(), List.of(), List.of(target));
+    assertThat(PlacementOverviewBuilder.build(read(), List.of(), plan).getNotesList())
+        .anyMatch(note -> note.startsWith("Placement/all still moves"))
+        .noneMatch(note -> note.contains("applies to no model"));
   }
 
   @Test
