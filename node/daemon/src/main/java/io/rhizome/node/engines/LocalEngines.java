@@ -260,6 +260,14 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   private static EngineCall send(
       String model, List<Offer> offers, EngineRequest request, EngineReply reply) {
+    // The entry node checks paths too, but a peer must not manage an engine with this node's key.
+    if (!EnginePaths.allows(request)) {
+      String why =
+          "engines get only inference requests, not "
+              + Excerpt.of(request.method() + " " + request.path());
+      reply.onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
+      return EngineCall.NONE;
+    }
     RequestNeeds needs = RequestNeeds.of(request.body());
     List<Offer> able =
         offers.stream().filter(offer -> needs.objection(offer.model()).isEmpty()).toList();

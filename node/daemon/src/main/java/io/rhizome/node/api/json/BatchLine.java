@@ -4,7 +4,7 @@ package io.rhizome.node.api.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.api.openai.ApiRoute;
+import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
@@ -72,7 +72,12 @@ public record BatchLine(String customId, String path, byte[] body) {
     } catch (IOException e) {
       throw new MalformedException("the line is not valid JSON: " + e.getMessage(), e);
     }
-    if (customId.isEmpty() || !ApiRoute.isForEngines(path) || body.length == 0) {
+    return validated(customId, path, body);
+  }
+
+  private static BatchLine validated(String customId, String path, byte[] body)
+      throws MalformedException {
+    if (customId.isEmpty() || !EnginePaths.isOpenAi(path) || body.length == 0) {
       throw new MalformedException(
           "a line of a batch needs custom_id, a url such as /v1/chat/completions, and an object as body");
     }
@@ -117,9 +122,14 @@ public record BatchLine(String customId, String path, byte[] body) {
     return new String(item, StandardCharsets.ISO_8859_1).contains(PATH);
   }
 
-  /** Reads an item that was made by {@link #request}. */
-  public static BatchLine of(ModelInferRequest item) {
-    return new BatchLine(
+  /** Reads and validates a job item, which a client may have built without {@link #request}. */
+  public static BatchLine of(ModelInferRequest item) throws MalformedException {
+    if (item.getInputsCount() != 1
+        || item.getInputs(0).getContents().getBytesContentsCount() != 1) {
+      throw new MalformedException(
+          "an item with the parameter " + PATH + " needs the body as its only input");
+    }
+    return validated(
         item.getId(),
         item.getParametersOrThrow(PATH).getStringParam(),
         item.getInputs(0).getContents().getBytesContents(0).toByteArray());

@@ -22,6 +22,7 @@ import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.Serving;
@@ -138,8 +139,8 @@ public final class RestServer implements AutoCloseable {
         .exclude("prefix:/v1/vision")
         .methods(HttpMethod.POST)
         .build(engines);
-    for (String path : new String[] {"chat", "generate", "embed", "embeddings", "show"}) {
-      at(builder, "/api/" + path, HttpMethod.POST).build(engines);
+    for (String path : EnginePaths.OLLAMA) {
+      at(builder, path, HttpMethod.POST).build(engines);
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines);

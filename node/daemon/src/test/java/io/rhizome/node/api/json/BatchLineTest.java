@@ -61,6 +61,15 @@ class BatchLineTest {
   }
 
   @Test
+  void validatesItemsThatClientsBuiltThemselves() {
+    ModelInferRequest pull = new BatchLine("a", "/api/pull", bytes(BODY)).request();
+
+    assertThatThrownBy(() -> BatchLine.of(pull)).hasMessageContaining("a url such as /v1/");
+    assertThatThrownBy(() -> BatchLine.of(pull.toBuilder().clearInputs().build()))
+        .hasMessageContaining("its only input");
+  }
+
+  @Test
   void saysWhatIsWrongWithALine() {
     for (String[] bad :
         new String[][] {
