@@ -4,6 +4,7 @@ package io.rhizome.node;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.grpc.ApiServer;
 import io.rhizome.node.api.overview.NodeStatus;
 import io.rhizome.node.api.rest.RestServer;
@@ -120,6 +121,7 @@ public final class Node implements AutoCloseable {
                 cluster.channels,
                 cluster.membership,
                 requests.serving,
+                new TokenAccounts(policy.access, requests.serving.counters().tokens()),
                 () -> requests.serving.view().current(System.nanoTime()),
                 requests.names,
                 request -> requests.manifests.takesTensors(request.model(), request.version()),

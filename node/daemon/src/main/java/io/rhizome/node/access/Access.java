@@ -218,18 +218,18 @@ public final class Access implements AutoCloseable {
     return use::end;
   }
 
-  /** Refuses a request for a language model if the caller's tenant has no tokens left. */
-  public void requireTokens(Caller caller) throws AccessException {
-    if (!caller.tenant().isEmpty()) {
-      use(caller.tenant()).requireTokens(rules(index, caller.tenant()), nanoTime.getAsLong());
+  /** Refuses a request for a language model if the tenant has no tokens left. */
+  public void requireTokens(String tenant) throws AccessException {
+    if (!tenant.isEmpty()) {
+      use(tenant).requireTokens(rules(index, tenant), nanoTime.getAsLong());
     }
   }
 
-  /** Counts the tokens of a request and its answer against the limit of the caller's tenant. */
-  public void countTokens(Caller caller, long count) {
+  /** Counts the tokens of a request and its answer against the limit of the tenant. */
+  public void countTokens(String tenant, long count) {
     index
-        .tenant(caller.tenant())
-        .ifPresent(rules -> use(caller.tenant()).countTokens(rules, count, nanoTime.getAsLong()));
+        .tenant(tenant)
+        .ifPresent(rules -> use(tenant).countTokens(rules, count, nanoTime.getAsLong()));
   }
 
   private TenantUsage use(String tenant) {

@@ -2,11 +2,13 @@
 package io.rhizome.node.batch;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.jobs.ItemRunner;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.runtime.Timers;
@@ -54,6 +56,7 @@ final class InferenceItemRunner implements ItemRunner {
   private static final int FRAME_BYTES = 1_024;
 
   private final Serving serving;
+  private final TokenAccounts tokens;
   private final ModelNames names;
   private final Function<Request, CompletableFuture<Boolean>> takesTensors;
   private final Avoided avoided;
@@ -78,6 +81,7 @@ final class InferenceItemRunner implements ItemRunner {
    */
   InferenceItemRunner(
       Serving serving,
+      TokenAccounts tokens,
       ModelNames names,
       Function<Request, CompletableFuture<Boolean>> takesTensors,
       Avoided avoided,
@@ -86,6 +90,7 @@ final class InferenceItemRunner implements ItemRunner {
       long timeoutNanos,
       int maxBytes) {
     this.serving = serving;
+    this.tokens = tokens;
     this.names = names;
     this.takesTensors = takesTensors;
     this.avoided = avoided;
@@ -124,7 +129,11 @@ final class InferenceItemRunner implements ItemRunner {
     request = request.withPath(request.path().withTried(avoided.of(spec, request)));
     long timeout = timeoutNanos << (TIMEOUT_SHIFT * tries);
     if (BatchLine.is(parsed)) {
-      return run(BatchLine.of(parsed), request);
+      try {
+        return run(BatchLine.of(parsed), request);
+      } catch (MalformedException e) {
+        return CompletableFuture.completedFuture(new Failed(String.valueOf(e.getMessage())));
+      }
     }
     ItemReply reply = new ItemReply();
     var unused =
@@ -156,9 +165,11 @@ final class InferenceItemRunner implements ItemRunner {
       String why = "model '%s' has no engine; send requests of the Open Inference Protocol";
       return CompletableFuture.completedFuture(new Failed(why.formatted(request.model())));
     }
-    BatchLineRun run =
-        new BatchLineRun(
-            line, request.model(), maxBytes - FRAME_BYTES, InferenceItemRunner::outcome);
+    Optional<ServingError> refusal = tokens.refusal(request.client().tenant());
+    if (refusal.isPresent()) {
+      return CompletableFuture.completedFuture(outcome(refusal.get()));
+    }
+    BatchLineRun run = new BatchLineRun(line, request, maxBytes - FRAME_BYTES, tokens);
     EngineRequest message =
         new EngineRequest(
             "POST", line.path(), Map.of("content-type", "application/json"), line.body());

@@ -3,6 +3,7 @@ package io.rhizome.node.batch;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.Job;
@@ -84,6 +85,7 @@ public final class JobsModule implements AutoCloseable {
       MeshChannels channels,
       Supplier<MembershipView> membership,
       Serving serving,
+      TokenAccounts tokens,
       Supplier<ClusterView> view,
       ModelNames names,
       Function<Request, CompletableFuture<Boolean>> takesTensors,
@@ -126,6 +128,7 @@ public final class JobsModule implements AutoCloseable {
     InferenceItemRunner items =
         new InferenceItemRunner(
             ports.serving(),
+            ports.tokens(),
             ports.names(),
             ports.takesTensors(),
             offers::avoided,

@@ -312,17 +312,17 @@ class AccessTest {
   @Test
   void aTenantWaitsForTheTokensThatItsLastAnswerTookTooMany() throws Exception {
     Caller caller = infer(policy.key("acme", Role.CLIENT));
-    access.requireTokens(caller);
+    access.requireTokens(caller.tenant());
     policy.put("Tenant", "acme", "{\"tokensPerMinute\":600}");
-    access.requireTokens(caller);
-    access.countTokens(caller, 619);
+    access.requireTokens(caller.tenant());
+    access.countTokens(caller.tenant(), 619);
 
-    assertThatThrownBy(() -> access.requireTokens(caller))
+    assertThatThrownBy(() -> access.requireTokens(caller.tenant()))
         .isInstanceOfSatisfying(
             AccessException.class, e -> assertThat(e.retryNanos()).isEqualTo(2 * SECOND))
         .hasMessageContaining("used up its 600 tokens a minute");
     nanos += 2 * SECOND;
-    access.requireTokens(caller);
+    access.requireTokens(caller.tenant());
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.batch;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
@@ -10,7 +11,10 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.it.bench.Result;
+import io.rhizome.node.access.Access;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
@@ -37,6 +41,7 @@ import io.rhizome.node.serving.RouteLimits;
 import io.rhizome.node.serving.Routing;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.TokenCounters;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Place;
@@ -52,6 +57,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -68,10 +74,14 @@ class InferenceItemRunnerTest {
 
   private final RecordingRouting routing = new RecordingRouting();
   private final List<NodeId> avoided = new ArrayList<>();
+  private final TestPolicy policy = new TestPolicy(0);
+  private final TokenAccounts tokens =
+      new TokenAccounts(Access.watching(policy.store(), "", () -> 0, () -> 0), new TokenCounters());
   private final InferenceItemRunner items =
       new InferenceItemRunner(
           serving(routing),
-          ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE),
+          tokens,
+          ModelNames.watching(policy.store(), model -> Holders.NONE),
           request -> CompletableFuture.completedFuture(request.model().equals("digits")),
           (spec, request) -> new TreeSet<>(avoided),
           () -> (task, delayNanos) -> () -> {},
@@ -108,18 +118,22 @@ class InferenceItemRunnerTest {
     return new MembershipView(SELF, 1, members);
   }
 
-  private Request request(String region) {
+  private static Job job(String model, String region) {
     JobSpec spec =
         new JobSpec(
             new JobId("a"),
             "acme",
-            "digits",
+            model,
             4,
             0,
             Duration.ofHours(1),
             new JobSource(region, ""),
             JobPlacement.ANY);
-    var unused = items.run(new Job(spec, 1, 0), new byte[0], 0);
+    return new Job(spec, 1, 0);
+  }
+
+  private Request request(String region) {
+    var unused = items.run(job("digits", region), new byte[0], 0);
     return routing.asked.get(routing.asked.size() - 1);
   }
 
@@ -144,6 +158,26 @@ class InferenceItemRunnerTest {
     avoided.add(costly);
 
     assertThat(request("").path().tried()).containsExactly(costly);
+  }
+
+  @Test
+  void batchLinesAreChargedToTheirTenantAndWaitAtItsTokenLimit() {
+    policy.put("Tenant", "acme", "{\"tokensPerMinute\":10}");
+    BatchLine line = new BatchLine("a", "/v1/completions", "{\"model\":\"chat\"}".getBytes(UTF_8));
+    Request request = Request.entering("chat", 0, 1).withClient(new Request.Client("acme", "", ""));
+    BatchLineRun first = new BatchLineRun(line, request, 1_000, tokens);
+
+    first.onHead(200, Map.of("rhizome-served-by", "gpu"));
+    first.onChunk("{\"usage\":{\"prompt_tokens\":5,\"completion_tokens\":7}}".getBytes(UTF_8));
+    first.onCompleted();
+
+    assertThat(tokens.counters().uses())
+        .hasEntrySatisfying(
+            new TokenCounters.User("chat", "acme", "gpu"),
+            use -> assertThat(use.output()).isEqualTo(7));
+    assertThat(items.run(job("chat", ""), line.request().toByteArray(), 0))
+        .isCompletedWithValue(
+            new Later("tenant 'acme' used up its 10 tokens a minute at this node"));
   }
 
   @Test

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
-import java.util.regex.Pattern;
-
 /**
  * The properties of a path of the HTTP API for language models.
  *
@@ -13,16 +11,6 @@ import java.util.regex.Pattern;
  */
 public record ApiRoute(
     ApiStyle style, boolean streamedByDefault, boolean offersUsage, String endMark) {
-  /** Plain names below {@code /v1/}: no encoded characters or dots that lead to other paths. */
-  private static final Pattern OPEN = Pattern.compile("/v1(/[A-Za-z0-9_-]+)+");
-
-  /** Paths that are Rhizome's own, or by which vLLM changes what it serves. */
-  private static final Pattern CLOSED = Pattern.compile("/v1/(jobs|vision|(un)?load_).*");
-
-  /** Returns whether clients may have a POST below {@code /v1/} sent to that path of an engine. */
-  public static boolean isForEngines(String path) {
-    return OPEN.matcher(path).matches() && !CLOSED.matcher(path).matches();
-  }
 
   /** The route of a path without query. */
   public static ApiRoute of(String path) {

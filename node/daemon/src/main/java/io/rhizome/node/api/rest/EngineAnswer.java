@@ -13,13 +13,13 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.SynchronizationContext;
 import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.access.AccessException;
-import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.api.openai.AnswerRelay;
 import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.engines.RequestBody;
@@ -134,7 +134,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   }
 
   private void start(byte[] bytes) throws MalformedException, RefusedException, AccessException {
-    if (path.startsWith("/v1/") && !ApiRoute.isForEngines(path)) {
+    if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
       throw new MalformedException("engines get no requests for " + Excerpt.of(path));
     }
     Map<String, String> passed = passed(headers);
@@ -157,7 +157,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     Request request =
         RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
             .request(target, message.body().length, RestGuard.caller(ctx));
-    parts.access().requireTokens(RestGuard.caller(ctx));
+    parts.access().requireTokens(RestGuard.caller(ctx).tenant());
     permit = parts.access().admit(RestGuard.caller(ctx));
     model = target.model();
     trial = parts.served().names().beginTrial(target);
@@ -295,25 +295,12 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
       trial.end(false);
       call.cancel();
       permit.end();
-      if (meter != null && meter.hasAnswer()) {
-        count(meter);
+      if (meter != null) {
+        parts
+            .tokens()
+            .charge(new TokenCounters.User(model, RestGuard.caller(ctx).tenant(), servedBy), meter);
       }
     }
-  }
-
-  private void count(AnswerMeter answer) {
-    Caller caller = RestGuard.caller(ctx);
-    parts.access().countTokens(caller, answer.input() + answer.output());
-    parts
-        .serving()
-        .counters()
-        .tokens()
-        .add(
-            new TokenCounters.User(model, caller.tenant(), servedBy),
-            answer.input(),
-            answer.output(),
-            answer.firstTokenNanos(),
-            answer.outputNanos());
   }
 
   private void onDefect(Throwable error) {

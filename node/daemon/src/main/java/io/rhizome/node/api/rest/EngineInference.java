@@ -20,6 +20,7 @@ import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
+import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Request;
 import java.util.HashMap;
 import java.util.Map;
@@ -94,7 +95,9 @@ final class EngineInference implements StreamReply {
                 request,
                 System.nanoTime() + parts.defaultTimeoutNanos(),
                 parts.loops().timers(),
-                null),
+                parts
+                    .serving()
+                    .caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE))),
             this);
     call = started;
     var unused =

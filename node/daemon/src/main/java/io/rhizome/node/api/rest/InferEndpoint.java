@@ -8,8 +8,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.util.AsciiString;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.Serving;
@@ -49,7 +49,11 @@ final class InferEndpoint implements HttpService {
       Executor blocking,
       RestErrors errors,
       long defaultTimeoutNanos,
-      SizeLimit body) {}
+      SizeLimit body) {
+    TokenAccounts tokens() {
+      return new TokenAccounts(access, serving.counters().tokens());
+    }
+  }
 
   InferEndpoint(Dependencies parts) {
     this.parts = parts;
@@ -66,8 +70,10 @@ final class InferEndpoint implements HttpService {
 
   /** Serves a request for that model; {@code version} is empty for the current one. */
   HttpResponse serve(ServiceRequestContext ctx, HttpRequest http, String model, String version) {
-    if (parts.served().isOfEngine(model)) {
-      Target target = new Target(model, EngineResidency.VERSION);
+    // A version in the path is the engine's own, which an alias does not cover.
+    Target target =
+        version.isEmpty() ? parts.served().names().current(model, 0) : new Target(model, 0);
+    if (parts.served().isOfEngine(target.model())) {
       EngineInference inference = new EngineInference(parts, ctx, http.headers(), target);
       var unusedBody =
           BodyReader.read(ctx, http, parts.serving().inFlightBytes(), parts.body())

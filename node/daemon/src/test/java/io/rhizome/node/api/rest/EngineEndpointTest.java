@@ -234,6 +234,16 @@ class EngineEndpointTest {
   }
 
   @Test
+  void resolvesAnAliasForAnEngineOfTheOpenInferenceProtocol() throws Exception {
+    node.policy.put("Model", "prod", "{\"model\":\"llama3.2-3b\",\"versions\":[1]}");
+
+    var response = post("/v2/models/prod/infer", "raw");
+    answer(node.engines.next());
+
+    assertThat(response.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+  }
+
+  @Test
   void leavesRhizomesOwnPathsAlone() throws Exception {
     HttpResponse<byte[]> jobs = post("/v1/jobs/x/unknown", "{}").get(10, TimeUnit.SECONDS);
     assertThat(jobs.statusCode()).isEqualTo(404);
