@@ -11,10 +11,8 @@ import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.scheduler.Step;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A local attempt at a stored model that a {@link ModelServer} answers. Loads the model if
@@ -24,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
   private static final long RETRY_NANOS = 1_000_000_000L;
-  private static final int FIRST_ERROR_STATUS = 400;
 
   private final ServingContext node;
   private final InboundStream inbound;
@@ -69,6 +66,11 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
     try {
       ModelServer server = node.executor().server(ready.id());
       ModelServer.Instance instance = server.acquire();
+      Runnable release =
+          () -> {
+            server.release();
+            use.end();
+          };
       call.set(
           node.engines()
               .callServer(
@@ -76,17 +78,13 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
                   server,
                   instance,
                   inbound.message(),
-                  new CountedReply(server, use, counters)));
+                  new CountedReply(reply, counters, node.clock(), release)));
     } catch (InferenceException e) {
       use.end();
       Kind kind = e.code() == InferenceException.Code.OVERLOADED ? Kind.OVERLOADED : Kind.REFUSED;
-      counters.addFailure(countedAs(kind), 0);
+      counters.addFailure(StreamExecution.errorCode(kind), 0);
       reply.onFailed(new EngineFailure(kind, String.valueOf(e.getMessage()), RETRY_NANOS));
     }
-  }
-
-  private static ErrorCode countedAs(Kind kind) {
-    return kind == Kind.BROKEN ? ErrorCode.MODEL_FAILED : StreamExecution.errorCode(kind);
   }
 
   @Override
@@ -110,54 +108,5 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
     cancelled = true;
     node.coldLoads().removeWaiter(model, step.version(), this);
     call.cancel();
-  }
-
-  /** Forwards the answer, counts its outcome, and releases the model at its end. */
-  private final class CountedReply implements EngineReply {
-    private final ModelServer server;
-    private final ModelUse use;
-    private final ModelCounters counters;
-    private final long startNanos = node.clock().getAsLong();
-    private boolean rejected;
-
-    CountedReply(ModelServer server, ModelUse use, ModelCounters counters) {
-      this.server = server;
-      this.use = use;
-      this.counters = counters;
-    }
-
-    @Override
-    public void onHead(int status, Map<String, String> headers) {
-      rejected = status >= FIRST_ERROR_STATUS;
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      reply.onChunk(bytes);
-    }
-
-    @Override
-    public void onCompleted() {
-      finish(rejected ? ErrorCode.INVALID : null);
-      reply.onCompleted();
-    }
-
-    @Override
-    public void onFailed(EngineFailure failure) {
-      finish(countedAs(failure.kind()));
-      reply.onFailed(failure);
-    }
-
-    private void finish(@Nullable ErrorCode error) {
-      server.release();
-      use.end();
-      long nanos = node.clock().getAsLong() - startNanos;
-      if (error == null) {
-        counters.addSuccess(0, 0, nanos, 0);
-      } else {
-        counters.addFailure(error, nanos);
-      }
-    }
   }
 }

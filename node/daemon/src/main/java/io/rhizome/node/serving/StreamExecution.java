@@ -168,9 +168,6 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     private final Step.RunHere step;
     private EngineCall engine = EngineCall.NONE;
 
-    /** Counts a complete answer of an attached engine. A model server counts its own. */
-    private Runnable countAnswer = () -> {};
-
     Local(Step.RunHere step) {
       super(step);
       this.step = step;
@@ -189,13 +186,9 @@ final class StreamExecution extends RequestExecution implements EngineCall {
         engine = run;
         run.begin();
       } else {
-        long startNanos = node.clock().getAsLong();
-        countAnswer =
-            () ->
-                node.counters()
-                    .model(model, step.version())
-                    .addSuccess(0, 0, node.clock().getAsLong() - startNanos, 0);
-        engine = node.engines().call(model, inbound.message(), this);
+        ModelCounters counters = node.counters().model(model, step.version());
+        EngineReply counted = new CountedReply(this, counters, node.clock(), () -> {});
+        engine = node.engines().call(model, inbound.message(), counted);
       }
       begun(engine);
     }
@@ -223,7 +216,6 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     public void onCompleted() {
-      context.execute(countAnswer);
       context.execute(() -> StreamExecution.this.onCompleted(this, null));
     }
 

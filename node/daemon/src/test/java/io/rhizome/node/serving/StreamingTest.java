@@ -250,6 +250,20 @@ class StreamingTest {
   }
 
   @Test
+  void countsErrorResponsesAndBrokenAnswersAsFailuresOfTheModel() {
+    mesh.stream();
+    mesh.engines.calls.get(0).reply.onHead(400, Map.of());
+    mesh.engines.calls.get(0).reply.onCompleted();
+    mesh.stream();
+    mesh.engines.calls.get(1).reply.onFailed(failure(EngineFailure.Kind.BROKEN));
+
+    ModelCounters counters = mesh.serving.counters().model("digits", 1);
+    assertThat(counters.succeeded()).isZero();
+    assertThat(counters.failed(ModelCounters.Reason.OTHER)).isEqualTo(1);
+    assertThat(counters.failed(ModelCounters.Reason.BACKEND)).isEqualTo(1);
+  }
+
+  @Test
   void sendsNothingForAClientThatLeavesDuringTheProbes() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.stream().call.cancel();
