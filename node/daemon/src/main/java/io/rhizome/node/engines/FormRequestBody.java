@@ -2,6 +2,8 @@
 package io.rhizome.node.engines;
 
 import com.linecorp.armeria.common.MediaType;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.search.AbstractSearchProcessorFactory;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.text.Excerpt;
 import java.nio.ByteBuffer;
@@ -24,6 +26,7 @@ final class FormRequestBody implements RequestBody {
   private static final int MAX_BOUNDARY_LENGTH = 70;
   private static final int MAX_HEAD_BYTES = 4096;
   private static final int MAX_VALUE_BYTES = 1024;
+  private static final int MAX_PARTS = 1000;
   private static final Pattern DISPOSITION =
       Pattern.compile(
           "\r\ncontent-disposition: *form-data; *name=(\"?)([\\w.\\[\\]-]+)\\1"
@@ -54,7 +57,10 @@ final class FormRequestBody implements RequestBody {
           "the form must begin with its boundary " + Excerpt.of(delimiter));
     }
     int start = delimiter.length();
-    while (!form.hasAt(start, "--")) {
+    for (int parts = 0; !form.hasAt(start, "--"); parts++) {
+      if (parts == MAX_PARTS) {
+        throw new MalformedException("the form has more than " + MAX_PARTS + " parts; send fewer");
+      }
       int next = form.find(delimiter, start);
       form.readPart(start, next - 2);
       start = next + delimiter.length();
@@ -115,13 +121,18 @@ final class FormRequestBody implements RequestBody {
     return disposition.group(2);
   }
 
+  /** Searches in linear time, because the client chooses both the boundary and the data. */
   private int find(String ascii, int from) throws MalformedException {
-    for (int i = from; i < bytes.length; i++) {
-      if (hasAt(i, ascii)) {
-        return i;
-      }
+    var search =
+        AbstractSearchProcessorFactory.newKmpSearchProcessorFactory(
+            ascii.getBytes(StandardCharsets.US_ASCII));
+    int last =
+        Unpooled.wrappedBuffer(bytes)
+            .forEachByte(from, bytes.length - from, search.newSearchProcessor());
+    if (last < 0) {
+      throw new MalformedException("the form ends before its closing boundary; send all of it");
     }
-    throw new MalformedException("the form ends before its closing boundary; send all of it");
+    return last + 1 - ascii.length();
   }
 
   private boolean hasAt(int offset, String ascii) {

@@ -21,6 +21,12 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
   /** Deeper values are ignored, which bounds the work per value. */
   private static final int MAX_DEPTH = 10;
 
+  /**
+   * Values are ignored once their JSON pointers add up to this length, which bounds the work per
+   * body.
+   */
+  private static final int MAX_POINTER_CHARACTERS = 1 << 20;
+
   /** The JSON pointers of images in Ollama's API. */
   private static final Pattern IMAGE_DATA = Pattern.compile("(/messages/\\d+)?/images/\\d+");
 
@@ -42,6 +48,7 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
   static RequestNeeds of(byte[] body) {
     long characters = 0;
     long longest = 0;
+    int pointerCharacters = 0;
     boolean images = false;
     boolean tools = false;
     boolean ownContext = false;
@@ -50,10 +57,12 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
         if (token == JsonToken.FIELD_NAME) {
           ownContext |= parser.currentName().equals("num_ctx");
         } else if (token == JsonToken.VALUE_STRING) {
-          if (parser.getParsingContext().getNestingDepth() > MAX_DEPTH) {
+          if (parser.getParsingContext().getNestingDepth() > MAX_DEPTH
+              || pointerCharacters > MAX_POINTER_CHARACTERS) {
             continue;
           }
           String path = parser.getParsingContext().pathAsPointer().toString();
+          pointerCharacters += path.length();
           tools |= path.startsWith("/tools/");
           images |=
               IMAGE_DATA.matcher(path).matches()

@@ -54,6 +54,12 @@ class FormRequestBodyTest {
   }
 
   @Test
+  void refusesTooManyParts() {
+    assertThatThrownBy(() -> read(FILE.repeat(1_000) + MODEL + END))
+        .hasMessageContaining("more than 1000 parts");
+  }
+
+  @Test
   void refusesEveryTruncatedForm() {
     String form = (FILE + MODEL + END).strip();
     for (int length = 0; length < form.length(); length++) {

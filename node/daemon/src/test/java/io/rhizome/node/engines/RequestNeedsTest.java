@@ -56,6 +56,14 @@ class RequestNeedsTest {
   }
 
   @Test
+  void inspectsABoundedNumberOfValuesBelowALongName() {
+    String body = "{\"" + "n".repeat(1_000) + "\":[" + "\"a word\",".repeat(10_000) + "0]}";
+
+    assertThat(RequestNeeds.of(body.getBytes(StandardCharsets.UTF_8)).tokens())
+        .isBetween(1_000L, 1_100L);
+  }
+
+  @Test
   void measuresEachTextOfABatchByItself() {
     String text = "\"" + "word ".repeat(100) + "\"";
     assertThat(objection("{\"input\":[" + text + "," + text + "," + text + "]}")).isEmpty();
