@@ -149,12 +149,12 @@ test("an operator loads and unloads a model on another node", async () => {
   assert.deepEqual(await page.evaluate(() => Object.values({ ...localStorage, ...sessionStorage })), ["{}"]);
   await follow("Models");
   await sees("attached engine", region("talk"));
-  await region("slow").getByLabel("Load on").selectOption({ label: "node-2" });
-  await click("Load", region("slow"));
-  await sees("node-2 has loaded slow v1");
   page.once("dialog", (lastReplicaWarning) => lastReplicaWarning.accept());
   await click("Unload", region("sentiment"));
   await sees("node-2 has unloaded sentiment v1");
+  await region("sentiment").getByLabel("Load on").selectOption({ label: "node-3" });
+  await click("Load", region("sentiment"));
+  await sees("node-3 has loaded sentiment v1");
 });
 
 test("an operator creates, edits, restores and deletes a rule, which Why names", async () => {
