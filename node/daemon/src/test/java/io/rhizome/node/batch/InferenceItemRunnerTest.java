@@ -10,7 +10,6 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
-import io.rhizome.it.bench.Result;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.TokenAccounts;
