@@ -34,7 +34,8 @@ public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
   /** The bucket that counts a latency. */
   public static int bucket(long nanos) {
     double multiple = Math.max(1, nanos / 1e6 / FIRST_MILLIS);
-    return (int) Math.min(BUCKETS - 1, Math.round(Math.log(multiple) / Math.log(GROWTH)));
+    return (int)
+        Math.min(BUCKETS - 1, Math.round(StrictMath.log(multiple) / StrictMath.log(GROWTH)));
   }
 
   VersionSample plus(VersionSample other) {
@@ -70,7 +71,7 @@ public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
     for (Map.Entry<Integer, Long> count : latencies.entrySet()) {
       rank -= count.getValue();
       if (rank <= 0) {
-        return FIRST_MILLIS * Math.pow(GROWTH, count.getKey());
+        return FIRST_MILLIS * StrictMath.pow(GROWTH, count.getKey());
       }
     }
     return Double.POSITIVE_INFINITY;
