@@ -1,23 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.rest;
 
+import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpStatusException;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.file.HttpFile;
+import com.linecorp.armeria.server.file.MediaTypeResolver;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the console's static files from the class path. The files hold no data and need no key.
@@ -43,6 +48,9 @@ final class ConsoleFiles {
               library("org.webjars.npm", "webjars", "preact", "hooks/dist/hooks.umd.js"),
           "/lib/htm.js", library("org.mvnpm", "_static", "htm", "dist/htm.umd.js"),
           "/lib/diff.js", library("org.mvnpm", "_static", "diff", "dist/diff.min.js"));
+
+  /** The files that were requested. Absent files get no entry, so the jars bound the size. */
+  private static final Map<String, HttpFile> FILES = new ConcurrentHashMap<>();
 
   private ConsoleFiles() {}
 
@@ -76,14 +84,27 @@ final class ConsoleFiles {
 
   private static HttpResponse serve(String resource, ServiceRequestContext ctx, HttpRequest request)
       throws Exception {
-    // Both validators derive from file times, which need not differ between releases.
-    return HttpFile.builder(LOADER, resource)
-        .lastModified(false)
-        .entityTag(false)
-        .addHeaders(HEADERS)
-        .build()
-        .asService()
-        .serve(ctx, request);
+    HttpFile file = FILES.computeIfAbsent(resource, ConsoleFiles::read);
+    if (file == null) {
+      throw HttpStatusException.of(HttpStatus.NOT_FOUND);
+    }
+    return file.asService().serve(ctx, request);
+  }
+
+  /** Reads a resource into memory, or returns null if it does not exist. */
+  private static @Nullable HttpFile read(String resource) {
+    try (InputStream in = LOADER.getResourceAsStream(resource)) {
+      if (in == null) {
+        return null;
+      }
+      MediaType type = MediaTypeResolver.ofDefault().guessFromPath(resource, null);
+      return HttpFile.builder(HttpData.wrap(in.readAllBytes()))
+          .contentType(Objects.requireNonNull(type, resource))
+          .addHeaders(HEADERS)
+          .build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Returns the resource name of a file in a library's jar, whose version only the pom states. */
