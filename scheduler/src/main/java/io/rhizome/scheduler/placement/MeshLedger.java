@@ -28,9 +28,10 @@ final class MeshLedger {
           sites.computeIfAbsent(
               List.of(node.place().region(), node.place().site()),
               name -> new SiteLedger(node, network));
-      site.watts += node.report().resources().watts();
       NodeLedger ledger = new NodeLedger(node, site, FailureDomains.number(node, domainNumbers));
       nodes.add(ledger);
+      site.watts += ledger.watts();
+      site.allReport &= node.reporting();
       node.report()
           .replicas()
           .forEach(replica -> version(replica.key()).addReplica(ledger, replica));

@@ -87,7 +87,14 @@ final class NodeFit {
         return Obstacle.MEMORY;
       }
     }
-    return node.site.watts + has.wattsPerCopy() > node.site.facts.powerBudgetWatts()
+    return node.site.facts.hasPowerBudget() ? obstacleToPower(node) : null;
+  }
+
+  private static @Nullable Obstacle obstacleToPower(NodeLedger node) {
+    if (!node.site.allReport) {
+      return Obstacle.POWER_UNKNOWN;
+    }
+    return node.site.watts + node.wattsOfNextCopy() > node.site.facts.powerBudgetWatts()
         ? Obstacle.POWER
         : null;
   }

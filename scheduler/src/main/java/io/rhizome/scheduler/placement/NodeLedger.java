@@ -60,11 +60,25 @@ final class NodeLedger {
     return node.report().busyCores() / resources.cores();
   }
 
+  /** The measured draw and the reserve of its copies. */
+  double watts() {
+    return resources.watts() + reservedWatts(copies);
+  }
+
+  double wattsOfNextCopy() {
+    return reservedWatts(copies + 1) - reservedWatts(copies);
+  }
+
+  /** Each copy reserves the draw of one core, until all idle cores are reserved. */
+  private double reservedWatts(int count) {
+    double idleCores = Math.max(0, resources.cores() - node.report().busyCores());
+    return resources.wattsPerCopy() * Math.min(count, idleCores);
+  }
+
   /** Reserves the resources for a move that adds a copy. */
   void reserve(Move move, boolean hasFiles) {
-    NodeResources left = resources.after(move, hasFiles);
-    site.watts += left.watts() - resources.watts();
-    resources = left;
+    site.watts += wattsOfNextCopy();
+    resources = resources.after(move, hasFiles);
     setCopies(copies + 1);
   }
 

@@ -54,6 +54,15 @@ public record NodeReport(
     return new NodeReport(resources, draining, copies, busyCores, held, asked);
   }
 
+  /** This report as it reads once the node has begun all these moves. */
+  NodeReport during(List<Move> moves) {
+    NodeReport expected = this;
+    for (Move move : moves) {
+      expected = expected.during(move);
+    }
+    return expected;
+  }
+
   /** This report as it reads once the node has begun a move. */
   NodeReport during(Move move) {
     if (move.action() == Move.Action.UNLOAD) {

@@ -43,7 +43,7 @@ public record NodeResources(
         freeDiskBytes - (hasFiles ? 0 : move.profile().fileBytes()),
         freeSlots - (hasFiles ? 0 : 1),
         engines,
-        watts + (loads ? wattsPerCopy : 0),
+        watts,
         wattsPerCopy);
   }
 }

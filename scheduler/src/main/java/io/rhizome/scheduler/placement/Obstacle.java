@@ -15,6 +15,7 @@ public enum Obstacle {
   MEMORY("not enough memory"),
   DISK("no room in the model store"),
   POWER("the site's powerBudgetWatts would be exceeded"),
+  POWER_UNKNOWN("the site has a powerBudgetWatts, and one of its nodes does not report"),
   NO_SOURCE("no living node has the model's files"),
   LINK_CAP("the transfer would exceed monthlyCapGb"),
   QUOTA("ruled out by the bounds on replicas");

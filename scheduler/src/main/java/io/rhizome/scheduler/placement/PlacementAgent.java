@@ -100,8 +100,10 @@ public final class PlacementAgent {
     living.removeAll(silent);
     living.add(membership.self());
     SortedMap<NodeId, Shards> recipients = new TreeMap<>();
+    // All models share a power budget, so a single owner has to spend it.
+    boolean singleOwner = hasPowerBudget(membership);
     for (int shard = 0; shard < Shards.COUNT; shard++) {
-      Comparator<NodeId> order = Shards.succession(shard);
+      Comparator<NodeId> order = Shards.succession(singleOwner ? 0 : shard);
       NodeId owner = Collections.min(living, order);
       recipients.put(owner, recipients.getOrDefault(owner, Shards.NONE).with(shard));
       if (rounds % PlacementTiming.PROBE_ROUNDS == 0) {
@@ -111,6 +113,14 @@ public final class PlacementAgent {
       }
     }
     return recipients;
+  }
+
+  private boolean hasPowerBudget(MembershipView membership) {
+    return membership.members().values().stream()
+        .filter(member -> member.status().usable())
+        .map(member -> view.place(member).site())
+        .distinct()
+        .anyMatch(site -> view.site(site).hasPowerBudget());
   }
 
   /** Takes an owner's answer. Ignores intents for models that this node's policy does not place. */

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * The deciding side of the placement protocol. A node owns a shard while nodes report that shard to
@@ -57,12 +58,16 @@ public final class ShardOwner {
 
   /** Takes a node's report and returns its intents. An intent that is lost is planned again. */
   public List<Move> onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
+    List<Shard> owned =
+        IntStream.range(0, Shards.COUNT)
+            .filter(reported::has)
+            .mapToObj(number -> shards.computeIfAbsent(number, Shard::new))
+            .toList();
     List<Move> intents = new ArrayList<>();
-    for (int number = 0; number < Shards.COUNT; number++) {
-      if (reported.has(number)) {
-        intents.addAll(shards.computeIfAbsent(number, Shard::new).onReport(nowNanos, from, report));
-      }
-    }
+    owned.forEach(shard -> intents.addAll(shard.onReport(nowNanos, from, report)));
+    // Intents count as begun until the node's next report tells their outcome.
+    Lease lease = new Lease(report.during(intents), nowNanos);
+    owned.forEach(shard -> shard.leases.put(from, lease));
     return intents;
   }
 
@@ -101,12 +106,6 @@ public final class ShardOwner {
       List<Move> offered = offers.remove(from);
       List<Move> intents =
           offered == null || nowNanos - plannedNanos > 2 * roundNanos ? List.of() : offered;
-      // Intents count as begun until the node's next report tells their outcome.
-      NodeReport expected = report;
-      for (Move intent : intents) {
-        expected = expected.during(intent);
-      }
-      leases.put(from, new Lease(expected, nowNanos));
       for (Replica replica : report.replicas()) {
         if (replica.state() == Replica.State.LOADING) {
           attempts.remove(replica.key());
@@ -120,6 +119,12 @@ public final class ShardOwner {
       plannedNanos = nowNanos;
       Map<NodeId, NodeReport> reports = new LinkedHashMap<>();
       leases.forEach((node, lease) -> reports.put(node, lease.report()));
+      // Earlier shards have planned in this round, and their offers take resources too.
+      for (Shard earlier : shards.headMap(number).values()) {
+        earlier.offers.forEach(
+            (node, moves) ->
+                reports.computeIfPresent(node, (same, report) -> report.during(moves)));
+      }
       List<PlacementNode> nodes =
           PlacementNode.of(view, reports, model -> Shards.of(model) == number);
       if (++rounds <= PlacementTiming.TAKEOVER_ROUNDS

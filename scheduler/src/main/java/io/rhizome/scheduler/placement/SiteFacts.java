@@ -34,4 +34,8 @@ public record SiteFacts(double pricePerHour, double powerBudgetWatts, Map<String
           outageExpected || other.outageExpected);
     }
   }
+
+  boolean hasPowerBudget() {
+    return Double.isFinite(powerBudgetWatts);
+  }
 }

@@ -17,8 +17,11 @@ final class SiteLedger {
   final SiteFacts facts;
   final Place place;
 
-  /** The power draw of its nodes, planned copies included. */
+  /** The power draw of its nodes, with the reserve of present and planned copies. */
   double watts;
+
+  /** False if the draw of a living node is unknown, and another owner may be adding to it. */
+  boolean allReport = true;
 
   /** The price and energy weight, each as a share of the highest in the mesh, added up. */
   double expense;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -118,5 +119,13 @@ class PlacementAgentTest {
       runner.onRound();
     }
     assertThat(attempts).containsExactly(0, 10, 30, 70);
+  }
+
+  @Test
+  void reportsToASingleOwnerIfASiteHasAPowerBudget() {
+    List.of("b1", "b2", "b3", "b4").forEach(mesh::node);
+    assertThat(owners(0, null)).hasSizeGreaterThan(1);
+    mesh.sites.put("b", new SiteFacts(0, 400, Map.of()));
+    assertThat(owners(1, null)).hasSize(1);
   }
 }

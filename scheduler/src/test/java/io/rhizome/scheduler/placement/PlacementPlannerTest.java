@@ -51,7 +51,9 @@ class PlacementPlannerTest {
     mesh.node("b1");
     mesh.node("c1");
     mesh.sites.put("b", new SiteFacts(0, 59, Map.of()));
-    mesh.sites.put("a", new SiteFacts(0, 1_000, Map.of("c", new SiteFacts.Link(0, 99, false))));
+    mesh.sites.put(
+        "a",
+        new SiteFacts(0, Double.POSITIVE_INFINITY, Map.of("c", new SiteFacts.Link(0, 99, false))));
     PlacementPlan plan = mesh.plan(replicas(2, 2));
     assertThat(plan.moves()).isEmpty();
     assertThat(plan.targets().get(0).obstacles())
@@ -275,5 +277,14 @@ class PlacementPlannerTest {
 
   private static long served(List<PlannerFixture.Machine> nodes) {
     return nodes.stream().mapToInt(node -> node.measure().copies()).sum();
+  }
+
+  @Test
+  void spendsNoPowerBudgetWhileANodeOfTheSiteDoesNotReport() {
+    mesh.sites.put("a", new SiteFacts(0, 1_000, Map.of()));
+    mesh.node("a1").has(STORED);
+    mesh.node("a2").reporting = false;
+    assertThat(mesh.plan(replicas(1, 1)).targets().get(0).obstacles())
+        .containsKey(Obstacle.POWER_UNKNOWN);
   }
 }

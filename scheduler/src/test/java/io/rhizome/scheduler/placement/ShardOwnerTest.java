@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import static io.rhizome.scheduler.placement.PlannerFixture.PROFILE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.NodeId;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class ShardOwnerTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final Shards ALL = new Shards((1 << Shards.COUNT) - 1);
+
+  private final PlannerFixture mesh = new PlannerFixture();
+  private final ShardOwner owner =
+      new ShardOwner(mesh, model -> Optional.of(PlannerFixture.replicas(1, 1)));
+
+  @Test
+  void idleCopiesOfAllShardsShareThePowerBudget() {
+    // Both nodes draw 50 W, and a copy reserves 10 W.
+    mesh.sites.put("a", new SiteFacts(0, 135, Map.of()));
+    for (int model = 0; model < 20; model++) {
+      mesh.node("a1")
+          .has(Replica.idle(new VersionKey("m" + model, 1), Replica.State.STORED, false, PROFILE));
+    }
+    mesh.node("a2");
+    for (int round = 0; round < 20; round++) {
+      owner.onRound(round * SECOND);
+      for (NodeId id : mesh.membership().members().keySet()) {
+        for (Move intent : owner.onReport(round * SECOND, id, ALL, mesh.node(id).measure())) {
+          mesh.node(id).has(Replica.idle(intent.key(), Replica.State.READY, false, PROFILE));
+        }
+      }
+    }
+    assertThat(mesh.node("a1").measure().copies() + mesh.node("a2").measure().copies())
+        .isEqualTo(3);
+  }
+}
