@@ -8,12 +8,15 @@ import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.placement.PlacementDriver;
 import io.rhizome.node.placement.PlacementFacts;
 import io.rhizome.node.rollout.RolloutDriver;
+import io.rhizome.scheduler.placement.Obstacle;
+import java.util.Optional;
 
 /** Wires placement and rollouts to policy, models and serving. */
 final class PlacementWiring {
   final PlacementDriver driver;
   final PlacementControl control;
   final RolloutDriver rollouts;
+  private final LocalReplicas replicas;
 
   PlacementWiring(ClusterWiring cluster, PolicyWiring policy, ServingWiring requests) {
     Models models = requests.local.models();
@@ -35,11 +38,12 @@ final class PlacementWiring {
                     cluster.membership,
                     () -> cluster.admitted.current().nodes().size(),
                     models,
+                    this::obstacleToLoad,
                     requests.names,
                     cluster.channels)));
     LivePlacementPolicy rules =
         new LivePlacementPolicy(policy.store(), requests.routing, facts, rollouts::versions);
-    LocalReplicas replicas =
+    replicas =
         new LocalReplicas(
             models, requests.serving, facts, rules, cluster.config.data().resolve("drained"));
     driver = cluster.shutdown.add(new PlacementDriver(facts, rules, replicas, cluster.channels));
@@ -47,5 +51,9 @@ final class PlacementWiring {
     models.setLoadRules(rules::loadRules);
     rules.watch(driver::onPolicyChange);
     rollouts.watch(policy.store());
+  }
+
+  private Optional<Obstacle> obstacleToLoad(String model) {
+    return replicas.obstacleToLoad(model);
   }
 }

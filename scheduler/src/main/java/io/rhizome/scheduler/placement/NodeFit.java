@@ -42,10 +42,7 @@ final class NodeFit {
     if (!rule.nodes().test(node.labels())) {
       return Obstacle.NOT_SELECTED;
     }
-    if (violatesRoute(node)) {
-      return Obstacle.ROUTE;
-    }
-    return node.node.report().draining() ? Obstacle.DRAINING : null;
+    return Obstacle.toHold(rule.routes(), node.node.place(), node.node.report().draining());
   }
 
   boolean violatesRoute(NodeLedger node) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.RouteRules;
+import org.jspecify.annotations.Nullable;
+
 /** A hard limit that keeps a further copy off a node. */
 public enum Obstacle {
   NOT_SELECTED("not selected by spec.nodes"),
@@ -24,6 +28,14 @@ public enum Obstacle {
 
   Obstacle(String text) {
     this.text = text;
+  }
+
+  /** The reason why a node must hold no copy of a model with these Routes; null if it may. */
+  public static @Nullable Obstacle toHold(RouteRules routes, Place place, boolean draining) {
+    if (routes.objectionToRun(place) != null) {
+      return ROUTE;
+    }
+    return draining ? DRAINING : null;
   }
 
   /** The explanation for operators. */

@@ -8,6 +8,8 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.serving.Routing;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
@@ -90,6 +92,12 @@ public final class LivePlacementPolicy implements PlacementPolicy {
 
   Optional<PlacementRule> rule(PlacementDocuments documents, String model) {
     return documents.rule(model).map(rule -> rollouts.apply(model).map(rule::under).orElse(rule));
+  }
+
+  Optional<Obstacle> obstacleToLoad(String model, boolean draining) {
+    MembershipView members = view.membership();
+    Place place = view.place(members.member(members.self()).orElseThrow());
+    return enforced.obstacleToLoad(model, place, draining);
   }
 
   /** The rules for loading a model on this node. */

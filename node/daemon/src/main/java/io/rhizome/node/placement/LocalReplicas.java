@@ -9,6 +9,7 @@ import io.rhizome.node.serving.Serving;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.store.Digest;
@@ -27,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports this node's copies and carries out intents on them. Only {@link #setDraining} is
- * thread-safe.
+ * Reports this node's copies and carries out intents on them. Only {@link #setDraining} and {@link
+ * #obstacleToLoad} are thread-safe.
  */
 public final class LocalReplicas {
   /** The free slots below which the files of an unloaded copy are deleted. */
@@ -77,6 +78,15 @@ public final class LocalReplicas {
     draining = wanted;
   }
 
+  /** The reason why Routes or a drain keep a model off this node, which must be a member. */
+  public Optional<Obstacle> obstacleToLoad(String model) {
+    return policy.obstacleToLoad(model, takesNoCopies());
+  }
+
+  private boolean takesNoCopies() {
+    return draining || serving.isPaused();
+  }
+
   NodeReport measure() {
     long policyVersion = facts.policyVersion();
     Map<Digest, Optional<SignedManifest>> checked =
@@ -111,10 +121,7 @@ public final class LocalReplicas {
               ""));
     }
     return NodeReport.of(
-        facts.resources(evictableBytes),
-        draining || serving.isPaused(),
-        replicas,
-        meter.requestsPerSecond());
+        facts.resources(evictableBytes), takesNoCopies(), replicas, meter.requestsPerSecond());
   }
 
   /** True if a copy is loaded on the CPU, or is being reloaded and so has no device yet. */

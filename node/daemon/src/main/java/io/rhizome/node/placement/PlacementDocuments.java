@@ -12,8 +12,10 @@ import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.LabelExpression;
 import io.rhizome.node.resources.PlacementSpec;
 import io.rhizome.node.text.Glob;
+import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.PlacementRule.DeviceKind;
@@ -192,6 +194,13 @@ final class PlacementDocuments implements PlacementPolicy {
                     routeRules(model, names),
                     labels -> kind(device(scopes(applying, labels))),
                     versions.of(model, names)));
+  }
+
+  /** The reason why a node must not load a model, which need not have a Placement. */
+  Optional<Obstacle> obstacleToLoad(String model, Place place, boolean draining) {
+    RouteRules limits =
+        rule(model).map(PlacementRule::routes).orElseGet(() -> routeRules(model, List.of(model)));
+    return Optional.ofNullable(Obstacle.toHold(limits, place, draining));
   }
 
   /** The limits of the Routes for all tenants. Time windows close a model but do not move it. */

@@ -6,6 +6,7 @@ import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.serving.VersionSteering;
 import io.rhizome.node.text.Printable;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
@@ -23,6 +24,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -110,6 +112,15 @@ final class LiveRollout implements VersionSteering {
       log.info("Rollout/{} is {}: {}", id.model(), now.phase(), Printable.escape(now.reason()));
     }
     published = new Published(now, rollout.split(), state());
+  }
+
+  /** Begins an operation, or fails a load that has an obstacle. Such a failure reverts nothing. */
+  static CompletableFuture<?> unlessForbidden(
+      Operation operation, @Nullable Obstacle obstacle, Supplier<CompletableFuture<?>> begin) {
+    return operation.load() && obstacle != null
+        ? CompletableFuture.failedFuture(
+            new ModelException(ModelException.Code.FORBIDDEN, "the node is " + obstacle.text()))
+        : begin.get();
   }
 
   /** Begins an operation. A new copy is pinned if a copy that it may replace is. */

@@ -15,6 +15,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.serving.ModelNames;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
@@ -35,6 +36,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -67,11 +69,13 @@ public final class RolloutDriver implements AutoCloseable {
    * The components that rollouts depend on.
    *
    * @param admitted the number of nodes in the mesh, living or not
+   * @param obstacles gives the reason why this node must not load a model
    */
   public record Ports(
       Supplier<MembershipView> membership,
       IntSupplier admitted,
       Models models,
+      Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
       MeshChannels channels) {}
 
@@ -211,8 +215,10 @@ public final class RolloutDriver implements AutoCloseable {
     Operation operation = decided.effects().operation();
     if (operation != null) {
       var unused =
-          rollout
-              .begin(operation, ports.models())
+          LiveRollout.unlessForbidden(
+                  operation,
+                  ports.obstacles().apply(rollout.id.model()).orElse(null),
+                  () -> rollout.begin(operation, ports.models()))
               .whenCompleteAsync(
                   (done, error) -> rollout.onEnded(operation, decided.view().self().name(), error),
                   thread);

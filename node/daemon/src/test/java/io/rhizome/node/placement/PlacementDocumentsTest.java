@@ -10,7 +10,9 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
+import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementPlan;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.Quota;
@@ -139,5 +141,17 @@ class PlacementDocumentsTest {
   void takesResidencyButNotTimeWindowsFromRoutes() {
     apply("Placement", "p", "{model: m}");
     assertThat(rule("m").routes()).isEqualTo(new RouteRules(List.of("eu"), List.of(), 0));
+  }
+
+  @Test
+  void routesAndDrainsForbidLoadsWithAndWithoutAPlacement() {
+    apply("Placement", "p", "{model: m}");
+    Place allowed = new Place("", "a", "", "eu", 0);
+    for (String model : List.of("m", "by-hand")) {
+      assertThat(read().obstacleToLoad(model, allowed, false)).isEmpty();
+      assertThat(read().obstacleToLoad(model, allowed, true)).contains(Obstacle.DRAINING);
+      assertThat(read().obstacleToLoad(model, new Place("", "b", "", "us", 0), false))
+          .contains(Obstacle.ROUTE);
+    }
   }
 }
