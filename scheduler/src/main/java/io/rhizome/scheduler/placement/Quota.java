@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.scheduler.RouteRules;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -9,10 +10,20 @@ import java.util.function.Predicate;
  * Bounds on the number of copies among some nodes.
  *
  * @param nodes selects the nodes by their labels
+ * @param routes narrows the nodes to those that may run requests with these rules
  */
-public record Quota(Predicate<Map<String, String>> nodes, int min, int max) {
+public record Quota(Predicate<Map<String, String>> nodes, int min, int max, RouteRules routes) {
+  /** Bounds among nodes at any place. */
+  public Quota(Predicate<Map<String, String>> nodes, int min, int max) {
+    this(nodes, min, max, RouteRules.NONE);
+  }
+
+  boolean allowsPlace(NodeLedger node) {
+    return routes.objectionToRun(node.node.place()) == null;
+  }
+
   boolean covers(NodeLedger node) {
-    return nodes.test(node.labels());
+    return nodes.test(node.labels()) && allowsPlace(node);
   }
 
   int count(List<NodeLedger> holders) {

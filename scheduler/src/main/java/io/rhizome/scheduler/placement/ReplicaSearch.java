@@ -105,8 +105,7 @@ final class ReplicaSearch {
     boolean added = true;
     while (added && missing(holders) > 0) {
       int before = missing(holders);
-      List<Quota> unmet =
-          rule.quotas().stream().filter(quota -> quota.count(holders) < quota.min()).toList();
+      List<Quota> unmet = unmetQuotas();
       added =
           addBest(
               Reason.BELOW_MINIMUM,
@@ -315,6 +314,12 @@ final class ReplicaSearch {
     return Math.max(missing, nodes.isEmpty() ? 1 : 0);
   }
 
+  private List<Quota> unmetQuotas() {
+    List<Quota> unmet = new ArrayList<>(rule.quotas());
+    unmet.removeIf(quota -> quota.count(holders) >= quota.min());
+    return unmet;
+  }
+
   private List<Quota> exceeded(List<NodeLedger> nodes) {
     List<Quota> exceeded = new ArrayList<>(rule.quotas());
     exceeded.removeIf(quota -> quota.count(nodes) <= quota.max());
@@ -365,14 +370,16 @@ final class ReplicaSearch {
       missing = Math.max(missing, quota.min() - quota.count(holders));
     }
     if (missing > 0) {
-      mesh.nodes.forEach(
-          node ->
-              obstacles.merge(
-                  Objects.requireNonNullElse(fit.obstacleToAdd(node), Obstacle.QUOTA),
-                  1,
-                  Integer::sum));
+      List<Quota> unmet = unmetQuotas();
+      mesh.nodes.forEach(node -> obstacles.merge(obstacle(node, unmet), 1, Integer::sum));
     }
     return new PlacementPlan.Target(
         version.key, holders.size(), missing, demand.requestsPerSecond(), obstacles);
+  }
+
+  private Obstacle obstacle(NodeLedger node, List<Quota> unmet) {
+    return !unmet.isEmpty() && unmet.stream().noneMatch(quota -> quota.allowsPlace(node))
+        ? Obstacle.ROUTE
+        : Objects.requireNonNullElse(fit.obstacleToAdd(node), Obstacle.QUOTA);
   }
 }

@@ -287,4 +287,16 @@ class PlacementPlannerTest {
     assertThat(mesh.plan(replicas(1, 1)).targets().get(0).obstacles())
         .containsKey(Obstacle.POWER_UNKNOWN);
   }
+
+  @Test
+  void addsACopyThatTheRoutesOfAnAliasAllow() {
+    PlacementRule rule =
+        replicas(
+            1, 9, new Quota(labels -> true, 1, 9, new RouteRules(List.of("eu"), List.of(), 0)));
+    mesh.node("a1").has(READY);
+    mesh.node("b1");
+    assertThat(mesh.plan(rule).targets().get(0).obstacles()).containsOnlyKeys(Obstacle.ROUTE);
+    mesh.node("c1").place = new Place("", "c", "", "eu", 0);
+    assertThat(mesh.step(rule)).containsExactly("LOAD c1 BELOW_MINIMUM");
+  }
 }

@@ -16,12 +16,16 @@ final class PlacedVersions {
   private final Map<String, Alias> byName = new HashMap<>();
   private final Map<String, List<Alias>> byModel = new HashMap<>();
 
-  private record Alias(String model, List<List<Long>> groups) {}
+  private record Alias(String name, String model, List<List<Long>> groups) {}
 
   PlacedVersions(PolicySnapshot policy) {
     for (Resource resource : policy.list(Kind.MODEL.text()).values()) {
       JsonNode spec = PlacementDocuments.json(resource.body());
-      Alias alias = new Alias(spec.path("model").asText(resource.key().name()), groups(spec));
+      Alias alias =
+          new Alias(
+              resource.key().name(),
+              spec.path("model").asText(resource.key().name()),
+              groups(spec));
       byName.put(resource.key().name(), alias);
       byModel.computeIfAbsent(alias.model(), model -> new ArrayList<>()).add(alias);
     }
@@ -37,6 +41,11 @@ final class PlacedVersions {
     List<Long> listed = new ArrayList<>();
     spec.path("versions").forEach(version -> listed.add(version.asLong()));
     return withTraffic.isEmpty() ? List.of(listed) : withTraffic;
+  }
+
+  /** The names of the {@code Model} documents that stand for a model. */
+  List<String> aliasesOf(String model) {
+    return byModel.getOrDefault(model, List.of()).stream().map(Alias::name).toList();
   }
 
   /** The model that a name stands for. */

@@ -183,6 +183,8 @@ final class PlacementDocuments implements PlacementPolicy {
             .map(document -> document.spec().model())
             .map(name -> name.contains("*") ? model : name)
             .toList();
+    RouteRules limits = routeRules(model, names);
+    quotas.addAll(aliasQuotas(model, limits));
     return applying.stream()
         .map(Document::nodes)
         .reduce(Predicate::or)
@@ -191,9 +193,26 @@ final class PlacementDocuments implements PlacementPolicy {
                 new PlacementRule(
                     nodes,
                     quotas,
-                    routeRules(model, names),
+                    limits,
                     labels -> kind(device(scopes(applying, labels))),
                     versions.of(model, names)));
+  }
+
+  /**
+   * Asks for a copy that each alias may use, if its Routes are stricter than the limits of all
+   * copies. Aliases may need disjoint zones, so their Routes forbid no copy.
+   */
+  private List<Quota> aliasQuotas(String model, RouteRules limits) {
+    return versions.aliasesOf(model).stream()
+        .map(alias -> locationRules(limits.and(routeRules(model, List.of(alias)))))
+        .distinct()
+        .filter(stricter -> !stricter.equals(locationRules(limits)))
+        .map(stricter -> new Quota(labels -> true, 1, Integer.MAX_VALUE, stricter))
+        .toList();
+  }
+
+  private static RouteRules locationRules(RouteRules all) {
+    return new RouteRules(all.zones(), all.tiers(), all.minSecurityLevel());
   }
 
   /** The reason why a node must not load a model, which need not have a Placement. */

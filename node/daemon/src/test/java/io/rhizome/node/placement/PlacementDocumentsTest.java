@@ -154,4 +154,22 @@ class PlacementDocumentsTest {
           .contains(Obstacle.ROUTE);
     }
   }
+
+  @Test
+  void asksForACopyInTheZoneOfEachAlias() {
+    List.of("eu", "us", "open").forEach(name -> apply("Model", name, "{model: m, versions: [1]}"));
+    apply("Placement", "p", "{model: '*'}");
+    RouteRules eu = new RouteRules(List.of("eu"), List.of(), 0);
+    RouteRules us = new RouteRules(List.of("us"), List.of(), 0);
+    PlacementRule rule =
+        PlacementDocuments.read(
+                new PolicySnapshot(1, stored),
+                Map.of(),
+                request ->
+                    Map.of("eu", eu, "us", us).getOrDefault(request.alias(), RouteRules.NONE))
+            .rule("m")
+            .orElseThrow();
+    assertThat(rule.routes()).isEqualTo(RouteRules.NONE);
+    assertThat(rule.quotas()).extracting(Quota::routes).containsExactly(RouteRules.NONE, eu, us);
+  }
 }
