@@ -36,6 +36,11 @@ final class MeshLedger {
           .replicas()
           .forEach(replica -> version(replica.key()).addReplica(ledger, replica));
       node.report().demand().forEach((key, rate) -> version(key).addDemand(site, rate));
+      for (LoadHistory.Attempt attempt : node.report().history().attempts()) {
+        if (attempt.crashed()) {
+          version(attempt.key()).crashes.add(attempt);
+        }
+      }
     }
     addExpense(sites.values(), site -> site.facts.pricePerHour());
     addExpense(sites.values(), site -> site.place.energyWeight());

@@ -61,6 +61,9 @@ final class NodeFit {
     if (!node.node.reporting()) {
       return Obstacle.NOT_REPORTING;
     }
+    if (version.crashes.size() >= CrashGuard.MAX_CRASHES) {
+      return Obstacle.CRASHES;
+    }
     if (version.hasFailed(node)) {
       return Obstacle.FAILED;
     }

@@ -23,7 +23,8 @@ public record NodeReport(
     int copies,
     double busyCores,
     List<Replica> replicas,
-    Map<VersionKey, Double> demand) {
+    Map<VersionKey, Double> demand,
+    LoadHistory history) {
   public NodeReport {
     replicas = List.copyOf(replicas);
     demand = Collections.unmodifiableMap(new LinkedHashMap<>(demand));
@@ -37,7 +38,7 @@ public record NodeReport(
       Map<VersionKey, Double> demand) {
     int copies = (int) replicas.stream().filter(replica -> replica.state().isServed()).count();
     double busy = replicas.stream().mapToDouble(Replica::busyCores).sum();
-    return new NodeReport(resources, draining, copies, busy, replicas, demand);
+    return new NodeReport(resources, draining, copies, busy, replicas, demand, LoadHistory.NONE);
   }
 
   /** This report with the replicas and demand of some models only. */
@@ -51,7 +52,8 @@ public record NodeReport(
         });
     List<Replica> held =
         replicas.stream().filter(replica -> models.test(replica.key().model())).toList();
-    return new NodeReport(resources, draining, copies, busyCores, held, asked);
+    return new NodeReport(
+        resources, draining, copies, busyCores, held, asked, history.only(models));
   }
 
   /** This report as it reads once the node has begun all these moves. */
@@ -71,7 +73,7 @@ public record NodeReport(
     Optional<Replica.State> before = replica(move.key()).map(Replica::state);
     NodeResources left = resources.after(move, before.filter(Replica.State::hasFiles).isPresent());
     int added = before.filter(Replica.State::isServed).isPresent() ? 0 : 1;
-    return new NodeReport(left, draining, copies + added, busyCores, replicas, demand)
+    return new NodeReport(left, draining, copies + added, busyCores, replicas, demand, history)
         .with(Replica.idle(move.key(), Replica.State.LOADING, false, move.profile()));
   }
 
@@ -80,7 +82,12 @@ public record NodeReport(
     List<Replica> all = new ArrayList<>(replicas);
     all.removeIf(other -> other.key().equals(replica.key()));
     all.add(replica);
-    return new NodeReport(resources, draining, copies, busyCores, all, demand);
+    return new NodeReport(resources, draining, copies, busyCores, all, demand, history);
+  }
+
+  /** This report with another history. */
+  public NodeReport withHistory(LoadHistory heard) {
+    return new NodeReport(resources, draining, copies, busyCores, replicas, demand, heard);
   }
 
   Optional<Replica> replica(VersionKey key) {

@@ -13,6 +13,8 @@ public enum Obstacle {
   HAS_COPY("has a copy already"),
   NOT_REPORTING("unreachable or of an older release"),
   FAILED("the last load failed"),
+  CRASHES(
+      "several nodes died while loading this version; replace it, or try `rhizome model load` on a node without a copy"),
   SIGNER("no trusted key signed the model"),
   ENGINE("lacks the model's engine"),
   DEVICE("no GPU with enough free memory"),

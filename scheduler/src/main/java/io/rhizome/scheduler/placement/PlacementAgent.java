@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Place;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The reporting side of the placement protocol, which every node runs.
@@ -38,6 +40,7 @@ public final class PlacementAgent {
   private final IntentRunner runner;
   private final SortedMap<NodeId, Call> waiting = new TreeMap<>();
   private final SortedSet<NodeId> silent = new TreeSet<>();
+  private final List<LoadHistory.Attempt> attempts = new ArrayList<>();
   private long rounds;
 
   /**
@@ -74,8 +77,15 @@ public final class PlacementAgent {
         .filter(call -> nowNanos - call.expiresNanos() >= 0)
         .toList()
         .forEach(this::onFailure);
-    NodeReport report = runner.report();
+    NodeReport report = report();
     recipients(view.membership()).forEach((owner, shards) -> send(nowNanos, owner, shards, report));
+  }
+
+  /** The report of this node for all models. */
+  public NodeReport report() {
+    MembershipView membership = view.membership();
+    int epoch = membership.member(membership.self()).map(LoadHistory::bootEpochOf).orElse(0);
+    return runner.report().withHistory(new LoadHistory(epoch, attempts));
   }
 
   private void send(long nowNanos, NodeId owner, Shards shards, NodeReport report) {
@@ -124,11 +134,19 @@ public final class PlacementAgent {
   }
 
   /** Takes an owner's answer. Ignores intents for models that this node's policy does not place. */
-  public void onAnswer(long nowNanos, Call call, List<Move> intents) {
+  public void onAnswer(long nowNanos, Call call, ShardOwner.Answer answer) {
     if (nowNanos - call.expiresNanos() >= 0 || !waiting.remove(call.owner(), call)) {
       return;
     }
     silent.remove(call.owner());
+    Predicate<LoadHistory.Attempt> answered =
+        attempt -> call.shards().has(Shards.of(attempt.key().model()));
+    attempts.removeIf(answered);
+    answer.attempts().stream()
+        .filter(answered)
+        .limit(LoadHistory.MAX_ATTEMPTS - attempts.size())
+        .forEach(attempts::add);
+    List<Move> intents = answer.intents();
     if (intents.isEmpty()
         || !call.shards().equals(recipients(view.membership()).get(call.owner()))) {
       return;
@@ -141,7 +159,7 @@ public final class PlacementAgent {
       }
     }
     // The owner's next plan should know which intents were declined.
-    send(nowNanos, call.owner(), call.shards(), runner.report());
+    send(nowNanos, call.owner(), call.shards(), report());
   }
 
   /** Checks an intent again, because the owner's policy may be older than this node's. */

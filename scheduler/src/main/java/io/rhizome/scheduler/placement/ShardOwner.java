@@ -45,6 +45,13 @@ public final class ShardOwner {
   private final SortedMap<Integer, Shard> shards = new TreeMap<>();
   private long roundNanos;
 
+  /**
+   * The answer to a report.
+   *
+   * @param attempts the unfinished loads of the reported shards
+   */
+  public record Answer(List<Move> intents, List<LoadHistory.Attempt> attempts) {}
+
   private record Lease(NodeReport report, long renewedNanos) {}
 
   /** The n-th unload of a version for a reason. Its node may differ from plan to plan. */
@@ -57,7 +64,7 @@ public final class ShardOwner {
   }
 
   /** Takes a node's report and returns its intents. An intent that is lost is planned again. */
-  public List<Move> onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
+  public Answer onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
     List<Shard> owned =
         IntStream.range(0, Shards.COUNT)
             .filter(reported::has)
@@ -68,7 +75,8 @@ public final class ShardOwner {
     // Intents count as begun until the node's next report tells their outcome.
     Lease lease = new Lease(report.during(intents), nowNanos);
     owned.forEach(shard -> shard.leases.put(from, lease));
-    return intents;
+    return new Answer(
+        intents, owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList());
   }
 
   /** Plans for the owned shards. The driver calls this once a round. */
@@ -91,6 +99,7 @@ public final class ShardOwner {
 
   private final class Shard {
     private final int number;
+    private final CrashGuard guard = new CrashGuard();
     private final Map<NodeId, Lease> leases = new LinkedHashMap<>();
     private final Map<NodeId, List<Move>> offers = new LinkedHashMap<>();
     private final Map<VersionKey, Integer> attempts = new LinkedHashMap<>();
@@ -106,6 +115,12 @@ public final class ShardOwner {
       List<Move> offered = offers.remove(from);
       List<Move> intents =
           offered == null || nowNanos - plannedNanos > 2 * roundNanos ? List.of() : offered;
+      Lease last = leases.get(from);
+      guard.onReport(
+          from,
+          last == null ? null : last.report(),
+          report.withHistory(report.history().only(this::has)),
+          intents);
       for (Replica replica : report.replicas()) {
         if (replica.state() == Replica.State.LOADING) {
           attempts.remove(replica.key());
@@ -114,7 +129,12 @@ public final class ShardOwner {
       return intents;
     }
 
+    private boolean has(String model) {
+      return Shards.of(model) == number;
+    }
+
     void plan(long nowNanos) {
+      guard.onRound(view.membership());
       offers.clear();
       plannedNanos = nowNanos;
       Map<NodeId, NodeReport> reports = new LinkedHashMap<>();
@@ -125,13 +145,12 @@ public final class ShardOwner {
             (node, moves) ->
                 reports.computeIfPresent(node, (same, report) -> report.during(moves)));
       }
-      List<PlacementNode> nodes =
-          PlacementNode.of(view, reports, model -> Shards.of(model) == number);
+      List<PlacementNode> nodes = PlacementNode.of(view, reports, this::has);
       if (++rounds <= PlacementTiming.TAKEOVER_ROUNDS
           && (nodes.size() == 1 || !nodes.stream().allMatch(PlacementNode::reporting))) {
         return;
       }
-      List<Move> moves = PlacementPlanner.plan(nodes, view, policy).moves();
+      List<Move> moves = guard.admit(PlacementPlanner.plan(nodes, view, policy).moves(), nodes);
       offerUnloads(moves.stream().filter(move -> move.action() == Move.Action.UNLOAD).toList());
       offerAdditions(moves.stream().filter(move -> move.action() != Move.Action.UNLOAD).toList());
     }

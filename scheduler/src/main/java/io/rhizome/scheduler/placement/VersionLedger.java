@@ -3,8 +3,10 @@ package io.rhizome.scheduler.placement;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** The copies of one model version and the demand for it, collected from all reports. */
@@ -14,6 +16,9 @@ final class VersionLedger {
 
   /** Requests a second, by the site where they enter. */
   final Map<SiteLedger, Double> demand = new LinkedHashMap<>();
+
+  /** The loads during which a node died. */
+  final Set<LoadHistory.Attempt> crashes = new LinkedHashSet<>();
 
   private ModelProfile profile = ModelProfile.UNKNOWN;
 

@@ -30,13 +30,17 @@ class PlacementAgentTest {
     return new Move(action, key, PlannerFixture.id("a1"), Move.Reason.DEMAND, PROFILE, false, 0);
   }
 
+  private static ShardOwner.Answer answer(Move... intents) {
+    return new ShardOwner.Answer(List.of(intents), List.of());
+  }
+
   /** Runs a round in which all but one node answer, and returns the nodes that got shards. */
   private List<NodeId> owners(int second, @Nullable NodeId mute) {
     calls.clear();
     agent.onRound(second * SECOND);
     calls.stream()
         .filter(call -> !Objects.equals(call.owner(), mute))
-        .forEach(call -> agent.onAnswer(second * SECOND, call, List.of()));
+        .forEach(call -> agent.onAnswer(second * SECOND, call, answer()));
     return calls.stream()
         .filter(call -> !call.shards().equals(Shards.NONE))
         .map(PlacementAgent.Call::owner)
@@ -60,7 +64,7 @@ class PlacementAgentTest {
   @Test
   void ignoresAnIntentWhoseLeaseHasExpired() {
     agent.onRound(0);
-    agent.onAnswer(3 * SECOND, calls.get(0), List.of(intent(Move.Action.LOAD, MODEL)));
+    agent.onAnswer(3 * SECOND, calls.get(0), answer(intent(Move.Action.LOAD, MODEL)));
     assertThat(self.begun).isEmpty();
   }
 
@@ -68,7 +72,7 @@ class PlacementAgentTest {
   void ignoresAnIntentThatItsOwnPolicyExcludes() {
     rule = PlacementRule.of(PlannerFixture.atSite("b", 1, 1));
     agent.onRound(0);
-    agent.onAnswer(1, calls.get(0), List.of(intent(Move.Action.LOAD, MODEL)));
+    agent.onAnswer(1, calls.get(0), answer(intent(Move.Action.LOAD, MODEL)));
     assertThat(self.begun).isEmpty();
   }
 
@@ -78,7 +82,7 @@ class PlacementAgentTest {
     agent.onAnswer(
         1,
         calls.get(0),
-        List.of(intent(Move.Action.LOAD, MODEL), intent(Move.Action.LOAD, new VersionKey("n", 1))));
+        answer(intent(Move.Action.LOAD, MODEL), intent(Move.Action.LOAD, new VersionKey("n", 1))));
     assertThat(calls.get(1).report().replicas())
         .containsExactly(Replica.idle(MODEL, Replica.State.LOADING, false, PROFILE));
   }

@@ -34,6 +34,7 @@ final class PlannerFixture implements PlacementView {
     final Map<VersionKey, Double> demand = new TreeMap<>();
     final List<Move> begun = new ArrayList<>();
     Place place;
+    LoadHistory history = LoadHistory.NONE;
     long memory = 1_000_000;
     long gpu;
     long disk = 1_000_000;
@@ -59,10 +60,11 @@ final class PlannerFixture implements PlacementView {
     @Override
     public NodeReport measure() {
       return NodeReport.of(
-          new NodeResources(4, memory, 0, gpu, disk, 10, List.of(engine), 50, 10),
-          draining,
-          List.copyOf(replicas.values()),
-          demand);
+              new NodeResources(4, memory, 0, gpu, disk, 10, List.of(engine), 50, 10),
+              draining,
+              List.copyOf(replicas.values()),
+              demand)
+          .withHistory(history);
     }
 
     @Override
@@ -134,7 +136,7 @@ final class PlannerFixture implements PlacementView {
               new Member(
                   id,
                   Member.Status.ALIVE,
-                  1,
+                  (long) node.history.bootEpoch() << Integer.SIZE,
                   new NodeState(address, address, "", node.labels, List.of()),
                   0));
         });

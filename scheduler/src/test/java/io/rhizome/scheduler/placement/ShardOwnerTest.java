@@ -29,12 +29,29 @@ class ShardOwnerTest {
     for (int round = 0; round < 20; round++) {
       owner.onRound(round * SECOND);
       for (NodeId id : mesh.membership().members().keySet()) {
-        for (Move intent : owner.onReport(round * SECOND, id, ALL, mesh.node(id).measure())) {
+        for (Move intent :
+            owner.onReport(round * SECOND, id, ALL, mesh.node(id).measure()).intents()) {
           mesh.node(id).has(Replica.idle(intent.key(), Replica.State.READY, false, PROFILE));
         }
       }
     }
     assertThat(mesh.node("a1").measure().copies() + mesh.node("a2").measure().copies())
         .isEqualTo(3);
+  }
+
+  @Test
+  void countsRestartsDuringALoadAndNamesThemAsTheObstacle() {
+    PlannerFixture.Machine node = mesh.node("a1").has(Replica.State.STORED);
+    for (int round = 0; round < 40; round++) {
+      owner.onRound(round * SECOND);
+      ShardOwner.Answer answer =
+          owner.onReport(round * SECOND, PlannerFixture.id("a1"), ALL, node.measure());
+      // Each intent restarts the node.
+      node.history =
+          new LoadHistory(node.history.bootEpoch() + answer.intents().size(), answer.attempts());
+    }
+    assertThat(node.history.bootEpoch()).isEqualTo(CrashGuard.MAX_CRASHES);
+    assertThat(mesh.plan(PlannerFixture.replicas(1, 1)).targets().get(0).obstacles())
+        .containsOnlyKeys(Obstacle.CRASHES);
   }
 }

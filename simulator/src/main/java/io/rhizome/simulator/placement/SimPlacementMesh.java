@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,6 +32,9 @@ final class SimPlacementMesh {
   final Simulation simulation;
   final Random random;
   final SimPlacementPolicy policy = new SimPlacementPolicy();
+
+  /** The models that kill their node at the end of a move. */
+  final Set<String> crashing = new TreeSet<>();
 
   private final int memorySlots;
   private final Map<NodeId, SimPlacementNode> running = new LinkedHashMap<>();
@@ -143,6 +148,10 @@ final class SimPlacementMesh {
     moves++;
 
     String model = move.key().model();
+    if (crashing.contains(model)) {
+      kill(node);
+      return;
+    }
     if (move.action() == Move.Action.UNLOAD
         && copies(model, reachableFrom(node).toList())
             < policy.rule(model).orElseThrow().minimum()) {

@@ -107,10 +107,10 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
                     this,
                     to,
                     () -> {
-                      List<Move> intents =
+                      ShardOwner.Answer answer =
                           to.owner.onReport(
                               mesh.nowNanos(), gossip.id(), call.shards(), call.report());
-                      mesh.send(to, this, () -> agent.onAnswer(mesh.nowNanos(), call, intents));
+                      mesh.send(to, this, () -> agent.onAnswer(mesh.nowNanos(), call, answer));
                     }));
   }
 

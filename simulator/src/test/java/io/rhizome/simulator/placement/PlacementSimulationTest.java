@@ -104,4 +104,27 @@ class PlacementSimulationTest {
                     .forEach(model -> mesh.policy.apply(model, 1, 1)))
         .hasMessageContaining("at most 10000");
   }
+
+  @Test
+  void aModelThatKillsItsNodesStopsAtThreeUntilALoadSucceeds() {
+    SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
+    mesh.nodes().get(0).models.change("m", Residency.State.READY, () -> true, error -> {});
+    mesh.simulation.run(Duration.ofSeconds(1));
+    mesh.crashing.add("m");
+    mesh.policy.apply("m", 10, 10);
+    mesh.simulation.run(Duration.ofMinutes(2));
+    assertThat(mesh.nodes()).hasSize(SimPlacementMesh.NODES - 3);
+
+    // Owners change as the other nodes are replaced.
+    for (SimPlacementNode node : mesh.nodes().subList(1, mesh.nodes().size())) {
+      mesh.kill(node);
+      mesh.start("eu");
+      mesh.simulation.run(Duration.ofSeconds(10));
+    }
+    assertThat(mesh.nodes()).hasSize(SimPlacementMesh.NODES - 3);
+
+    mesh.crashing.clear();
+    mesh.nodes().get(1).models.change("m", Residency.State.READY, () -> true, error -> {});
+    assertThat(mesh.secondsUntilCopies(List.of("m"), 10)).isLessThan(30);
+  }
 }

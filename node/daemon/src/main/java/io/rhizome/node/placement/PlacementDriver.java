@@ -117,17 +117,17 @@ public final class PlacementDriver implements AutoCloseable {
 
   private void send(PlacementAgent.Call call) {
     NodeId self = view.membership().self();
-    CompletableFuture<List<Move>> answer =
+    CompletableFuture<ShardOwner.Answer> answer =
         call.owner().equals(self)
             ? onReport(self, call.shards(), call.report())
             : peers.report(self, call);
     var unused =
         answer.whenComplete(
-            (intents, error) ->
+            (reply, error) ->
                 execute(
                     () -> {
                       if (error == null) {
-                        agent.onAnswer(System.nanoTime(), call, intents);
+                        agent.onAnswer(System.nanoTime(), call, reply);
                       } else {
                         log.debug(
                             "owner {} does not answer: {}",
@@ -139,7 +139,7 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
-  synchronized CompletableFuture<List<Move>> onReport(
+  synchronized CompletableFuture<ShardOwner.Answer> onReport(
       NodeId from, Shards shards, NodeReport report) {
     return state == State.RUNNING && policy.isEnforcing()
         ? submit(() -> owner.onReport(System.nanoTime(), from, shards, report))
@@ -149,7 +149,7 @@ public final class PlacementDriver implements AutoCloseable {
 
   /** The report of this node for all models. */
   CompletableFuture<NodeReport> report() {
-    return submit(runner::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
+    return submit(agent::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Asks all living nodes for their reports. Blocks for a few seconds at most. */

@@ -2,17 +2,22 @@
 package io.rhizome.node.placement;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.PlacementAttempt;
 import io.rhizome.mesh.v1.PlacementIntent;
 import io.rhizome.mesh.v1.PlacementProfile;
 import io.rhizome.mesh.v1.PlacementReport;
+import io.rhizome.mesh.v1.ReportShardsResponse;
+import io.rhizome.scheduler.placement.LoadHistory;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.MovingRates;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.NodeResources;
 import io.rhizome.scheduler.placement.Replica;
+import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.VersionKey;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -34,6 +39,8 @@ final class PlacementMessages {
         PlacementReport.newBuilder()
             .setDraining(report.draining())
             .setCopies(report.copies())
+            .setBootEpoch(report.history().bootEpoch())
+            .addAllAttempts(encode(report.history().attempts()))
             .setBusyCores(report.busyCores());
     message
         .getResourcesBuilder()
@@ -71,7 +78,28 @@ final class PlacementMessages {
     return message.build();
   }
 
-  static PlacementIntent encode(Move move) {
+  static ReportShardsResponse encode(ShardOwner.Answer answer) {
+    return ReportShardsResponse.newBuilder()
+        .addAllIntents(answer.intents().stream().map(PlacementMessages::encode).toList())
+        .addAllAttempts(encode(answer.attempts()))
+        .build();
+  }
+
+  private static List<PlacementAttempt> encode(List<LoadHistory.Attempt> attempts) {
+    return attempts.stream()
+        .map(
+            attempt ->
+                PlacementAttempt.newBuilder()
+                    .setModel(attempt.key().model())
+                    .setVersion(attempt.key().version())
+                    .setNode(attempt.node().toString())
+                    .setBootEpoch(attempt.bootEpoch())
+                    .setCrashed(attempt.crashed())
+                    .build())
+        .toList();
+  }
+
+  private static PlacementIntent encode(Move move) {
     return PlacementIntent.newBuilder()
         .setAction(move.action().name())
         .setModel(move.key().model())
@@ -121,10 +149,30 @@ final class PlacementMessages {
         message.getCopies(),
         amount("busy_cores", message.getBusyCores()),
         message.getReplicasList().stream().map(PlacementMessages::decode).toList(),
-        demand);
+        demand,
+        new LoadHistory(message.getBootEpoch(), decode(message.getAttemptsList())));
   }
 
-  static Move decode(PlacementIntent message, NodeId node) {
+  static ShardOwner.Answer decode(ReportShardsResponse message, NodeId node) {
+    return new ShardOwner.Answer(
+        message.getIntentsList().stream().map(intent -> decode(intent, node)).toList(),
+        decode(message.getAttemptsList()));
+  }
+
+  private static List<LoadHistory.Attempt> decode(List<PlacementAttempt> messages) {
+    requireAtMost("the number of attempts", messages.size(), LoadHistory.MAX_ATTEMPTS);
+    return messages.stream()
+        .map(
+            message ->
+                new LoadHistory.Attempt(
+                    key(message.getModel(), message.getVersion()),
+                    NodeId.parse(message.getNode()),
+                    message.getBootEpoch(),
+                    message.getCrashed()))
+        .toList();
+  }
+
+  private static Move decode(PlacementIntent message, NodeId node) {
     return new Move(
         Move.Action.valueOf(message.getAction()),
         key(message.getModel(), message.getVersion()),

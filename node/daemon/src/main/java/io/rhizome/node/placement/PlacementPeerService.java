@@ -37,11 +37,7 @@ public final class PlacementPeerService
         observer,
         driver
             .onReport(CallingPeer.KEY.get(), new Shards(request.getShards()), report)
-            .thenApply(
-                intents ->
-                    ReportShardsResponse.newBuilder()
-                        .addAllIntents(intents.stream().map(PlacementMessages::encode).toList())
-                        .build()));
+            .thenApply(PlacementMessages::encode));
   }
 
   @Override

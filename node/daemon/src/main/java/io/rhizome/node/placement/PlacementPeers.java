@@ -12,11 +12,10 @@ import io.rhizome.mesh.v1.PlacementReport;
 import io.rhizome.mesh.v1.ReportShardsRequest;
 import io.rhizome.mesh.v1.ReportShardsResponse;
 import io.rhizome.node.mesh.MeshChannels;
-import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.PlacementAgent;
+import io.rhizome.scheduler.placement.ShardOwner;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -32,7 +31,7 @@ final class PlacementPeers {
   }
 
   /** Sends a report and returns the intents for this node. */
-  CompletableFuture<List<Move>> report(NodeId self, PlacementAgent.Call call) {
+  CompletableFuture<ShardOwner.Answer> report(NodeId self, PlacementAgent.Call call) {
     ReportShardsRequest request =
         ReportShardsRequest.newBuilder()
             .setShards(call.shards().bits())
@@ -43,11 +42,7 @@ final class PlacementPeers {
             call.owner(),
             call.expiresNanos() - System.nanoTime(),
             (stub, observer) -> stub.reportShards(request, observer));
-    return answer.thenApply(
-        response ->
-            response.getIntentsList().stream()
-                .map(intent -> PlacementMessages.decode(intent, self))
-                .toList());
+    return answer.thenApply(response -> PlacementMessages.decode(response, self));
   }
 
   CompletableFuture<NodeReport> reportOf(NodeId node) {

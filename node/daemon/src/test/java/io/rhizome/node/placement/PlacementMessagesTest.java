@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PlacementReport;
+import io.rhizome.scheduler.placement.LoadHistory;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.NodeResources;
 import io.rhizome.scheduler.placement.Replica;
+import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.VersionKey;
 import java.util.Collections;
 import java.util.List;
@@ -38,9 +40,13 @@ class PlacementMessagesTest {
             PROFILE,
             true,
             7);
-    assertThat(PlacementMessages.decode(PlacementMessages.encode(REPORT))).isEqualTo(REPORT);
-    assertThat(PlacementMessages.decode(PlacementMessages.encode(move), move.node()))
-        .isEqualTo(move);
+    List<LoadHistory.Attempt> attempts =
+        List.of(new LoadHistory.Attempt(KEY, move.node(), 3, true));
+    NodeReport report = REPORT.withHistory(new LoadHistory(4, attempts));
+    ShardOwner.Answer answer = new ShardOwner.Answer(List.of(move), attempts);
+    assertThat(PlacementMessages.decode(PlacementMessages.encode(report))).isEqualTo(report);
+    assertThat(PlacementMessages.decode(PlacementMessages.encode(answer), move.node()))
+        .isEqualTo(answer);
   }
 
   @Test
