@@ -47,6 +47,16 @@ final class FailureDomains {
     return spreadWith(null, wanted);
   }
 
+  /** An upper bound of {@link #spreadWith} for the nodes that cover {@code available}. */
+  long widestWithOneOf(FailureDomains available, int wanted) {
+    long score = 0;
+    for (int level = 0; level < LEVELS; level++) {
+      int count = Math.min(available.counts[level], counts[level] + 1);
+      score = (score << LEVEL_BITS) + Math.min(wanted, count);
+    }
+    return score;
+  }
+
   /** Scores the spread with a further node. */
   long spreadWith(@Nullable NodeLedger node, int wanted) {
     long score = 0;

@@ -14,6 +14,7 @@ import java.util.function.ToDoubleFunction;
 /** The planner's input, indexed by site and by model. Lives for one run of the planner. */
 final class MeshLedger {
   final List<NodeLedger> nodes = new ArrayList<>();
+  final NodeRanking ranking = new NodeRanking();
   final Map<String, SortedMap<Long, VersionLedger>> models = new LinkedHashMap<>();
   private final Map<Predicate<Map<String, String>>, Selection> selections = new LinkedHashMap<>();
 
@@ -44,6 +45,7 @@ final class MeshLedger {
     }
     addExpense(sites.values(), site -> site.facts.pricePerHour());
     addExpense(sites.values(), site -> site.place.energyWeight());
+    nodes.forEach(ranking::add);
   }
 
   VersionLedger version(VersionKey key) {

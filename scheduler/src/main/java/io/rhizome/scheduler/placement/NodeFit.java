@@ -131,11 +131,9 @@ final class NodeFit {
             : Math.min(
                 1,
                 profile.memoryBytes() / Math.max(1.0, (double) node.resources().freeMemoryBytes()));
-    return node.crowding()
-        + node.utilization()
+    return node.baseCost()
         + memoryShare
         + transferCost(node)
-        + node.site.expense
         + TIE_BREAK * (double) Rendezvous.rank(node.node.id(), hash);
   }
 
@@ -147,6 +145,11 @@ final class NodeFit {
     double gigabytes = profile.fileBytes() / 1e9;
     return TRANSFER_COST * (1 + gigabytes) * (source == node.site ? 1 : 2)
         + gigabytes * node.site.link(source).pricePerGb();
+  }
+
+  /** True if the node gets the files without paying for a link. */
+  boolean fetchesForFree(NodeLedger node) {
+    return node.site.link(source(node.site).orElse(node.site)).pricePerGb() == 0;
   }
 
   /** Makes the move that adds a copy, and reserves its resources. */
@@ -167,7 +170,7 @@ final class NodeFit {
     return version.has(node, Replica.State::hasFiles);
   }
 
-  private boolean runsOnGpu(NodeLedger node) {
+  boolean runsOnGpu(NodeLedger node) {
     return node.resources().freeGpuBytes() > profile.memoryBytes()
         && rule.device().apply(node.labels()) != PlacementRule.DeviceKind.CPU;
   }

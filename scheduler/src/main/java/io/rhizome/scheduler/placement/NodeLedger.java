@@ -15,6 +15,8 @@ final class NodeLedger {
 
   private NodeResources resources;
   private int copies;
+
+  /** The logarithm of the copies for each core, so that only relative differences matter. */
   private double crowding;
 
   NodeLedger(PlacementNode node, SiteLedger site, int[] domains) {
@@ -37,16 +39,16 @@ final class NodeLedger {
     return copies;
   }
 
-  /** The logarithm of the copies for each core, so that only relative differences matter. */
-  double crowding() {
-    return crowding;
-  }
-
   /**
    * The cost of keeping a copy here. It leaves out load and memory, which a move itself changes.
    */
   double costToKeep() {
     return crowding + site.expense;
+  }
+
+  /** The part of {@link NodeFit#cost} that is the same for all models. */
+  double baseCost() {
+    return crowding + utilization() + site.expense;
   }
 
   /** True if this node is far more crowded than the other would be with one more copy. */

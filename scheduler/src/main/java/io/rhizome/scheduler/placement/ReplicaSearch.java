@@ -35,6 +35,12 @@ final class ReplicaSearch {
   /** The most copies that one plan adds for spread or demand, or removes as surplus. */
   private static final int MAX_STEPS = 8;
 
+  /** The most nodes for which every choice compares all of them. */
+  private static final int FULL_SEARCH_NODES = 64;
+
+  /** The number of cheap nodes that a shortlist takes. */
+  private static final int SHORTLIST = 4;
+
   private static final Comparator<Layout> SAFEST_FIRST =
       Comparator.comparingInt(Layout::missing).thenComparingLong(layout -> -layout.spread());
   private static final Comparator<Layout> BEST_ADDITION =
@@ -107,12 +113,53 @@ final class ReplicaSearch {
       int before = missing(holders);
       List<Quota> unmet = unmetQuotas();
       added =
-          addBest(
-              Reason.BELOW_MINIMUM,
-              node -> unmet.isEmpty() || anyCovers(unmet, node),
-              layout -> layout.missing() < before,
-              moves);
+          addFromShortlist(unmet, moves)
+              || addBest(
+                  Reason.BELOW_MINIMUM,
+                  node -> unmet.isEmpty() || anyCovers(unmet, node),
+                  layout -> layout.missing() < before,
+                  moves);
     }
+  }
+
+  /**
+   * Adds a missing copy without a search of a large mesh, if only cost is left to decide. The
+   * candidates are the cheapest nodes and those that have the files. Each meets all hard limits,
+   * counts for every unmet quota, and gives the widest spread.
+   */
+  private boolean addFromShortlist(List<Quota> unmet, List<Move> moves) {
+    if (mesh.nodes.size() <= FULL_SEARCH_NODES || demand.of(holders, 1) > ADD_GAIN) {
+      return false;
+    }
+    FailureDomains covered = new FailureDomains(holders);
+    long widest = covered.widestWithOneOf(mesh.select(rule.nodes()).domains(), minimum);
+    Predicate<NodeLedger> ideal =
+        node -> covered.spreadWith(node, minimum) == widest && suitsQuotas(node, unmet);
+    Predicate<NodeLedger> candidate =
+        node -> ideal.test(node) && fit.obstacleToAdd(node) == null && fit.fetchesForFree(node);
+    List<NodeLedger> shortlist = mesh.ranking.cheapest(SHORTLIST, candidate);
+    if (mesh.ranking.hasGpus()) {
+      shortlist.addAll(
+          mesh.ranking.cheapest(SHORTLIST, node -> fit.runsOnGpu(node) && candidate.test(node)));
+    }
+    shortlist.addAll(version.replicas.keySet());
+    NodeLedger best = bestNode(shortlist, ideal, covered).orElse(null);
+    if (best == null) {
+      return false;
+    }
+    moves.add(reserve(best, Reason.BELOW_MINIMUM));
+    holders = holdersWith(best);
+    return true;
+  }
+
+  /** True if a copy on the node counts for every unmet quota and exceeds no maximum. */
+  private boolean suitsQuotas(NodeLedger node, List<Quota> unmet) {
+    for (Quota quota : rule.quotas()) {
+      if (quota.covers(node) ? quota.count(holders) >= quota.max() : unmet.contains(quota)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Adds or moves copies for spread, demand and balance, and marks surplus copies. */
@@ -213,19 +260,26 @@ final class ReplicaSearch {
             .min(BEST_ADDITION);
     best.ifPresent(
         layout -> {
-          moves.add(fit.reserve(layout.changed(), addAction(), reason));
-          leaving.remove(layout.changed());
+          moves.add(reserve(layout.changed(), reason));
           adopt(layout.holders(), Reason.ABOVE_MAXIMUM);
         });
     return best.isPresent();
   }
 
+  private Move reserve(NodeLedger node, Reason reason) {
+    mesh.ranking.remove(node);
+    Move move = fit.reserve(node, addAction(), reason);
+    mesh.ranking.add(node);
+    leaving.remove(node);
+    return move;
+  }
+
   private Optional<NodeLedger> bestNode(
-      List<NodeLedger> site, Predicate<NodeLedger> useful, FailureDomains covered) {
+      List<NodeLedger> candidates, Predicate<NodeLedger> useful, FailureDomains covered) {
     NodeLedger best = null;
     long widest = -1;
     double cheapest = 0;
-    for (NodeLedger node : site) {
+    for (NodeLedger node : candidates) {
       long spread = covered.spreadWith(node, minimum);
       if (spread >= widest
           && useful.test(node)
@@ -243,16 +297,21 @@ final class ReplicaSearch {
   }
 
   private Move.Action addAction() {
-    boolean warm = holders.stream().anyMatch(node -> version.has(node, Replica.State::takesMemory));
-    return rule.minimum() == 0 && version.demand.isEmpty() && !warm
+    return rule.minimum() == 0
+            && version.demand.isEmpty()
+            && holders.stream().noneMatch(node -> version.has(node, Replica.State::takesMemory))
         ? Move.Action.STORE
         : Move.Action.LOAD;
   }
 
   private Layout addition(NodeLedger node) {
+    return layout(trimmed(holdersWith(node)), node, fit.cost(node));
+  }
+
+  private List<NodeLedger> holdersWith(NodeLedger node) {
     List<NodeLedger> more = new ArrayList<>(holders);
     more.add(node);
-    return layout(trimmed(more), node, fit.cost(node));
+    return more;
   }
 
   private Stream<Layout> removals(List<NodeLedger> nodes) {

@@ -14,6 +14,7 @@ import io.rhizome.scheduler.RouteRules;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -298,5 +299,30 @@ class PlacementPlannerTest {
     assertThat(mesh.plan(rule).targets().get(0).obstacles()).containsOnlyKeys(Obstacle.ROUTE);
     mesh.node("c1").place = new Place("", "c", "", "eu", 0);
     assertThat(mesh.step(rule)).containsExactly("LOAD c1 BELOW_MINIMUM");
+  }
+
+  @Test
+  void aLargeMeshSpreadsEvenlyWithinTheHardLimits() {
+    for (int i = 0; i < 100; i++) {
+      mesh.node("a" + i).has(Replica.idle(new VersionKey("m" + i, 1), READY, false, PROFILE));
+      mesh.node("b" + i).draining = i >= 50;
+    }
+    Map<String, Long> loads =
+        mesh.plan(replicas(2, 2)).moves().stream()
+            .collect(
+                Collectors.groupingBy(move -> mesh.node(move.node()).name, Collectors.counting()));
+    assertThat(loads).containsOnlyKeys(IntStream.range(0, 50).mapToObj(i -> "b" + i).toList());
+    assertThat(loads.values()).containsOnly(2L);
+  }
+
+  @Test
+  void aLargeMeshPrefersDemandThenAGpuThenFilesOnDisk() {
+    IntStream.range(0, 100).forEach(i -> mesh.node("a" + i));
+    mesh.node("a7").has(STORED);
+    assertThat(firstChoice()).isEqualTo("a7");
+    mesh.node("a8").gpu = 1_000;
+    assertThat(firstChoice()).isEqualTo("a8");
+    mesh.node("b1").demand.put(MODEL, 10.0);
+    assertThat(firstChoice()).isEqualTo("b1");
   }
 }
