@@ -71,7 +71,8 @@ final class PlacementBench extends SimulatedBenchmark {
         found.atMost("restore_s", 20, "restore_s"),
         found.none("below_min", "below_min"),
         found.atMost("surplus_s", 300, "surplus_s"),
-        found.atMost("plan_s", 1, "plan_s"));
+        found.atMost("plan_s", 1, "plan_s"),
+        found.atMost("plan_all_s", 1, "plan_all_s"));
   }
 
   @Override
@@ -85,8 +86,7 @@ final class PlacementBench extends SimulatedBenchmark {
                     "vacate_s",
                     "hit_rate",
                     "moves_per_lost_copy",
-                    "both_sides_s",
-                    "plan_all_s")
+                    "both_sides_s")
                 .map(name -> found.reported(name, name)))
         .toList();
   }
