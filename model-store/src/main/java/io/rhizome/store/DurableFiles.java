@@ -1,35 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store;
 
-import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 
 /**
  * Writes that a power cut leaves either whole or absent: a temporary file beside the target, forced
  * to disk, renamed atomically, and its directory forced too. Every error names the file. Blocks.
  */
 public final class DurableFiles {
+  private static final FileAttribute<?> OWNER_ONLY =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
   private DurableFiles() {}
 
   /** Replaces {@code target} by these bytes. */
   public static void replace(Path target, byte[] content) throws IOException {
+    write(target, content);
+  }
+
+  /** Replaces {@code target} by a text that only its owner can ever read. Creates its directory. */
+  public static void replacePrivate(Path target, String text) throws IOException {
+    Files.createDirectories(directoryOf(target));
+    write(target, text.getBytes(StandardCharsets.UTF_8), OWNER_ONLY);
+  }
+
+  private static void write(Path target, byte[] content, FileAttribute<?>... attributes)
+      throws IOException {
     Path temporary = target.resolveSibling("." + target.getFileName() + ".tmp");
-    try (FileChannel channel = FileChannel.open(temporary, CREATE, WRITE, TRUNCATE_EXISTING)) {
+    try (FileChannel channel = recreate(temporary, attributes)) {
       FilePieces.write(channel, ByteBuffer.wrap(content));
       channel.force(true);
     } catch (IOException e) {
       throw cannot("write", target, e);
     }
     publish(temporary, target);
+  }
+
+  /** Creates a file anew, because a leftover of a crash would keep its permissions. */
+  private static FileChannel recreate(Path file, FileAttribute<?>... attributes)
+      throws IOException {
+    Files.deleteIfExists(file);
+    return FileChannel.open(file, Set.of(CREATE_NEW, WRITE), attributes);
   }
 
   /** Gives a complete, forced file its final name. */
@@ -53,12 +77,16 @@ public final class DurableFiles {
     return new IOException("cannot " + verb + " " + file + ": " + cause.getMessage(), cause);
   }
 
-  private static void forceDirectory(Path entry) throws IOException {
+  private static Path directoryOf(Path entry) throws IOException {
     Path directory = entry.toAbsolutePath().getParent();
     if (directory == null) {
       throw new IOException("no directory holds " + entry);
     }
-    try (FileChannel channel = FileChannel.open(directory, READ)) {
+    return directory;
+  }
+
+  private static void forceDirectory(Path entry) throws IOException {
+    try (FileChannel channel = FileChannel.open(directoryOf(entry), READ)) {
       channel.force(true);
     }
   }

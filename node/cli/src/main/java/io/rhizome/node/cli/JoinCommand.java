@@ -9,7 +9,6 @@ import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.DurableFile;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.Admissions;
@@ -19,6 +18,7 @@ import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.quorum.PolicyCopyFile;
+import io.rhizome.store.DurableFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -109,7 +109,7 @@ final class JoinCommand implements Callable<Integer> {
             .join(nodeName, claims(joinToken), line -> err.println(line));
     saveAdmissions(response, identity);
     // Written last: the configuration file marks the directory as complete.
-    DurableFile.write(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
+    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     if (!host.isEmpty()) {

@@ -4,13 +4,13 @@ package io.rhizome.node.cli;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.DurableFile;
 import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshAuthority;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.Roster;
 import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,7 +162,7 @@ final class NewMeshFiles {
             .certify(identity.publicKey(), List.of(hosts.get(i - 1)), Instant.now())
             .write(home.resolve("identity").resolve(NodeCertificate.FILE));
       }
-      DurableFile.write(home.resolve(NodeConfig.FILE), yaml(i));
+      DurableFiles.replacePrivate(home.resolve(NodeConfig.FILE), yaml(i));
     }
     Identity operator = Identity.loadOrCreate(dir.resolve(OPERATOR_KEY));
     Roster.Entry owner = Roster.Entry.of("operator", operator, new TreeMap<>());

@@ -3,7 +3,7 @@ package io.rhizome.node.engines;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.node.identity.DurableFile;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ final class EngineFile {
                     new Entry(
                         engine.address().toString(), engine.names(), engine.site(), engine.key()))
             .toList();
-    DurableFile.write(
+    DurableFiles.replacePrivate(
         file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(entries)));
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.identity;
 
 import io.rhizome.node.config.ConfigException;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ public final class BootEpoch {
     if (last == Integer.MAX_VALUE) {
       throw damaged(file, new ArithmeticException("out of range: " + last));
     }
-    DurableFile.write(file, (last + 1) + "\n");
+    DurableFiles.replacePrivate(file, (last + 1) + "\n");
     return last + 1;
   }
 
@@ -30,7 +31,7 @@ public final class BootEpoch {
    */
   public static synchronized void raise(Path file, int epoch) throws IOException {
     if (read(file) < epoch) {
-      DurableFile.write(file, epoch + "\n");
+      DurableFiles.replacePrivate(file, epoch + "\n");
     }
   }
 

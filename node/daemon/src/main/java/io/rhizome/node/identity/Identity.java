@@ -3,6 +3,7 @@ package io.rhizome.node.identity;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.config.ConfigException;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -54,7 +55,7 @@ public final class Identity {
       return load(file);
     }
     Identity created = generate();
-    DurableFile.write(
+    DurableFiles.replacePrivate(
         file,
         Pem.block(KEY, created.privateKey.getEncoded()) + Pem.certificate(created.certificate));
     return created;
@@ -67,7 +68,7 @@ public final class Identity {
    *     users
    */
   public static Identity load(Path file) throws IOException {
-    String text = DurableFile.readSecret(file);
+    String text = SecretFile.read(file);
     try {
       byte[] der =
           Pem.find(KEY, text)

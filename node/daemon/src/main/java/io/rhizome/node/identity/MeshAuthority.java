@@ -2,6 +2,7 @@
 package io.rhizome.node.identity;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -64,7 +65,7 @@ public final class MeshAuthority {
     boolean current = Files.exists(key) && Files.exists(certificate);
     MeshAuthority authority = new MeshAuthority(Identity.loadOrCreate(key));
     if (!current) {
-      DurableFile.write(certificate, Pem.certificate(authority.certificate()));
+      DurableFiles.replacePrivate(certificate, Pem.certificate(authority.certificate()));
       Files.setPosixFilePermissions(certificate, PosixFilePermissions.fromString("rw-r--r--"));
     }
     return authority;

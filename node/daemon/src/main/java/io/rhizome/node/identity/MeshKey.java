@@ -2,6 +2,7 @@
 package io.rhizome.node.identity;
 
 import io.rhizome.node.config.ConfigException;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -27,12 +28,12 @@ public final class MeshKey {
   public static void create(Path file) throws IOException {
     byte[] bytes = new byte[BYTES];
     new SecureRandom().nextBytes(bytes);
-    DurableFile.write(file, HexFormat.of().formatHex(bytes) + "\n");
+    DurableFiles.replacePrivate(file, HexFormat.of().formatHex(bytes) + "\n");
   }
 
   /** Reads a key file; {@link ConfigException} if it is absent, damaged, or open to others. */
   public static MeshKey load(Path file) throws IOException {
-    String text = DurableFile.readSecret(file).trim();
+    String text = SecretFile.read(file).trim();
     try {
       byte[] bytes = HexFormat.of().parseHex(text);
       if (bytes.length == BYTES) {

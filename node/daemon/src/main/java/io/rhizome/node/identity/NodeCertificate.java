@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -57,7 +58,7 @@ public record NodeCertificate(NodeId node, String pem) {
   /** Writes the certificate, unless the file has it already. Blocks. */
   public void write(Path file) throws IOException {
     if (!Files.exists(file) || !Files.readString(file, StandardCharsets.ISO_8859_1).equals(pem)) {
-      DurableFile.write(file, pem);
+      DurableFiles.replacePrivate(file, pem);
     }
   }
 

@@ -3,6 +3,7 @@ package io.rhizome.node.identity;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.store.DurableFiles;
 import io.rhizome.text.InputException;
 import io.rhizome.text.Suggestions;
 import io.rhizome.text.TextFiles;
@@ -157,7 +158,7 @@ public final class Roster {
     text.append("# Keys that may push, load and unload models.\n");
     text.append("operators:\n");
     operators.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
-    DurableFile.write(file, text.toString());
+    DurableFiles.replacePrivate(file, text.toString());
   }
 
   private static int byName(Entry a, Entry b) {

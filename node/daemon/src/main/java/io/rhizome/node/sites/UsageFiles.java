@@ -3,7 +3,7 @@ package io.rhizome.node.sites;
 
 import com.google.protobuf.TextFormat;
 import io.rhizome.mesh.v1.UsageCounts;
-import io.rhizome.node.identity.DurableFile;
+import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ final class UsageFiles {
       return;
     }
     try {
-      DurableFile.write(file(usage), TextFormat.printer().printToString(counts));
+      DurableFiles.replacePrivate(file(usage), TextFormat.printer().printToString(counts));
       saved = counts;
       failing = false;
     } catch (IOException e) {
