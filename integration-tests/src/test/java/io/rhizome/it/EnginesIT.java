@@ -3,8 +3,17 @@ package io.rhizome.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.engine.MockEngine.Fault;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -20,8 +29,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -236,6 +247,58 @@ final class EnginesIT {
           .asString()
           .contains("\"error\"");
     }
+  }
+
+  @Test
+  void grpcStreamsGeneratedText() throws Exception {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("x-api-key", Metadata.ASCII_STRING_MARSHALLER), key);
+    ModelInferRequest.Builder request = ModelInferRequest.newBuilder().setModelName(MODEL);
+    request
+        .addInputsBuilder()
+        .setName("stream")
+        .setDatatype("BOOL")
+        .addShape(1)
+        .getContentsBuilder()
+        .addBoolContents(true);
+    Map.of("text_input", "Count.", "sampling_parameters", "{\"max_tokens\":3}")
+        .forEach(
+            (name, text) ->
+                request
+                    .addInputsBuilder()
+                    .setName(name)
+                    .setDatatype("BYTES")
+                    .addShape(1)
+                    .getContentsBuilder()
+                    .addBytesContents(ByteString.copyFromUtf8(text)));
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", mesh.node(ENTRY).apiPort())
+            .usePlaintext()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .build();
+    List<String> texts = new ArrayList<>();
+    try {
+      ClientCalls.blockingServerStreamingCall(
+              channel,
+              GRPCInferenceServiceGrpc.getModelStreamInferMethod(),
+              CallOptions.DEFAULT.withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS),
+              request.build())
+          .forEachRemaining(
+              response -> {
+                assertThat(response.getErrorMessage()).isEmpty();
+                texts.add(
+                    response
+                        .getInferResponse()
+                        .getRawOutputContents(0)
+                        .substring(4)
+                        .toStringUtf8());
+              });
+    } finally {
+      channel.shutdownNow();
+    }
+
+    assertThat(texts).hasSizeGreaterThan(1);
+    assertThat(String.join("", texts)).isEqualTo("0 1 2 ");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.rhizome.node;
 
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.api.AdminChannels;
+import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.ServedModels;
@@ -35,7 +36,6 @@ import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.rollout.RolloutDriver;
 import io.rhizome.node.runtime.BlockingCalls;
-import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.LoadSurvey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -73,21 +73,16 @@ final class ApiWiring {
     this.requests = requests;
     this.ready = ready;
     proofs = new OperatorProofs(cluster.id, cluster.admitted, System::nanoTime);
-    served =
-        new ServedModels(
-            requests.local.models(),
-            requests.manifests,
-            requests.names,
-            cluster.membership,
-            requests.serving.counters(),
-            Version.NUMBER);
+    served = requests.served;
     named = new NamedModels(requests.local.models(), requests.names);
     control =
         new ModelControl(
             config.allowModelControl(),
             name -> named.load(name, 0, null, progress -> {}).thenAccept(loaded -> {}),
             name -> named.unload(name, 0).thenAccept(count -> {}));
-    jobs = new TenantJobs(site.jobs(), policy.access, requests.names);
+    LanguageModels languageModels =
+        new LanguageModels(served, policy.access, requests.serving.engineNames());
+    jobs = new TenantJobs(site.jobs(), policy.access, requests.names, languageModels::meshName);
     adminChannels = cluster.shutdown.add(new AdminChannels(cluster.id, cluster.channels::to));
     activity = activityService(status);
     admin = adminService(status);
@@ -127,6 +122,7 @@ final class ApiWiring {
             policy.access,
             requests.serving,
             served,
+            requests.bridge,
             control,
             cluster.loops,
             ready,

@@ -4,7 +4,6 @@ package io.rhizome.node;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.grpc.ApiServer;
 import io.rhizome.node.api.overview.NodeStatus;
 import io.rhizome.node.api.rest.RestServer;
@@ -120,11 +119,10 @@ public final class Node implements AutoCloseable {
                 cluster.tls,
                 cluster.channels,
                 cluster.membership,
-                requests.serving,
-                new TokenAccounts(policy.access, requests.serving.counters().tokens()),
+                requests.bridge,
+                requests.tokens,
                 () -> requests.serving.view().current(System.nanoTime()),
                 requests.names,
-                request -> requests.manifests.takesTensors(request.model(), request.version()),
                 cluster.loops,
                 BlockingThreads.start(shutdown, "jobs-copies"))));
   }

@@ -2,6 +2,9 @@
 package io.rhizome.node;
 
 import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.config.HeapShares;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.LocalEngines;
@@ -18,6 +21,7 @@ import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.ProcessMemory;
+import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
@@ -50,7 +54,14 @@ final class ServingWiring {
 
   /** The models of this node, with the parts that fetch and run them. */
   record LocalModels(
-      LocalExecutor executor, AdmissionDriver admission, ModelSource source, Models models) {}
+      LocalExecutor executor, AdmissionDriver admission, ModelSource source, Models models) {
+    boolean hasRequestOnGpu() {
+      return models.resident().stream()
+          .flatMap(held -> models.ready(held.model(), held.version()).stream())
+          .anyMatch(
+              ready -> executor.device(ready.id()).isGpu() && !models.use(ready.id()).isIdle());
+    }
+  }
 
   /** The node's inventory and the accounts of its site's links. */
   record LocalSite(SiteAccounts accounts, LocalInventory inventory, LinkUsageExchange exchange) {}
@@ -64,12 +75,15 @@ final class ServingWiring {
   final Serving serving;
   final ModelNames names;
   final ManifestResolver manifests;
+  final ServedModels served;
+  final TokenAccounts tokens;
+  final EngineBridge bridge;
   final Metrics metrics;
 
   ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
       throws IOException {
     this.local = local;
-    engines = openEngines(cluster, local.executor());
+    engines = openEngines(cluster, local);
     inFlight =
         new InFlightBytes(
             HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
@@ -107,6 +121,25 @@ final class ServingWiring {
             cluster.membership,
             ModelsConfig.DEFAULT.manifestTimeout().toNanos());
     names = ModelNames.watching(policy.store(), serving::holders);
+    served =
+        new ServedModels(
+            local.models(),
+            manifests,
+            names,
+            cluster.membership,
+            serving.counters(),
+            Version.NUMBER);
+    tokens = new TokenAccounts(policy.access, serving.counters().tokens());
+    bridge =
+        new EngineBridge(
+            new EngineBridge.Dependencies(
+                serving,
+                served,
+                tokens,
+                cluster.loops::timers,
+                cluster.blocking,
+                cluster.config.request().defaultTimeout().toNanos(),
+                cluster.config.request().maxBytes()));
     metrics =
         new Metrics(
             new Metrics.Sources(
@@ -158,7 +191,7 @@ final class ServingWiring {
     return new LocalModels(executor, admission, source, models);
   }
 
-  private static LocalEngines openEngines(ClusterWiring cluster, LocalExecutor executor)
+  private static LocalEngines openEngines(ClusterWiring cluster, LocalModels local)
       throws IOException {
     return cluster.shutdown.add(
         LocalEngines.open(
@@ -170,7 +203,8 @@ final class ServingWiring {
                 cluster.membership,
                 () -> cluster.advertisement.mesh().host(),
                 cluster.advertisement::setEngineModels,
-                executor::gpus,
+                local.executor()::gpus,
+                local::hasRequestOnGpu,
                 System::nanoTime)));
   }
 

@@ -131,7 +131,10 @@ final class FakeNode {
             .addService(
                 new JobService(
                     new TenantJobs(
-                        jobs, access, ModelNames.watching(policy, model -> Holders.NONE)),
+                        jobs,
+                        access,
+                        ModelNames.watching(policy, model -> Holders.NONE),
+                        name -> name),
                     () -> FakeNode::soon,
                     ForkJoinPool.commonPool()))
             .addService(health.getHealthService())

@@ -10,10 +10,16 @@ public final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final ErrorCode code;
+  private final long retryNanos;
 
   public RefusedException(ErrorCode code, String message) {
-    super(message);
-    this.code = code;
+    this(new ServingError(code, message));
+  }
+
+  public RefusedException(ServingError error) {
+    super(error.message());
+    this.code = error.code();
+    this.retryNanos = error.retryNanos();
   }
 
   /** Creates the rejection of an oversized request. */
@@ -30,6 +36,6 @@ public final class RefusedException extends Exception {
 
   /** Returns the answer for the client. */
   public ServingError error() {
-    return new ServingError(code, String.valueOf(getMessage()));
+    return new ServingError(code, String.valueOf(getMessage()), retryNanos);
   }
 }

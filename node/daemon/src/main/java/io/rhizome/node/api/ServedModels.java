@@ -30,12 +30,14 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -58,6 +60,10 @@ public final class ServedModels {
   private final Supplier<MembershipView> membership;
   private final RequestCounters counters;
   private final String serverVersion;
+  private volatile EngineIndex engineIndex = new EngineIndex(-1, Map.of());
+
+  /** The models of engines by name, at one version of the membership. */
+  private record EngineIndex(long version, Map<String, Residency> models) {}
 
   public ServedModels(
       ReadyModels models,
@@ -118,7 +124,33 @@ public final class ServedModels {
 
   /** Returns whether an attached engine serves the model. */
   public boolean isOfEngine(String model) {
-    return EngineResidency.isOffered(model, membership.get());
+    return engineModels().containsKey(model);
+  }
+
+  /** Returns whether an attached server of the Open Inference Protocol serves the model. */
+  public boolean isOfOpenInferenceServer(String model) {
+    Residency held = engineModels().get(model);
+    return held != null && EngineResidency.isOpenInference(held);
+  }
+
+  private Map<String, Residency> engineModels() {
+    MembershipView members = membership.get();
+    EngineIndex index = engineIndex;
+    if (index.version() != members.version()) {
+      index =
+          new EngineIndex(
+              members.version(),
+              members
+                  .models()
+                  .filter(EngineResidency::isEngineModel)
+                  .collect(
+                      Collectors.toMap(
+                          Residency::model,
+                          held -> held,
+                          (one, other) -> EngineResidency.isOpenInference(one) ? one : other)));
+      engineIndex = index;
+    }
+    return index.models();
   }
 
   /** Returns whether nodes run the model themselves. Does not resolve aliases. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 
 /**
  * A tenant's view of the site's jobs. A job belongs to the tenant that submitted it and is
@@ -34,6 +35,7 @@ public final class TenantJobs {
   private final Jobs jobs;
   private final Access access;
   private final ModelNames names;
+  private final UnaryOperator<String> meshName;
   private final JobQuota places;
 
   /** Separate from request memory, so that readers of results may wait but never starve. */
@@ -45,11 +47,13 @@ public final class TenantJobs {
    *
    * @param access authorizes models and counts submissions as requests
    * @param names resolves model aliases
+   * @param meshName maps an engine's own name for a model to the mesh name
    */
-  public TenantJobs(Jobs jobs, Access access, ModelNames names) {
+  public TenantJobs(Jobs jobs, Access access, ModelNames names, UnaryOperator<String> meshName) {
     this.jobs = jobs;
     this.access = access;
     this.names = names;
+    this.meshName = meshName;
     this.places = new JobQuota(jobs, access);
   }
 
@@ -149,11 +153,12 @@ public final class TenantJobs {
   }
 
   /** Checks that the tenant may use the model, then calls {@link Jobs#upload}. */
-  public Submission submit(Caller caller, JobSpec spec, int firstItem)
+  public Submission submit(Caller caller, JobSpec asked, int firstItem)
       throws JobException, AccessException {
     if (firstItem < 0) {
       throw new JobException(JobException.Code.INVALID, "first_item: items count from 0");
     }
+    JobSpec spec = asked.withModel(meshName.apply(asked.model()));
     Access.Permit permit = admit(caller, spec);
     try {
       requirePriority(caller, spec.priority());

@@ -4,7 +4,9 @@ package io.rhizome.node.batch;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.json.BatchLine;
+import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.jobs.ItemRunner;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobSpec;
@@ -18,8 +20,8 @@ import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.Reply;
-import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
@@ -31,7 +33,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -55,10 +57,11 @@ final class InferenceItemRunner implements ItemRunner {
   /** Bytes reserved for the message that wraps a response. */
   private static final int FRAME_BYTES = 1_024;
 
-  private final Serving serving;
+  private final BiFunction<InboundRequest, Reply, Cancellable> infer;
+  private final BiFunction<InboundStream, StreamReply, EngineCall> stream;
   private final TokenAccounts tokens;
   private final ModelNames names;
-  private final Function<Request, CompletableFuture<Boolean>> takesTensors;
+
   private final Avoided avoided;
   private final Supplier<Timers> timers;
   private final String defaultRegion;
@@ -74,25 +77,27 @@ final class InferenceItemRunner implements ItemRunner {
   /**
    * Creates a runner.
    *
-   * @param takesTensors gives false if an engine answers for the model of a request
+   * @param infer serves a request of the Open Inference Protocol
+   * @param stream serves a line of an OpenAI batch
    * @param defaultRegion the origin of jobs that name none; may be empty
    * @param timeoutNanos the time-out of an item's first attempt
    * @param maxBytes the size limit of messages between nodes, which also bounds a response
    */
   InferenceItemRunner(
-      Serving serving,
+      BiFunction<InboundRequest, Reply, Cancellable> infer,
+      BiFunction<InboundStream, StreamReply, EngineCall> stream,
       TokenAccounts tokens,
       ModelNames names,
-      Function<Request, CompletableFuture<Boolean>> takesTensors,
       Avoided avoided,
       Supplier<Timers> timers,
       String defaultRegion,
       long timeoutNanos,
       int maxBytes) {
-    this.serving = serving;
+    this.infer = infer;
+    this.stream = stream;
     this.tokens = tokens;
     this.names = names;
-    this.takesTensors = takesTensors;
+
     this.avoided = avoided;
     this.timers = timers;
     this.defaultRegion = defaultRegion;
@@ -137,7 +142,7 @@ final class InferenceItemRunner implements ItemRunner {
     }
     ItemReply reply = new ItemReply();
     var unused =
-        serving.serve(
+        infer.apply(
             new InboundRequest(
                 message,
                 request,
@@ -149,22 +154,8 @@ final class InferenceItemRunner implements ItemRunner {
     return reply.outcome;
   }
 
-  /** Runs an item on an engine. Only the stream's idle time-out applies. */
+  /** Runs a line of a batch. At an engine, only the stream's idle time-out applies. */
   private CompletableFuture<Outcome> run(BatchLine line, Request request) {
-    return takesTensors
-        .apply(request)
-        .thenCompose(tensors -> run(line, request, tensors))
-        .exceptionally(
-            failure ->
-                outcome(
-                    new ServingError(ErrorCode.UNAVAILABLE, String.valueOf(failure.getMessage()))));
-  }
-
-  private CompletableFuture<Outcome> run(BatchLine line, Request request, boolean tensors) {
-    if (tensors) {
-      String why = "model '%s' has no engine; send requests of the Open Inference Protocol";
-      return CompletableFuture.completedFuture(new Failed(why.formatted(request.model())));
-    }
     Optional<ServingError> refusal = tokens.refusal(request.client().tenant());
     if (refusal.isPresent()) {
       return CompletableFuture.completedFuture(outcome(refusal.get()));
@@ -174,8 +165,7 @@ final class InferenceItemRunner implements ItemRunner {
         new EngineRequest(
             "POST", line.path(), Map.of("content-type", "application/json"), line.body());
     run.read(
-        serving.stream(
-            new InboundStream(message, request, Long.MAX_VALUE, timers.get(), null), run));
+        stream.apply(new InboundStream(message, request, Long.MAX_VALUE, timers.get(), null), run));
     return run.outcome;
   }
 

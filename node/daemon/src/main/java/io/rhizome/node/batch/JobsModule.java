@@ -4,6 +4,7 @@ package io.rhizome.node.batch;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.Job;
@@ -23,9 +24,7 @@ import io.rhizome.node.jobs.ignite.SiteNode;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ModelNames;
-import io.rhizome.node.serving.Serving;
 import io.rhizome.scheduler.ClusterView;
-import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -34,9 +33,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,10 +68,9 @@ public final class JobsModule implements AutoCloseable {
    * @param host the address at which peers reach this node's store
    * @param labels this node's labels; {@code site} names its site, and {@code region} is the origin
    *     of jobs that name none
-   * @param serving runs items
+   * @param bridge runs items
    * @param view the current routing view
    * @param names resolves the model names that clients use
-   * @param takesTensors gives false if an engine answers for the model of a request
    * @param copying a bounded executor for blocking calls to peers
    */
   public record Ports(
@@ -84,11 +80,10 @@ public final class JobsModule implements AutoCloseable {
       MeshTls tls,
       MeshChannels channels,
       Supplier<MembershipView> membership,
-      Serving serving,
+      EngineBridge bridge,
       TokenAccounts tokens,
       Supplier<ClusterView> view,
       ModelNames names,
-      Function<Request, CompletableFuture<Boolean>> takesTensors,
       EventLoops loops,
       Executor copying) {}
 
@@ -127,10 +122,10 @@ public final class JobsModule implements AutoCloseable {
     EligibleSites offers = new EligibleSites(ports.view(), ports.names(), name, region);
     InferenceItemRunner items =
         new InferenceItemRunner(
-            ports.serving(),
+            ports.bridge()::infer,
+            ports.bridge()::stream,
             ports.tokens(),
             ports.names(),
-            ports.takesTensors(),
             offers::avoided,
             ports.loops()::timers,
             region,

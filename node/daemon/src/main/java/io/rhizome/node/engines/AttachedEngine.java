@@ -139,7 +139,9 @@ final class AttachedEngine {
         run = null;
       } else {
         running++;
-        run = new Run(model, reply, running, clock.getAsLong());
+        // The time of a metadata request says nothing about the model's speed.
+        boolean timed = model.loaded() && request.method().equals("POST");
+        run = new Run(model, timed, reply, running, clock.getAsLong());
         waiting.add(run);
       }
     }
@@ -156,6 +158,7 @@ final class AttachedEngine {
   /** Measures the response to one request and forwards it. */
   private final class Run implements EngineReply {
     private final EngineModel model;
+    private final boolean timed;
     private final EngineReply reply;
     private final int number;
     private final int prefillsAhead = waiting.size();
@@ -165,8 +168,9 @@ final class AttachedEngine {
     private @Nullable EnginePace pace;
     private long begunNanos;
 
-    Run(EngineModel model, EngineReply reply, int number, long sentNanos) {
+    Run(EngineModel model, boolean timed, EngineReply reply, int number, long sentNanos) {
       this.model = model;
+      this.timed = timed;
       this.reply = reply;
       this.number = number;
       this.sentNanos = sentNanos;
@@ -184,7 +188,7 @@ final class AttachedEngine {
         waiting.remove(this);
         long now = clock.getAsLong();
         health.onBytes(now);
-        if (model.loaded() && status < 400) {
+        if (timed && status < 400) {
           begunNanos = now;
           pace = paces.computeIfAbsent(model.ownName(), name -> new EnginePace());
           pace.onBegin(number, prefillsAhead, now - sentNanos);

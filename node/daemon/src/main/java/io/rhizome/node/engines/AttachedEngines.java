@@ -9,6 +9,9 @@ import java.util.Set;
 
 /** The engines of this node as the request path sees them. Thread-safe; does not block. */
 public interface AttachedEngines {
+  /** The reason for a refusal while the node {@linkplain #yieldsGpu yields its GPU}. */
+  String GPU_BUSY = "the GPU is busy with other work";
+
   /** A node without engines. */
   AttachedEngines NONE =
       new AttachedEngines() {
@@ -32,6 +35,11 @@ public interface AttachedEngines {
 
   /** The models that engines serve now, by their names in the mesh, for other nodes to know. */
   List<Residency> models();
+
+  /** Returns whether language models on this machine's GPU take no new requests. */
+  default boolean yieldsGpu() {
+    return false;
+  }
 
   /** The load of the engines that serve a model. */
   Load load(String model);

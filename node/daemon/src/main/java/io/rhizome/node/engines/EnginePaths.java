@@ -22,6 +22,8 @@ public final class EnginePaths {
   private static final Pattern INFER =
       Pattern.compile("/v2/models/[^/]+(/versions/\\w[\\w.-]*)?/infer/?");
 
+  private static final Pattern METADATA = Pattern.compile("/v2/models/[^/]+");
+
   private EnginePaths() {}
 
   /** Returns whether a path without query is an allowed one below {@code /v1/}. */
@@ -32,6 +34,9 @@ public final class EnginePaths {
   /** Returns whether a request may be sent to an engine. */
   static boolean allows(EngineRequest request) {
     String path = request.path().split("\\?", 2)[0];
+    if (request.method().equals("GET")) {
+      return METADATA.matcher(path).matches();
+    }
     return request.method().equals("POST")
         && (isOpenAi(path) || OLLAMA.contains(path) || INFER.matcher(path).matches());
   }

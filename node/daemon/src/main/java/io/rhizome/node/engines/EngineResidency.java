@@ -20,7 +20,24 @@ public final class EngineResidency {
   private static final byte[] MARK = "engine\0\0".getBytes(StandardCharsets.US_ASCII);
   private static final String MARK_IN_HEX = HexFormat.of().formatHex(MARK);
 
+  /** The longer marker of models that take tensors. */
+  private static final String OPEN_INFERENCE_MARK = MARK_IN_HEX + "6f697000";
+
   private EngineResidency() {}
+
+  /** Returns whether the model's engine is a server of the Open Inference Protocol. */
+  public static boolean isOpenInference(Residency held) {
+    return held.manifest().startsWith(OPEN_INFERENCE_MARK);
+  }
+
+  /** Marks an advertisement as that of a server of the Open Inference Protocol. */
+  public static Residency asOpenInference(Residency held) {
+    return new Residency(
+        held.model(),
+        held.version(),
+        OPEN_INFERENCE_MARK + held.manifest().substring(OPEN_INFERENCE_MARK.length()),
+        held.state());
+  }
 
   /** Returns whether that is the model of an engine, which has no manifest and no files. */
   public static boolean isEngineModel(Residency held) {

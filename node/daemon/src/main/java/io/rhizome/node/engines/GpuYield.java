@@ -11,11 +11,17 @@ final class GpuYield {
   private static final int BUSY_PERCENT = 50;
   private static final int IDLE_PERCENT = 20;
 
+  /** The time over which the GPU's use by the node's own models is averaged. */
+  private static final double AVERAGE_NANOS = 5e9;
+
+  private double ownPercent;
+  private long lastNanos;
   private boolean yielding;
   private long steadyNanos;
 
   GpuYield(long nowNanos) {
     steadyNanos = nowNanos;
+    lastNanos = nowNanos;
   }
 
   /**
@@ -23,11 +29,17 @@ final class GpuYield {
    *
    * @param busyPercent the share of time in which the GPU computes
    * @param running how many requests the engines have from this node
+   * @param ownWork whether a model of the node computes on a GPU now; that share of the time is not
+   *     other work
    * @return whether the engines get no new requests
    */
-  boolean update(long nowNanos, int busyPercent, int running) {
+  boolean update(long nowNanos, int busyPercent, int running, boolean ownWork) {
+    ownPercent +=
+        ((ownWork ? 100 : 0) - ownPercent) * Math.min(1, (nowNanos - lastNanos) / AVERAGE_NANOS);
+    lastNanos = nowNanos;
+    double otherPercent = busyPercent - ownPercent;
     boolean change =
-        yielding ? busyPercent < IDLE_PERCENT : busyPercent >= BUSY_PERCENT && running == 0;
+        yielding ? otherPercent < IDLE_PERCENT : otherPercent >= BUSY_PERCENT && running == 0;
     if (!change) {
       steadyNanos = nowNanos;
     } else if (nowNanos - steadyNanos >= DELAY_NANOS) {

@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -50,6 +51,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
    * @param machine the address of this machine, as other nodes know it
    * @param advertise receives the models to advertise, whenever they change
    * @param gpus the GPUs of this machine
+   * @param ownGpuWork whether a model of the node, GGUF included, has a request on a GPU now
    * @param clock monotonic nanoseconds
    */
   public record Ports(
@@ -59,6 +61,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       Supplier<String> machine,
       Consumer<List<Residency>> advertise,
       Supplier<List<Gpu>> gpus,
+      BooleanSupplier ownGpuWork,
       LongSupplier clock) {}
 
   private LocalEngines(List<String> urls, EngineFile file, Ports ports) throws IOException {
@@ -207,10 +210,16 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     // Work for which one GPU is enough leaves the others free.
     int busyPercent = ports.gpus().get().stream().mapToInt(Gpu::busyPercent).min().orElse(0);
     int running = engines.stream().mapToInt(AttachedEngine::running).sum();
-    yielding = gpuYield.update(ports.clock().getAsLong(), busyPercent, running);
+    boolean ownWork = busyPercent > 0 && ports.ownGpuWork().getAsBoolean();
+    yielding = gpuYield.update(ports.clock().getAsLong(), busyPercent, running, ownWork);
     if (yielding != before || ports.membership().get().version() != seenVersion) {
       advertise();
     }
+  }
+
+  @Override
+  public boolean yieldsGpu() {
+    return yielding;
   }
 
   @Override
@@ -338,13 +347,16 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   private Residency residency(AttachedEngine engine, String name, EngineModel model) {
     String address = engine.settings.address().seenFrom(ports.machine().get());
-    return EngineResidency.of(name, address, model);
+    Residency held = EngineResidency.of(name, address, model);
+    return engine.known().report().kind() == EngineKind.OPEN_INFERENCE
+        ? EngineResidency.asOpenInference(held)
+        : held;
   }
 
   /** The reason why a model is not offered to the mesh by this node; empty if it is. */
   private String hidden(AttachedEngine engine, Residency model, MembershipView members) {
     if (yields(engine)) {
-      return "the GPU is busy with other work";
+      return GPU_BUSY;
     }
     for (Member member : members.members().values()) {
       if (!member.status().usable()) {

@@ -52,7 +52,8 @@ public final class ModelUse {
     return closed;
   }
 
-  synchronized boolean isIdle() {
+  /** Returns whether no request is active. */
+  public synchronized boolean isIdle() {
     return active == 0;
   }
 

@@ -20,9 +20,9 @@ import java.util.List;
 
 /**
  * Converts between Open Inference Protocol messages and tensors. A request is fully parsed only
- * here, on the node that runs it.
+ * here, on the node that runs it or converts it for an engine.
  */
-final class InferenceCodec {
+public final class InferenceCodec {
   /** The parameter by which clients of Triton ask for classes in place of an output. */
   private static final String CLASSES = "classification";
 
@@ -32,13 +32,13 @@ final class InferenceCodec {
   private InferenceCodec() {}
 
   /** A parsed request. */
-  record Decoded(String id, List<Tensor> inputs, List<String> outputs) {}
+  public record Decoded(String id, List<Tensor> inputs, List<String> outputs) {}
 
   /**
    * Parses a request without copying raw contents. The executor checks the tensors against the
    * model.
    */
-  static Decoded decode(byte[] message) throws MalformedException {
+  public static Decoded decode(byte[] message) throws MalformedException {
     ModelInferRequest request;
     try {
       request = RawMessages.inferRequest(message);
@@ -109,9 +109,7 @@ final class InferenceCodec {
         ModelInferResponse.newBuilder()
             .setModelName(manifest.name())
             .setModelVersion(Long.toString(manifest.version()))
-            .setId(id)
-            .putParameters("rhizome_served_by", text(servedBy))
-            .putParameters("rhizome_path", text(path));
+            .setId(id);
     for (Tensor output : outputs) {
       response.addOutputs(
           ModelInferResponse.InferOutputTensor.newBuilder()
@@ -121,7 +119,15 @@ final class InferenceCodec {
       ByteString data = UnsafeByteOperations.unsafeWrap(output.data());
       response.addRawOutputContents(data);
     }
-    return response.build();
+    return withOrigin(response, servedBy, path).build();
+  }
+
+  /** Adds the parameters that name the serving node and the path. */
+  public static ModelInferResponse.Builder withOrigin(
+      ModelInferResponse.Builder response, String servedBy, String path) {
+    return response
+        .putParameters("rhizome_served_by", text(servedBy))
+        .putParameters("rhizome_path", text(path));
   }
 
   private static InferParameter text(String value) {

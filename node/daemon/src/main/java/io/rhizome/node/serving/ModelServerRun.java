@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.DeferredCall;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineFailure;
@@ -51,7 +52,12 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
       return;
     }
     Optional<ReadyModel> ready = node.models().ready(model, step.version());
-    if (ready.isPresent() && node.models().use(ready.get().id()).begin(node.clock().getAsLong())) {
+    // A model that is not loaded yet may be placed on the GPU.
+    if (node.engines().yieldsGpu()
+        && ready.map(loaded -> node.executor().device(loaded.id()).isGpu()).orElse(true)) {
+      reply.onFailed(new EngineFailure(Kind.REFUSED, AttachedEngines.GPU_BUSY, RETRY_NANOS));
+    } else if (ready.isPresent()
+        && node.models().use(ready.get().id()).begin(node.clock().getAsLong())) {
       send(ready.get());
     } else if (step.cold() || node.models().isServed(model, step.version())) {
       node.coldLoads().await(model, step.version(), inbound.deadlineNanos(), this);

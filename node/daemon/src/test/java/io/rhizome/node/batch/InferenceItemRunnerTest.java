@@ -76,12 +76,13 @@ class InferenceItemRunnerTest {
   private final TestPolicy policy = new TestPolicy(0);
   private final TokenAccounts tokens =
       new TokenAccounts(Access.watching(policy.store(), "", () -> 0, () -> 0), new TokenCounters());
+  private final Serving serving = serving(routing);
   private final InferenceItemRunner items =
       new InferenceItemRunner(
-          serving(routing),
+          serving::serve,
+          serving::stream,
           tokens,
           ModelNames.watching(policy.store(), model -> Holders.NONE),
-          request -> CompletableFuture.completedFuture(request.model().equals("digits")),
           (spec, request) -> new TreeSet<>(avoided),
           () -> (task, delayNanos) -> () -> {},
           "here",

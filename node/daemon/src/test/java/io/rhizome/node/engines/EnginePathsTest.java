@@ -21,6 +21,7 @@ class EnginePathsTest {
                 "/v2/models/a/infer",
                 "/v2/models/a/versions/2/infer"))
         .allMatch(path -> allows("POST", path));
+    assertThat(allows("GET", "/v2/models/a")).isTrue();
   }
 
   @Test
@@ -33,6 +34,7 @@ class EnginePathsTest {
                 "/v2/repository/models/a/unload",
                 "/v2/models/a/versions/../infer"))
         .noneMatch(path -> allows("POST", path));
+    assertThat(allows("GET", "/v2/models/a/trace/setting")).isFalse();
     assertThat(allows("DELETE", "/v1/models/a")).isFalse();
   }
 }

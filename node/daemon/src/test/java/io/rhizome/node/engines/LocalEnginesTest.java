@@ -74,6 +74,7 @@ class LocalEnginesTest {
                 () -> "10.0.0.2",
                 held -> {},
                 List::of,
+                () -> false,
                 nowNanos::get));
     open.add(engines);
     return engines;

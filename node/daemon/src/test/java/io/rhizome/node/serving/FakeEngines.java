@@ -16,6 +16,7 @@ final class FakeEngines implements AttachedEngines {
   final List<Call> calls = new ArrayList<>();
   final List<Residency> models = new ArrayList<>();
   Set<String> sites = Set.of();
+  boolean yieldsGpu;
 
   /** A request at an engine. */
   static final class Call extends RecordedCall {
@@ -28,6 +29,11 @@ final class FakeEngines implements AttachedEngines {
       this.request = request;
       this.reply = reply;
     }
+  }
+
+  @Override
+  public boolean yieldsGpu() {
+    return yieldsGpu;
   }
 
   @Override

@@ -74,6 +74,18 @@ class StreamingTest {
   }
 
   @Test
+  void loadsNoStoredLanguageModelWhileTheGpuHasOtherWork() {
+    mesh.engines.models.clear();
+    mesh.holdsHere(1);
+    mesh.passTime(Duration.ofMillis(10));
+    mesh.evictsUnseen();
+    mesh.engines.yieldsGpu = true;
+
+    assertThat(mesh.stream().error().message()).contains("the GPU is busy");
+    assertThat(mesh.loads).isEmpty();
+  }
+
+  @Test
   void stopsTheEngineWhenTheClientLeaves() {
     StreamClient client = mesh.stream();
     FakeEngines.Call engine = mesh.engines.calls.get(0);

@@ -63,6 +63,11 @@ public record JobSpec(
     this(id, tenant, model, version, priority, expires, JobSource.UNKNOWN, JobPlacement.ANY);
   }
 
+  /** Returns a copy for another model. */
+  public JobSpec withModel(String other) {
+    return new JobSpec(id, tenant, other, version, priority, expires, source, placement);
+  }
+
   /** Returns a copy with another id. */
   public JobSpec withId(JobId other) {
     return new JobSpec(other, tenant, model, version, priority, expires, source, placement);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.protocol;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -64,18 +65,46 @@ public record RequestHead(String modelName, String modelVersion, String id) {
   public static String idIn(byte[] start) {
     CodedInputStream in = CodedInputStream.newInstance(start);
     try {
-      for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-        if (WireFormat.getTagFieldNumber(tag) == ModelInferRequest.ID_FIELD_NUMBER) {
-          return in.readStringRequireUtf8();
-        }
-        if (!in.skipField(tag)) {
-          break;
-        }
+      if (skipTo(in, ModelInferRequest.ID_FIELD_NUMBER)) {
+        return in.readStringRequireUtf8();
       }
     } catch (IOException e) {
       // The bytes end within a field.
     }
     return "";
+  }
+
+  /** Returns whether a well-formed request has an input of that name. Skips all tensor data. */
+  public static boolean hasInput(byte[] message, ByteString name) {
+    CodedInputStream in = CodedInputStream.newInstance(message);
+    try {
+      while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
+        int outerLimit = in.pushLimit(in.readRawVarint32());
+        if (skipTo(in, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER)
+            && in.readRawVarint32() == name.size()
+            && ByteString.copyFrom(in.readRawBytes(name.size())).equals(name)) {
+          return true;
+        }
+        in.skipRawBytes(in.getBytesUntilLimit());
+        in.popLimit(outerLimit);
+      }
+    } catch (IOException e) {
+      // The node that parses the request reports the error.
+    }
+    return false;
+  }
+
+  /** Advances to the value of the next field with that number. Returns false if there is none. */
+  private static boolean skipTo(CodedInputStream in, int field) throws IOException {
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (WireFormat.getTagFieldNumber(tag) == field) {
+        return true;
+      }
+      if (!in.skipField(tag)) {
+        break;
+      }
+    }
+    return false;
   }
 
   /**

@@ -16,6 +16,8 @@ import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.bridge.EngineBridge;
+import io.rhizome.node.api.bridge.ResponseParts;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
@@ -82,6 +84,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private final Access access;
   private final Serving serving;
   private final ServedModels served;
+  private final EngineBridge bridge;
   private final ModelControl control;
   private final EventLoops loops;
   private final BooleanSupplier ready;
@@ -97,6 +100,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
       Access access,
       Serving serving,
       ServedModels served,
+      EngineBridge bridge,
       ModelControl control,
       EventLoops loops,
       BooleanSupplier ready,
@@ -104,6 +108,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     this.access = access;
     this.serving = serving;
     this.served = served;
+    this.bridge = bridge;
     this.control = control;
     this.loops = loops;
     this.ready = ready;
@@ -136,11 +141,12 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   }
 
   private Runnable infer(byte[] message, Metadata headers, ServerCall<byte[], InputStream> call) {
-    return infer(message, headers, new GrpcReply(call, this::trailers))::cancel;
+    return infer(message, headers, null, new GrpcReply(call, this::trailers))::cancel;
   }
 
   /** Begins to serve a request, in the context of its call. */
-  private Cancellable infer(byte[] message, Metadata headers, Reply reply) {
+  private Cancellable infer(
+      byte[] message, Metadata headers, @Nullable ResponseParts parts, Reply reply) {
     long arrived = System.nanoTime();
     Caller caller = Objects.requireNonNull(AccessGuard.CALLER.get(), "AccessGuard comes first");
     byte[] named = message;
@@ -178,9 +184,11 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     Deadline deadline = Context.current().getDeadline();
     long budget =
         deadline == null ? defaultTimeoutNanos : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-    return serving.serve(
+    return bridge.infer(
         new InboundRequest(
             named, request, arrived + budget, loops.timers(), serving.caller(headers), others),
+        deadline == null ? Long.MAX_VALUE : arrived + budget,
+        parts,
         new PermittedReply(reply, permit));
   }
 
@@ -227,8 +235,12 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   @Override
   public void modelMetadata(
       ModelMetadataRequest request, StreamObserver<ModelMetadataResponse> observer) {
+    // An operator's call has no tenant.
+    Caller caller = Objects.requireNonNullElse(AccessGuard.CALLER.get(), new Caller("", "", null));
     answerAsync(
-        observer, () -> served.metadata(request.getName(), request.getVersion()), found -> found);
+        observer,
+        () -> bridge.metadata(request.getName(), request.getVersion(), caller),
+        found -> found);
   }
 
   @Override

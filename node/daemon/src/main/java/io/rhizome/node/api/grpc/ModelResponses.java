@@ -4,12 +4,12 @@ package io.rhizome.node.api.grpc;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.models.ModelException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,9 +50,15 @@ final class ModelResponses {
   }
 
   static StatusException toStatus(Throwable error) {
-    @Nullable Throwable cause = error;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
+    Throwable cause = ApiErrors.unwrap(error);
+    if (cause instanceof RefusedException refused) {
+      return refused
+          .error()
+          .code()
+          .grpc()
+          .toStatus()
+          .withDescription(refused.error().message())
+          .asException();
     }
     if (cause instanceof ModelException failure) {
       return status(failure.code()).withDescription(failure.getMessage()).asException();

@@ -7,8 +7,11 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.rhizome.node.api.bridge.ResponseParts;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.ErrorCode;
@@ -24,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code ModelStreamInfer}: serves each request of a stream as {@code ModelInfer} does, several at
- * once, and answers them in their order. A request that fails does not end the stream.
+ * once, and answers them in their order. A request that fails does not end the stream. Parts of
+ * generated text are sent as they come, before the last response of their request.
  */
 final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
   /** The maximum number of unanswered requests per stream. */
@@ -35,8 +39,10 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
   /** Begins to serve one request, in the context of its call. */
   @FunctionalInterface
   interface Body {
-    Cancellable serve(byte[] message, Metadata headers, Reply reply);
+    Cancellable serve(byte[] message, Metadata headers, ResponseParts parts, Reply reply);
   }
+
+  private record Part(ModelInferResponse response, Runnable onSent) {}
 
   StreamInfer(Body body) {
     this.body = body;
@@ -57,6 +63,10 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     private final Context caller = Context.current();
     private final InFlightBytes.Hold memory = CallMemory.hold();
     private final Queue<Answer> answers = new ArrayDeque<>(WINDOW);
+
+    /** Bounded, because a request reads from its engine only as its parts are sent. */
+    private final Queue<Part> parts = new ArrayDeque<>();
+
     private final SynchronizationContext context =
         new SynchronizationContext((thread, error) -> onDefect(error));
     private boolean halfClosed;
@@ -71,9 +81,9 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     public void onMessage(byte[] message) {
       context.execute(
           () -> {
-            Answer answer = new Answer(this);
+            Answer answer = new Answer(this, RequestHead.idIn(message));
             answers.add(answer);
-            caller.run(() -> answer.running = body.serve(message, headers, answer));
+            caller.run(() -> answer.running = body.serve(message, headers, this::addPart, answer));
           });
     }
 
@@ -101,9 +111,28 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
           });
     }
 
+    private void addPart(ModelInferResponse response, Runnable onSent) {
+      context.execute(
+          () -> {
+            parts.add(new Part(response, onSent));
+            send();
+          });
+    }
+
     /** Sends completed responses in request order, subject to flow control. */
     private void send() {
       while (!closed && !answers.isEmpty() && call.isReady()) {
+        Part part = parts.poll();
+        if (part != null) {
+          call.sendMessage(
+              RawMessages.stream(
+                  ModelStreamInferResponse.newBuilder()
+                      .setInferResponse(part.response())
+                      .build()
+                      .toByteArray()));
+          part.onSent().run();
+          continue;
+        }
         byte[] next = answers.element().message;
         if (next == null) {
           return;
@@ -136,10 +165,12 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
   /** The answer to one request of a stream. */
   private static final class Answer implements Reply {
     private final Stream stream;
+    private final String id;
     private Cancellable running = () -> {};
     private byte @Nullable [] message;
 
-    Answer(Stream stream) {
+    Answer(Stream stream, String id) {
+      this.id = id;
       this.stream = stream;
     }
 
@@ -161,6 +192,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     public void fail(ServingError error) {
       byte[] encoded =
           ModelStreamInferResponse.newBuilder()
+              .setInferResponse(ModelInferResponse.newBuilder().setId(id))
               .setErrorMessage(error.code().grpc() + ": " + error.message())
               .build()
               .toByteArray();

@@ -5,6 +5,9 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.filter.FilteringParserDelegate;
+import com.fasterxml.jackson.core.filter.JsonPointerBasedFilter;
+import com.fasterxml.jackson.core.filter.TokenFilter;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -55,6 +58,9 @@ public final class InferRequestReader {
   private boolean binaryByDefault;
   private long timeoutMicros;
 
+  /** The field whose tensors have data. */
+  private String tensorField = "inputs";
+
   private InferRequestReader(
       byte[] utf8, int jsonBytes, ByteBuffer binary, int maxBytes, InFlightBytes.Hold hold) {
     this.utf8 = utf8;
@@ -97,6 +103,38 @@ public final class InferRequestReader {
     return read(json, json.length, Integer.MAX_VALUE - Long.BYTES, CallMemory.hold());
   }
 
+  /** Parses a response, whose outputs become the inputs of the result. */
+  static InferBody readResponse(byte[] body, int jsonBytes, int maxBytes, InFlightBytes.Hold hold)
+      throws MalformedException, RefusedException {
+    if (jsonBytes < 0 || jsonBytes > body.length) {
+      throw new MalformedException(
+          "a body of %d bytes cannot have %d bytes of JSON".formatted(body.length, jsonBytes));
+    }
+    ByteBuffer binary = ByteBuffer.wrap(body, jsonBytes, body.length - jsonBytes);
+    InferRequestReader reader = new InferRequestReader(body, jsonBytes, binary, maxBytes, hold);
+    reader.tensorField = "outputs";
+    return reader.read();
+  }
+
+  /**
+   * Reads {@code parameters.timeout} from the first {@code maxBytes} of a body; 0 if it is not
+   * there.
+   */
+  public static long timeoutMicros(byte[] body, int maxBytes) {
+    try (JsonParser json =
+        new FilteringParserDelegate(
+            JSON.createParser(body, 0, Math.min(body.length, maxBytes)),
+            new JsonPointerBasedFilter("/parameters/timeout"),
+            TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
+            false)) {
+      long micros = json.nextLongValue(0);
+      // A number at the end of the range may be cut off.
+      return json.currentLocation().getByteOffset() < maxBytes ? micros : 0;
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
   private InferBody read() throws MalformedException, RefusedException {
     int binaryBytes = binary.remaining();
     requireJson();
@@ -113,7 +151,7 @@ public final class InferRequestReader {
       throw new MalformedException("the request's JSON cannot be read: " + e.getMessage(), e);
     }
     if (request.getInputsCount() == 0) {
-      throw new MalformedException("inputs is missing or empty");
+      throw new MalformedException(tensorField + " is missing or empty");
     }
     if (binary.hasRemaining()) {
       throw new MalformedException(
@@ -145,8 +183,8 @@ public final class InferRequestReader {
     switch (name) {
       case "id" -> request.setId(JsonObjects.text("id", json));
       case "parameters" -> parameters(JsonObjects.parameters("parameters", json));
-      case "inputs" -> list("inputs", json, this::input);
-      case "outputs" -> list("outputs", json, this::output);
+      case "inputs", "outputs" ->
+          list(name, json, name.equals(tensorField) ? this::input : this::output);
       default -> json.skipChildren();
     }
   }

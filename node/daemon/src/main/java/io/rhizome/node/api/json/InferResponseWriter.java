@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
+import io.rhizome.node.protocol.inference.ModelInferRequest.InferRequestedOutputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.store.Datatype;
@@ -39,7 +40,7 @@ public final class InferResponseWriter {
   private final ModelInferResponse response;
   private final OutputForms forms;
   private final List<ByteString> binaries;
-  private final ByteArrayOutputStream out = new ByteArrayOutputStream(FIRST_BYTES);
+  private final ByteArrayOutputStream out;
   private final JsonGenerator json;
   private long earlierBytes;
   private long jsonBytes = -1;
@@ -77,22 +78,61 @@ public final class InferResponseWriter {
   /** Creates a writer for a job result, whose first field is the item number. */
   public InferResponseWriter(ModelInferResponse response, OutputForms forms, int item)
       throws IOException, MalformedException {
-    JsonForm.check(response, forms);
-    this.response = response;
-    this.forms = forms;
-    this.binaries = forms.binaries(response);
-    this.json = JSON.createGenerator(out);
-    json.writeStartObject();
+    this(checked(response, forms), forms, new ByteArrayOutputStream(FIRST_BYTES));
     if (item >= 0) {
       json.writeNumberField("item", item);
     }
     json.writeStringField("model_name", response.getModelName());
     json.writeStringField("model_version", response.getModelVersion());
+    beginTensors("outputs");
+  }
+
+  /** Creates a writer for a request, whose inputs are given as the outputs of {@code tensors}. */
+  InferResponseWriter(
+      ModelInferResponse tensors, OutputForms forms, List<InferRequestedOutputTensor> requested)
+      throws IOException {
+    this(tensors, forms, new ByteArrayOutputStream(FIRST_BYTES));
+    if (!requested.isEmpty()) {
+      json.writeArrayFieldStart("outputs");
+      for (InferRequestedOutputTensor output : requested) {
+        json.writeStartObject();
+        json.writeStringField("name", output.getName());
+        parameters(output.getParametersMap());
+        json.writeEndObject();
+      }
+      json.writeEndArray();
+    }
+    beginTensors("inputs");
+  }
+
+  private InferResponseWriter(
+      ModelInferResponse response, OutputForms forms, ByteArrayOutputStream out)
+      throws IOException {
+    this.response = response;
+    this.forms = forms;
+    this.binaries = forms.binaries(response);
+    this.out = out;
+    this.json = JSON.createGenerator(out);
+    json.writeStartObject();
+  }
+
+  private static ModelInferResponse checked(ModelInferResponse response, OutputForms forms)
+      throws IOException, MalformedException {
+    JsonForm.check(response, forms);
+    return response;
+  }
+
+  private void beginTensors(String field) throws IOException {
     if (!response.getId().isEmpty()) {
       json.writeStringField("id", response.getId());
     }
     parameters(response.getParametersMap());
-    json.writeArrayFieldStart("outputs");
+    json.writeArrayFieldStart(field);
+  }
+
+  /** The length of the JSON, once the body has ended. */
+  long writtenJsonBytes() {
+    return jsonBytes;
   }
 
   /** Writes all of a small answer. */

@@ -32,7 +32,7 @@ final class JsonForm {
     }
   }
 
-  private static void check(String output, String type, ByteString raw)
+  static void check(String output, String type, ByteString raw)
       throws IOException, MalformedException {
     Datatype datatype;
     try {

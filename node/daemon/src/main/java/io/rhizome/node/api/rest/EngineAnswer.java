@@ -171,7 +171,8 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     TraceContext caller =
         parts.serving().caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE));
     call =
-        endpoint.start(new InboundStream(message, request, Long.MAX_VALUE, timers, caller), this);
+        parts.bridge().stream(
+            new InboundStream(message, request, Long.MAX_VALUE, timers, caller), this);
     call.request(WINDOW);
   }
 

@@ -13,6 +13,7 @@ import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.RequestHints;
+import io.rhizome.node.api.json.InferRequestReader;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.protocol.MalformedException;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * Triton. Its bytes pass as they are, in both directions.
  */
 final class EngineInference implements StreamReply {
+  /** Bounds the search for {@code parameters.timeout}, which runs on the event loop. */
+  private static final int MAX_SCANNED_BYTES = 64 << 10;
+
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", InferEndpoint.JSON_BYTES.toString(), SERVED_BY, PATH);
 
@@ -93,7 +98,7 @@ final class EngineInference implements StreamReply {
             new InboundStream(
                 new EngineRequest(headers.method().name(), headers.path(), passed, bytes),
                 request,
-                System.nanoTime() + parts.defaultTimeoutNanos(),
+                System.nanoTime() + timeoutNanos(bytes),
                 parts.loops().timers(),
                 parts
                     .serving()
@@ -108,6 +113,13 @@ final class EngineInference implements StreamReply {
                   permit.end();
                 });
     started.request(1);
+  }
+
+  private long timeoutNanos(byte[] body) {
+    long micros = InferRequestReader.timeoutMicros(body, MAX_SCANNED_BYTES);
+    return micros > 0
+        ? Math.min(TimeUnit.MICROSECONDS.toNanos(micros), Long.MAX_VALUE / 4)
+        : parts.defaultTimeoutNanos();
   }
 
   @Override

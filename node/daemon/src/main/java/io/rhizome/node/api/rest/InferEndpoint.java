@@ -9,6 +9,8 @@ import io.netty.util.AsciiString;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.bridge.EngineBridge;
+import io.rhizome.node.api.json.OpenInferenceJson;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.ModelNames.Target;
@@ -25,7 +27,7 @@ import java.util.concurrent.Executor;
  */
 final class InferEndpoint implements HttpService {
   /** The request and response header with the length of the JSON before binary tensor data. */
-  static final AsciiString JSON_BYTES = AsciiString.cached("inference-header-content-length");
+  static final AsciiString JSON_BYTES = AsciiString.cached(OpenInferenceJson.JSON_BYTES);
 
   /** The response header with the age of this node's policy, sent only if it is stale. */
   static final AsciiString POLICY_AGE = AsciiString.cached("rhizome-policy-age-seconds");
@@ -50,6 +52,18 @@ final class InferEndpoint implements HttpService {
       RestErrors errors,
       long defaultTimeoutNanos,
       SizeLimit body) {
+    EngineBridge bridge() {
+      return new EngineBridge(
+          new EngineBridge.Dependencies(
+              serving,
+              served,
+              tokens(),
+              loops::timers,
+              blocking,
+              defaultTimeoutNanos,
+              body.bytes()));
+    }
+
     TokenAccounts tokens() {
       return new TokenAccounts(access, serving.counters().tokens());
     }

@@ -16,6 +16,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
@@ -43,6 +44,7 @@ final class ModelEndpoints {
 
   private final RestGuard guard;
   private final ServedModels served;
+  private final EngineBridge bridge;
   private final ModelControl control;
   private final BooleanSupplier ready;
   private final InFlightBytes inFlight;
@@ -51,12 +53,14 @@ final class ModelEndpoints {
   ModelEndpoints(
       RestGuard guard,
       ServedModels served,
+      EngineBridge bridge,
       ModelControl control,
       BooleanSupplier ready,
       InFlightBytes inFlight,
       RestErrors errors) {
     this.guard = guard;
     this.served = served;
+    this.bridge = bridge;
     this.control = control;
     this.ready = ready;
     this.inFlight = inFlight;
@@ -82,7 +86,13 @@ final class ModelEndpoints {
     get(server, "/v2/models", (m, v) -> done(models()));
     get(server, "/v2/models/stats", (m, v) -> done(message(served.statistics("", ""))));
     for (String path : new String[] {MODEL, VERSION}) {
-      get(server, path, (m, v) -> served.metadata(m, v).thenApply(ModelEndpoints::message));
+      get(
+          server,
+          path,
+          (m, v) ->
+              bridge
+                  .metadata(m, v, RestGuard.caller(ServiceRequestContext.current()))
+                  .thenApply(ModelEndpoints::message));
       get(server, path + "/ready", (m, v) -> done(modelReady(m, v)));
       get(
           server,

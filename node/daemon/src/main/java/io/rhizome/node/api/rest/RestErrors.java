@@ -18,25 +18,17 @@ import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.handler.codec.compression.DecompressionException;
-import io.rhizome.node.access.AccessException;
-import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.api.openai.ApiStyle;
-import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.models.ModelException;
-import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.text.Excerpt;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Renders application and server errors in the format of the API that a request uses. */
 final class RestErrors implements ServerErrorHandler {
-  private static final Logger log = LoggerFactory.getLogger(RestErrors.class);
 
   private final SizeLimit limit;
 
@@ -60,35 +52,16 @@ final class RestErrors implements ServerErrorHandler {
 
   /** Converts a failure, and logs it if it is unexpected. */
   ServingError errorOf(Throwable failure) {
-    Throwable cause = failure;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    String message = String.valueOf(cause.getMessage());
-    if (cause instanceof MalformedException) {
-      return new ServingError(ErrorCode.INVALID, message);
-    }
-    if (cause instanceof RefusedException refused) {
-      return refused.error();
-    }
+    Throwable cause = ApiErrors.unwrap(failure);
     if (cause instanceof ContentTooLargeException) {
       return limit.exceeded().error();
     }
-    if (cause instanceof ModelException model) {
-      return new ServingError(ErrorCode.of(model.code()), message);
-    }
-    if (cause instanceof JobException job) {
-      return ServingError.of(job);
-    }
-    if (cause instanceof AccessException refusal) {
-      return ServingError.of(refusal);
-    }
+
     if (cause instanceof RequestTimeoutException) {
       return new ServingError(
           ErrorCode.DEADLINE_EXCEEDED, "the deadline passed before the whole request arrived");
     }
-    log.error("unexpected error in a REST call", cause);
-    return new ServingError(ErrorCode.INTERNAL, "internal error");
+    return ApiErrors.of(cause);
   }
 
   /** Converts a failure to receive or decompress a body. */

@@ -144,7 +144,8 @@ public final class RestServer implements AutoCloseable {
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines);
-    new ModelEndpoints(guard, served, control, ready, serving.inFlightBytes(), errors)
+    new ModelEndpoints(
+            guard, served, parts.bridge(), control, ready, serving.inFlightBytes(), errors)
         .addTo(builder);
     new JobEndpoints(
             guard,

@@ -104,7 +104,10 @@ class JobServiceTest {
     service =
         new JobService(
             new TenantJobs(
-                jobs, access, ModelNames.watching(policy.store(), model -> Holders.NONE)),
+                jobs,
+                access,
+                ModelNames.watching(policy.store(), model -> Holders.NONE),
+                name -> name),
             () -> manual,
             task -> {
               if (busy) {

@@ -9,6 +9,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.node.api.bridge.ResponseParts;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -27,6 +28,7 @@ class StreamInferTest {
   private final List<Reply> replies = new ArrayList<>();
   private final List<Integer> cancelled = new ArrayList<>();
   private final List<String> told = new ArrayList<>();
+  private final List<ResponseParts> parts = new ArrayList<>();
   private Server server;
   private ManagedChannel channel;
   private StreamObserver<ModelInferRequest> requests;
@@ -35,7 +37,8 @@ class StreamInferTest {
   void open() throws Exception {
     StreamInfer handler =
         new StreamInfer(
-            (message, headers, reply) -> {
+            (message, headers, early, reply) -> {
+              parts.add(early);
               int number = replies.size();
               replies.add(reply);
               return () -> cancelled.add(number);
@@ -86,6 +89,17 @@ class StreamInferTest {
   private void answer(int number) {
     byte[] response = ModelInferResponse.newBuilder().setId("r" + number).build().toByteArray();
     replies.get(number).answer(RawMessages.stream(response));
+  }
+
+  @Test
+  void sendsPartsWithoutWaitingForEarlierRequests() {
+    send(2);
+    parts
+        .get(1)
+        .send(ModelInferResponse.newBuilder().setId("part").build(), () -> told.add("sent"));
+    answer(1);
+    answer(0);
+    assertThat(told).containsExactly("part", "sent", "r0", "r1");
   }
 
   @Test

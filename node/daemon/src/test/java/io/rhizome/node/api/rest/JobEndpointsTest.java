@@ -47,6 +47,12 @@ class JobEndpointsTest {
   }
 
   @Test
+  void aJobMayNameItsModelAsTheEngineDoes() throws Exception {
+    assertThat(submit("model=llama3.2:3b&id=a", ITEM).statusCode()).isEqualTo(200);
+    assertThat(node.jobs.spec("a").model()).isEqualTo("llama3.2-3b");
+  }
+
+  @Test
   void eachLineIsAnItem() throws Exception {
     HttpResponse<byte[]> answer =
         submit("model=echo&id=a&version=3&priority=2&expires=12h", ITEM + "\r\n" + ITEM.strip());

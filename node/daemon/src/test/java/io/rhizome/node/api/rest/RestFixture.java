@@ -15,9 +15,12 @@ import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.AdminChannels;
 import io.rhizome.node.api.FakeJobs;
+import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
+import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Executor;
@@ -113,6 +116,9 @@ final class RestFixture implements AutoCloseable {
   /** The memory that requests take. */
   final InFlightBytes memory = new InFlightBytes(MAX_IN_FLIGHT_BYTES, System::nanoTime);
 
+  /** The conversions that gRPC and jobs use. */
+  final EngineBridge bridge;
+
   private final EventLoops loops = new EventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
   private final AdminChannels channels = new AdminChannels(SELF, peer -> null);
@@ -132,7 +138,7 @@ final class RestFixture implements AutoCloseable {
   /** The port, and a client that speaks this version of HTTP to it. */
   RestFixture(HttpClient.Version version) {
     http = HttpClient.newBuilder().version(version).build();
-    NoPeers none = new NoPeers();
+    NoPeers none = new NoPeers(engines);
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -159,6 +165,16 @@ final class RestFixture implements AutoCloseable {
             none::membership,
             serving.counters(),
             "1.2.3");
+    bridge =
+        new EngineBridge(
+            new EngineBridge.Dependencies(
+                serving,
+                served,
+                new TokenAccounts(access, tokens()),
+                loops::timers,
+                blocking,
+                LIMIT.toNanos(),
+                MAX_BYTES));
     try {
       server =
           RestServer.start(
@@ -169,7 +185,11 @@ final class RestFixture implements AutoCloseable {
               serving,
               served,
               new ModelControl(true, this::changed, this::changed),
-              new TenantJobs(jobs, access, served.names()),
+              new TenantJobs(
+                  jobs,
+                  access,
+                  served.names(),
+                  new LanguageModels(served, access, serving.engineNames())::meshName),
               new AdminBackend(
                   channels,
                   new OperatorProofs(SELF, Admissions.NONE, System::nanoTime),
@@ -260,7 +280,7 @@ final class RestFixture implements AutoCloseable {
   }
 
   /** A model source without peers. */
-  private static final class NoPeers implements ReadyModels, ModelSource, Forwarder {
+  private record NoPeers(ScriptedEngines engines) implements ReadyModels, ModelSource, Forwarder {
     @Override
     public Executor.Cancellable forward(
         NodeId to,
@@ -308,11 +328,11 @@ final class RestFixture implements AutoCloseable {
     MembershipView membership() {
       Endpoint address = new Endpoint("127.0.0.1", 1);
       List<Residency> held = new ArrayList<>(resident());
-      held.addAll(ScriptedEngines.RESIDENCIES);
+      held.addAll(engines.models());
       NodeState state = new NodeState(address, address, "", new TreeMap<>(), held);
       TreeMap<NodeId, Member> members = new TreeMap<>();
       members.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
-      return new MembershipView(SELF, 1, members);
+      return new MembershipView(SELF, held.size(), members);
     }
 
     @Override

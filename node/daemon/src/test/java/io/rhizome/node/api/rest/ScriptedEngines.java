@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -24,6 +25,9 @@ final class ScriptedEngines implements AttachedEngines {
   /** The model as engines' models are advertised. */
   static final List<Residency> RESIDENCIES =
       List.of(new Residency(MODEL, 1, "656e67696e650000" + "0".repeat(48), Residency.State.READY));
+
+  /** The advertised models, to which a test may add. */
+  final List<Residency> offered = new CopyOnWriteArrayList<>(RESIDENCIES);
 
   private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
 
@@ -73,7 +77,7 @@ final class ScriptedEngines implements AttachedEngines {
 
   @Override
   public List<Residency> models() {
-    return RESIDENCIES;
+    return List.copyOf(offered);
   }
 
   @Override

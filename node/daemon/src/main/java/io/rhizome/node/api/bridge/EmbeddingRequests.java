@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.rest;
+package io.rhizome.node.api.bridge;
 
+import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.openai.Embeddings;
 import io.rhizome.node.engines.EngineCall;
@@ -30,9 +31,9 @@ final class EmbeddingRequests {
   /** The memory of a vector's JSON, compared with its floats. */
   private static final int JSON_FACTOR = 4;
 
-  private final InferEndpoint.Dependencies parts;
+  private final EngineBridge.Dependencies parts;
 
-  EmbeddingRequests(InferEndpoint.Dependencies parts) {
+  EmbeddingRequests(EngineBridge.Dependencies parts) {
     this.parts = parts;
   }
 
@@ -41,6 +42,11 @@ final class EmbeddingRequests {
    * io.rhizome.node.serving.Serving#stream}.
    */
   EngineCall embed(InboundStream inbound, StreamReply reply) throws MalformedException {
+    if (!inbound.message().path().startsWith("/v1/embeddings")) {
+      throw new MalformedException(
+          "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer"
+              .formatted(inbound.request().model()));
+    }
     Embeddings embeddings = Embeddings.read(inbound.message().body());
     Run run = new Run(embeddings, reply);
     Target target = new Target(inbound.request().model(), inbound.request().version());
@@ -51,7 +57,7 @@ final class EmbeddingRequests {
             .whenComplete(
                 (model, failure) -> {
                   if (failure != null) {
-                    reply.fail(parts.errors().errorOf(failure));
+                    reply.fail(ApiErrors.of(failure));
                   } else {
                     run.start(inbound, model);
                   }

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.bridge;
+
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.InferenceCodec;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
+import io.rhizome.scheduler.Request;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Collects an engine's whole response in accounted memory. An error status fails the result. */
+final class CollectedAnswer implements StreamReply {
+  /** The call to read from. */
+  final DeferredCall call = new DeferredCall();
+
+  /** The body; fails with a {@link RefusedException}. */
+  final CompletableFuture<byte[]> body = new CompletableFuture<>();
+
+  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final InFlightBytes.Hold hold;
+  private final int maxBytes;
+  private Map<String, String> headers = Map.of();
+  private int status;
+
+  /** Creates the collector. The caller releases {@code hold} when it has used the body. */
+  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes) {
+    this.hold = hold;
+    this.maxBytes = maxBytes;
+    call.request(4);
+  }
+
+  boolean isError() {
+    return status >= 400;
+  }
+
+  Optional<String> header(String name) {
+    return Optional.ofNullable(headers.get(name));
+  }
+
+  /** Completes a response with the model and the nodes that served it. */
+  ModelInferResponse label(ModelInferResponse.Builder response, Request request) {
+    return InferenceCodec.withOrigin(
+            response, header(SERVED_BY).orElse(""), header(PATH).orElse(""))
+        .setModelName(request.model())
+        .setModelVersion(request.version() == 0 ? "" : Long.toString(request.version()))
+        .build();
+  }
+
+  @Override
+  public void onHead(int engineStatus, Map<String, String> engineHeaders) {
+    status = engineStatus;
+    headers = engineHeaders;
+  }
+
+  @Override
+  public void onChunk(byte[] chunk) {
+    if (body.isDone()) {
+      return;
+    }
+    if (chunk.length > maxBytes - bytes.size()) {
+      fail(
+          new ServingError(
+              ErrorCode.TOO_LARGE,
+              "the response has more than " + maxBytes + " bytes (request.maxBytes)"));
+    } else if (hold.grow(chunk.length)) {
+      bytes.writeBytes(chunk);
+      call.request(1);
+    } else {
+      fail(new ServingError(ErrorCode.OVERLOADED, hold.refusal()));
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    if (isError()) {
+      fail(
+          new ServingError(
+              status < 500 ? ErrorCode.INVALID : ErrorCode.MODEL_FAILED,
+              "the engine answered %d: %s"
+                  .formatted(status, bytes.toString(StandardCharsets.UTF_8))));
+    } else {
+      body.complete(bytes.toByteArray());
+    }
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    body.completeExceptionally(new RefusedException(error));
+    call.cancel();
+  }
+}
