@@ -5,7 +5,7 @@
 types.onnx     answers each input, one of every datatype, with itself
 text.onnx      joins two texts
 external.onnx  adds weights that lie in external.onnx_data; lists them as an input too, as old exporters do
-sequence.onnx  answers with a sequence, which is no tensor
+sequence.onnx  answers with a sequence, which is not a tensor
 one_row.onnx   answers one label for each row, and declares one in all, as exporters do that tried one row
 photo.onnx     takes the mean of an image of three channels; its file has names for all dimensions, but no sizes
 decoder.onnx   adds up tokens that a mask of old and new ones keeps; its file names the mask's length as a sum

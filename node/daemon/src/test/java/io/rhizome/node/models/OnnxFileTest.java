@@ -57,7 +57,7 @@ class OnnxFileTest {
     OnnxFile sequence = OnnxFile.read(EXAMPLES.resolve("sequence.onnx"));
     assertThatThrownBy(sequence::outputs)
         .isInstanceOf(ModelException.class)
-        .hasMessageContaining("output 'list' is no tensor")
+        .hasMessageContaining("output 'list' is not a tensor")
         .hasMessageContaining("zipmap");
   }
 

@@ -149,7 +149,10 @@ class ResourceYamlTest {
     complains("kind: Mesh\nname: m\nspec:\n  voters: 2\n", "f.yaml:4: 'spec.voters'");
     complains("kind: Mesh\nname: m\nspek: {}\n", "f.yaml:");
     complains(
-        "kind: Tenant\nname: m\nspec:\n  rate: 1\n  rate: 2\n", "f.yaml:5", "rate", "there twice");
+        "kind: Tenant\nname: m\nspec:\n  rate: 1\n  rate: 2\n",
+        "f.yaml:5",
+        "rate",
+        "appears twice");
     complains(
         "kind: Placement\nname: p\nspec:\n  model: m\n  nodes: tier in edge\n",
         "f.yaml:5: 'spec.nodes': at character 9",
