@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
+import java.util.EnumSet;
 
 /**
  * Writes that a power cut leaves either whole or absent: a temporary file beside the target, forced
@@ -53,7 +53,7 @@ public final class DurableFiles {
   private static FileChannel recreate(Path file, FileAttribute<?>... attributes)
       throws IOException {
     Files.deleteIfExists(file);
-    return FileChannel.open(file, Set.of(CREATE_NEW, WRITE), attributes);
+    return FileChannel.open(file, EnumSet.of(CREATE_NEW, WRITE), attributes);
   }
 
   /** Gives a complete, forced file its final name. */
