@@ -160,9 +160,12 @@ public final class QuorumMember implements AutoCloseable {
     if (voter == null || !driver.hasVote()) {
       return;
     }
-    if (status.role() == Role.VOTER && status.ageNanos() >= LOST_NANOS) {
+    // The store stays a follower until the voter has caught up, which a removed voter never does.
+    PolicyStatus own = voter.status();
+    if (own.role() == Role.VOTER && own.ageNanos() >= LOST_NANOS) {
       // Another voter may be the leader and may have removed this node.
       SortedSet<NodeId> others = new TreeSet<>(status.voters());
+      others.addAll(own.voters());
       others.remove(self);
       VoterSetQuery.ask(ports.source(), others, voting -> onVoting(voting, voter, others));
     } else if (status.role() == Role.LEADER) {

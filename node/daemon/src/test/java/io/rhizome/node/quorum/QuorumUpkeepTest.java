@@ -114,6 +114,25 @@ class QuorumUpkeepTest {
   }
 
   @Test
+  void aReplacedVoterResignsAlthoughItsFollowerCopyIsAheadOfItsLog() throws IOException {
+    VirtualMember before = new VirtualMember(directory, false);
+    before.time.pass(SOON);
+    before.member.acceptInvitation(node(2), List.of(node(2)));
+    before.time.pass(SOON);
+    before.voter().commit(new PolicyImage(new PolicySnapshot(6, new TreeMap<>()), List.of()));
+    before.time.pass(SOON);
+    before.voter().commit(new PolicyImage(new PolicySnapshot(5, new TreeMap<>()), List.of()));
+    VirtualMember restarted = new VirtualMember(directory, false);
+    restarted.time.pass(SOON);
+    assertThat(restarted.member.store().status().role()).isEqualTo(Role.FOLLOWER);
+    VirtualVoter replaced = restarted.voter();
+    replaced.ageNanos = Long.MAX_VALUE;
+    restarted.votings.put(node(2), new Voting(List.of(node(2), node(3)), true, 7));
+    restarted.time.pass(SOON);
+    assertThat(replaced.closed).isTrue();
+  }
+
+  @Test
   void aVoterThatWasAwayLearnsOfItsLostVoteFromALeaderThatIsNew() throws IOException {
     VirtualMember away = new VirtualMember(directory, false);
     away.time.pass(SOON);
