@@ -3,10 +3,15 @@ package io.rhizome.node.executor;
 
 import ai.onnxruntime.OrtException;
 import io.rhizome.node.executor.InferenceException.Code;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Converts ONNX Runtime exceptions to error codes and one-line messages for clients. */
 final class OnnxErrors {
   private static final int MAX_LENGTH = 300;
+  private static final Pattern TOO_NEW =
+      Pattern.compile(
+          "(IR version|Opset):? (\\d+).*(?:max supported IR version:|is till opset) (\\d+)");
 
   private OnnxErrors() {}
 
@@ -30,6 +35,11 @@ final class OnnxErrors {
             .replaceFirst(" ; GPU=.*", "")
             .replaceAll("\\S+\\.(cc|h):\\d+ \\S+(\\([^)]*\\))? ?", "")
             .strip();
+    Matcher version = TOO_NEW.matcher(line);
+    if (version.find()) {
+      return "the file needs %1$s %2$s, and this runtime supports up to %3$s; export it for %1$s %3$s, or upgrade Rhizome"
+          .formatted(version.group(1), version.group(2), version.group(3));
+    }
     return line.length() <= MAX_LENGTH ? line : line.substring(0, MAX_LENGTH) + "...";
   }
 }

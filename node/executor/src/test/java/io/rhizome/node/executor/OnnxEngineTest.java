@@ -23,6 +23,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -246,6 +247,19 @@ class OnnxEngineTest {
         manifest("onnx", "sequence.onnx", "x:FP32[-1]", "list:FP32[-1]"),
         ModelFixtures.RESOURCES,
         "output 'list' is not a tensor");
+  }
+
+  @Test
+  void namesTheVersionThatANewerFileNeeds() throws Exception {
+    Manifest manifest = manifest("onnx", "model.onnx", "x:FP32[1]", "y:FP32[1]");
+    Path file =
+        Files.copy(ModelFixtures.RESOURCES.resolve("text.onnx"), scratch.resolve("model.onnx"));
+    byte[] opsetField = {0x42, 2, 0x10, 99};
+    Files.write(file, opsetField, StandardOpenOption.APPEND);
+    assertUnloadable(manifest, scratch, "the file needs Opset 99, and this runtime supports up to");
+    byte[] irVersionField = {0x08, 98};
+    Files.write(file, irVersionField, StandardOpenOption.APPEND);
+    assertUnloadable(manifest, scratch, "the file needs IR version 98");
   }
 
   @Test
