@@ -26,6 +26,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -99,6 +101,20 @@ final class EnginesIT {
     mesh.operate(1, "apply", "-f", policy.toString());
     key = mesh.operate(1, "key", "create", "it").out().strip();
     Awaitility.await("both engines to answer").atMost(LIMIT).until(this::bothAnswer);
+    Awaitility.await("the entry node to present its certificate from the mesh's authority")
+        .atMost(LIMIT)
+        .until(this::presentsIssuedCertificate);
+  }
+
+  private boolean presentsIssuedCertificate() throws IOException {
+    try (SSLSocket socket =
+        (SSLSocket)
+            AnyCertificate.context()
+                .getSocketFactory()
+                .createSocket("127.0.0.1", mesh.node(ENTRY).httpPort())) {
+      X509Certificate own = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+      return !own.getIssuerX500Principal().equals(own.getSubjectX500Principal());
+    }
   }
 
   @AfterAll
