@@ -51,7 +51,7 @@ public record Move(
     }
   }
 
-  /** This move without the condition on the node's number of copies. */
+  /** Returns this move without the condition on the node's number of copies. */
   Move unconditional() {
     return new Move(action, key, node, reason, profile, onGpu, Integer.MAX_VALUE);
   }

@@ -41,7 +41,7 @@ public record NodeReport(
     return new NodeReport(resources, draining, copies, busy, replicas, demand, LoadHistory.NONE);
   }
 
-  /** This report with the replicas and demand of some models only. */
+  /** Returns this report with the replicas and demand of some models only. */
   NodeReport only(Predicate<String> models) {
     Map<VersionKey, Double> asked = new LinkedHashMap<>();
     demand.forEach(
@@ -56,7 +56,7 @@ public record NodeReport(
         resources, draining, copies, busyCores, held, asked, history.only(models));
   }
 
-  /** This report as it reads once the node has begun all these moves. */
+  /** Returns this report as it reads once the node has begun all these moves. */
   NodeReport during(List<Move> moves) {
     NodeReport expected = this;
     for (Move move : moves) {
@@ -65,7 +65,7 @@ public record NodeReport(
     return expected;
   }
 
-  /** This report as it reads once the node has begun a move. */
+  /** Returns this report as it reads once the node has begun a move. */
   NodeReport during(Move move) {
     if (move.action() == Move.Action.UNLOAD) {
       return with(Replica.idle(move.key(), Replica.State.STORED, false, move.profile()));
@@ -77,7 +77,7 @@ public record NodeReport(
         .with(Replica.idle(move.key(), Replica.State.LOADING, false, move.profile()));
   }
 
-  /** This report with one replica added or replaced. */
+  /** Returns this report with one replica added or replaced. */
   NodeReport with(Replica replica) {
     List<Replica> all = new ArrayList<>(replicas);
     all.removeIf(other -> other.key().equals(replica.key()));
@@ -85,7 +85,7 @@ public record NodeReport(
     return new NodeReport(resources, draining, copies, busyCores, all, demand, history);
   }
 
-  /** This report with another history. */
+  /** Returns this report with another history. */
   public NodeReport withHistory(LoadHistory heard) {
     return new NodeReport(resources, draining, copies, busyCores, replicas, demand, heard);
   }

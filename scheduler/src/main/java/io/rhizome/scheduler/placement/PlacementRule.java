@@ -51,7 +51,7 @@ public record PlacementRule(
    */
   public record RolloutVersions(long stable, long other) {}
 
-  /** This rule for the stable version of a rollout, and for the groups that exclude it. */
+  /** Returns this rule for the stable version of a rollout, and for the groups that exclude it. */
   public PlacementRule under(RolloutVersions rollout) {
     List<List<Long>> groups = new ArrayList<>(versions.groups());
     groups.removeIf(group -> group.isEmpty() || group.contains(rollout.stable()));
