@@ -41,6 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 final class QuorumDriver {
   private static final Logger log = LoggerFactory.getLogger(QuorumDriver.class);
+  private static final long PROMOTION_POLL_MILLIS = 100;
 
   private final NodeId self;
   private final QuorumPorts ports;
@@ -175,7 +176,7 @@ final class QuorumDriver {
     } else if (action instanceof Action.Open open) {
       open(open.beside());
     } else if (action instanceof Action.Serve) {
-      serve();
+      serve(stores.voter());
     } else if (action instanceof Action.Resign resign) {
       resign(resign);
     } else if (action instanceof Action.Recover recover) {
@@ -301,9 +302,18 @@ final class QuorumDriver {
     }
   }
 
-  private void serve() {
-    VotingPolicyStore serving = stores.voter();
-    if (serving != null) {
+  /**
+   * Serves the voter's policy once the voter is promoted. If the leader changes before that,
+   * another node may get the vote, and this one remains a follower until it is invited again.
+   */
+  private void serve(@Nullable VotingPolicyStore serving) {
+    if (serving == null || stores.voter() != serving) {
+      return;
+    }
+    if (!serving.status().voters().contains(self)) {
+      var unused =
+          thread.schedule(() -> serve(serving), PROMOTION_POLL_MILLIS, TimeUnit.MILLISECONDS);
+    } else {
       stores
           .active()
           .switchOnceCaughtUp(

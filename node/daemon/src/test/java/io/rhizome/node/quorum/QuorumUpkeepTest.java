@@ -133,6 +133,22 @@ class QuorumUpkeepTest {
   }
 
   @Test
+  void aNodeThatJoinedRemainsAFollowerUntilItIsPromoted() throws IOException {
+    VirtualMember joining = new VirtualMember(directory, false);
+    joining.getsItsVote = false;
+    joining.time.pass(SOON);
+    joining.member.acceptInvitation(node(2), List.of(node(2), node(3)));
+    joining.time.pass(SOON);
+    joining.voter().voters.remove(SELF);
+    joining.voter().ready.complete(null);
+    joining.time.pass(SOON);
+    assertThat(joining.member.store().status().role()).isEqualTo(Role.FOLLOWER);
+    joining.voter().voters.add(SELF);
+    joining.time.pass(SOON);
+    assertThat(joining.member.store().status().role()).isEqualTo(Role.VOTER);
+  }
+
+  @Test
   void aVoterThatWasAwayLearnsOfItsLostVoteFromALeaderThatIsNew() throws IOException {
     VirtualMember away = new VirtualMember(directory, false);
     away.time.pass(SOON);
