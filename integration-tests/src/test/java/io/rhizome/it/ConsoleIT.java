@@ -9,11 +9,13 @@ import java.util.Random;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs {@code console.test.mjs} against three nodes. Node 1 serves the console, node 2 holds an
  * image, a text and a language model, and node 3 holds a slow model.
  */
+@Isolated("Chromium takes so much CPU that nodes of other tests miss their time limits")
 final class ConsoleIT {
   private static final Checkout CHECKOUT = Checkout.find();
   private static final List<String> SITES = List.of("office", "lab", "field");
