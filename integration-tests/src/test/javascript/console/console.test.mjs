@@ -30,6 +30,8 @@ afterEach(async () => {
 });
 
 after(async () => {
+  // Bounds the shutdown. The exit status remains that of the tests, and Playwright kills the browser on exit.
+  setTimeout(() => process.exit(), 20_000).unref();
   await browser.close();
   proxy.close();
 });
