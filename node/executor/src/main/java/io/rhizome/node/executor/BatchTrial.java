@@ -51,7 +51,9 @@ final class BatchTrial {
 
   /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
   static int mostRows(ResidentModel resident) throws InferenceException {
-    if (resident.inline() || !isBatchable(resident.manifest())) {
+    if (resident.inline()
+        || !resident.model().allowsBatching()
+        || !isBatchable(resident.manifest())) {
       return 1;
     }
     long giveUpNanos = System.nanoTime() + BUDGET_NANOS;

@@ -29,6 +29,11 @@ interface LoadedModel extends AutoCloseable {
     return false;
   }
 
+  /** Returns whether several requests may share one call. */
+  default boolean allowsBatching() {
+    return true;
+  }
+
   /** Frees the model. No request may run during or after this call. */
   @Override
   default void close() {}

@@ -124,6 +124,12 @@ final class TimerEngine implements Engine {
       return answer;
     }
 
+    /** Each request occupies a worker for its own service time, so the capacity is known. */
+    @Override
+    public boolean allowsBatching() {
+      return false;
+    }
+
     private static float first(Tensor tensor) {
       return tensor.data().hasRemaining()
           ? tensor.data().duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer().get(0)

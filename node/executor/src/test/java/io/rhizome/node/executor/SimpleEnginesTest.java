@@ -143,4 +143,11 @@ class SimpleEnginesTest {
     assertThatThrownBy(() -> new ExecutorConfig(0, 1)).hasMessageContaining("workers");
     assertThatThrownBy(() -> new ExecutorConfig(1, -1)).hasMessageContaining("queue");
   }
+
+  @Test
+  void timerRequestsAreNeverBatched() throws Exception {
+    load(manifest("timer", "", "x:FP32[-1]", "y:FP32[-1]", Map.of("service_millis", "1")));
+
+    assertThat(executor.batch(request(id("m"), floats("x", List.of(1L), 1)))).isEmpty();
+  }
 }
