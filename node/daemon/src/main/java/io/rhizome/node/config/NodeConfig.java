@@ -76,6 +76,8 @@ public record NodeConfig(
   /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
+  private static final int DEFAULT_REQUEST_BYTES = 16 << 20;
+
   private static final String LOOPBACK = "127.0.0.1";
   private static final List<String> RESERVED = List.of("name", "region", "site", "tier");
   private static final Pattern ORIGIN = Pattern.compile("\\*|https?://[^/,\\s]+");
@@ -298,14 +300,20 @@ public record NodeConfig(
 
   private static int largestRequest(Settings settings) {
     long most = HeapShares.largestRequest(settings.heapBytes());
-    int bytes = settings.bytes("request.maxBytes", (int) Math.min(16 << 20, most));
-    if (bytes > most) {
-      settings.problem(
-          "request.maxBytes",
-          "'request.maxBytes' must be at most %dMiB with a Java heap of %dMiB; for %d bytes start the node with RHIZOME_HEAP=%s"
-              .formatted(most >> 20, settings.heapBytes() >> 20, bytes, HeapShares.heapFor(bytes)));
+    int bytes = settings.bytes("request.maxBytes", (int) Math.min(DEFAULT_REQUEST_BYTES, most));
+    if (bytes <= most) {
+      return bytes;
     }
-    return bytes;
+    String limit =
+        "%dMiB with a Java heap of %dMiB; for %d bytes start the node with RHIZOME_HEAP=%s"
+            .formatted(most >> 20, settings.heapBytes() >> 20, bytes, HeapShares.heapFor(bytes));
+    // Files from `rhizome init` spell out the default, and must also work with a small heap.
+    if (bytes <= DEFAULT_REQUEST_BYTES) {
+      settings.warning("request.maxBytes", "'request.maxBytes' is lowered to " + limit);
+    } else {
+      settings.problem("request.maxBytes", "'request.maxBytes' must be at most " + limit);
+    }
+    return (int) most;
   }
 
   private static Power power(Settings settings) {

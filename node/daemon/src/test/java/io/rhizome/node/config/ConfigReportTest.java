@@ -114,4 +114,15 @@ class ConfigReportTest {
   private ConfigReport read(String yaml) throws Exception {
     return ConfigReport.read(Files.writeString(file, yaml), environment, new TreeMap<>());
   }
+
+  @Test
+  void aFileWithTheDefaultRequestSizeWorksWithASmallHeap() throws Exception {
+    environment.put("RHIZOME_HEAP", "96m");
+
+    ConfigReport report = read("request: {maxBytes: 16MiB}\n");
+
+    assertThat(report.problems()).isEmpty();
+    assertThat(report.read().request().maxBytes()).isEqualTo(12 << 20);
+    assertThat(report.warnings()).singleElement().asString().contains("12MiB", "RHIZOME_HEAP=112m");
+  }
 }
