@@ -21,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP connections to engines. Requests have no time limit here: an engine may load a model for
@@ -40,21 +41,38 @@ final class EngineHttp implements AutoCloseable {
 
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
-  private final ClientFactory connections;
+  private final EventLoopGroup loops;
+  private final Executor blocking;
+  private @Nullable CompletableFuture<ClientFactory> connections;
 
   /**
    * Connections driven by these loops.
    *
-   * @param blocking looks up the hosts' names
+   * @param blocking creates the client and looks up the hosts' names
    */
   EngineHttp(EventLoopGroup loops, Executor blocking) {
-    connections =
-        ClientFactory.builder()
-            .workerGroup(loops, false)
-            .addressResolverGroupFactory(group -> new HostResolver(blocking))
-            .connectTimeout(CONNECT_TIMEOUT)
-            .idleTimeout(IDLE_TIMEOUT)
-            .build();
+    this.loops = loops;
+    this.blocking = blocking;
+  }
+
+  /**
+   * Creates the client on first use, because its TLS setup would add a quarter to every node's
+   * start time.
+   */
+  private synchronized CompletableFuture<ClientFactory> connections() {
+    if (connections == null) {
+      connections = CompletableFuture.supplyAsync(this::newFactory, blocking);
+    }
+    return connections;
+  }
+
+  private ClientFactory newFactory() {
+    return ClientFactory.builder()
+        .workerGroup(loops, false)
+        .addressResolverGroupFactory(group -> new HostResolver(blocking))
+        .connectTimeout(CONNECT_TIMEOUT)
+        .idleTimeout(IDLE_TIMEOUT)
+        .build();
   }
 
   /**
@@ -126,17 +144,29 @@ final class EngineHttp implements AutoCloseable {
     }
     // HTTP/1 only: many engines know no other, and stop their work when the connection closes.
     SessionProtocol protocol = engine.secure() ? SessionProtocol.H1 : SessionProtocol.H1C;
-    return WebClient.builder(protocol, Endpoint.of(engine.host(), engine.port()))
-        .factory(connections)
-        .responseTimeout(timeout)
-        .writeTimeout(timeout)
-        .maxResponseLength(maxBytes)
-        .build()
-        .execute(HttpRequest.of(headers.build(), HttpData.wrap(body)));
+    Endpoint endpoint = Endpoint.of(engine.host(), engine.port());
+    HttpRequest request = HttpRequest.of(headers.build(), HttpData.wrap(body));
+    return HttpResponse.of(
+        connections()
+            .thenApply(
+                factory ->
+                    WebClient.builder(protocol, endpoint)
+                        .factory(factory)
+                        .responseTimeout(timeout)
+                        .writeTimeout(timeout)
+                        .maxResponseLength(maxBytes)
+                        .build()
+                        .execute(request)));
   }
 
   @Override
   public void close() {
-    connections.close();
+    CompletableFuture<ClientFactory> created;
+    synchronized (this) {
+      created = connections;
+    }
+    if (created != null) {
+      var unused = created.thenAccept(ClientFactory::close);
+    }
   }
 }
