@@ -13,12 +13,20 @@ import org.bouncycastle.crypto.params.ECDomainParameters;
 import org.bouncycastle.crypto.params.ECPublicKeyParameters;
 import org.bouncycastle.crypto.signers.DSADigestSigner;
 import org.bouncycastle.crypto.signers.ECDSASigner;
+import org.bouncycastle.math.ec.ECPoint;
+import org.jspecify.annotations.Nullable;
 
 /** Public keys of nodes and operators: EC P-256, signing with ECDSA and SHA-256. */
 public final class PublicKeys {
   private static final int P256_BITS = 256;
   private static final ECDomainParameters P256 =
       new ECDomainParameters(CustomNamedCurves.getByName("P-256"));
+
+  /**
+   * The last key used. Bouncy Castle keeps precomputed tables on it, which speed up its next
+   * verifications.
+   */
+  private static volatile @Nullable ECPublicKeyParameters lastKey;
 
   private PublicKeys() {}
 
@@ -51,13 +59,20 @@ public final class PublicKeys {
    * the JDK's provider 1.4 ms.
    */
   public static boolean verify(PublicKey key, byte[] message, byte[] signature) {
-    var point = ((ECPublicKey) key).getW();
+
     DSADigestSigner verifier = new DSADigestSigner(new ECDSASigner(), new SHA256Digest());
-    verifier.init(
-        false,
-        new ECPublicKeyParameters(
-            P256.getCurve().createPoint(point.getAffineX(), point.getAffineY()), P256));
+    verifier.init(false, parameters((ECPublicKey) key));
     verifier.update(message, 0, message.length);
     return verifier.verifySignature(signature);
+  }
+
+  private static ECPublicKeyParameters parameters(ECPublicKey key) {
+    ECPoint point = P256.getCurve().createPoint(key.getW().getAffineX(), key.getW().getAffineY());
+    ECPublicKeyParameters known = lastKey;
+    if (known == null || !known.getQ().equals(point)) {
+      known = new ECPublicKeyParameters(point, P256);
+      lastKey = known;
+    }
+    return known;
   }
 }

@@ -140,4 +140,19 @@ class IdentityTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
   }
+
+  @Test
+  void aSignatureIsValidOnlyForItsKeyWhicheverKeyWasUsedBefore() throws Exception {
+    Identity signer = Identity.loadOrCreate(dir.resolve("signer.key"));
+    Identity other = Identity.loadOrCreate(dir.resolve("other.key"));
+    byte[] message = {1, 2, 3};
+    byte[] signature = signer.sign(message);
+
+    for (int i = 0; i < 10; i++) {
+      assertThat(PublicKeys.verify(signer.publicKey(), message, signature)).isTrue();
+    }
+    assertThat(PublicKeys.verify(signer.publicKey(), new byte[] {1}, signature)).isFalse();
+    assertThat(PublicKeys.verify(other.publicKey(), message, signature)).isFalse();
+    assertThat(PublicKeys.verify(signer.publicKey(), message, signature)).isTrue();
+  }
 }
