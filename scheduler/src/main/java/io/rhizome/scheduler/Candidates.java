@@ -289,7 +289,7 @@ public final class Candidates {
   /** Draws a candidate uniformly at random; empty if there is none. */
   public Optional<NodeView> draw(RandomGenerator random) {
     for (int i = 0; i < MAX_DRAWS && !nodes.isEmpty() && eligible == null; i++) {
-      Optional<NodeView> drawn = of(nodes.get(random.nextInt(nodes.size())));
+      Optional<NodeView> drawn = ifEligible(nodes.get(random.nextInt(nodes.size())));
       if (drawn.isPresent()) {
         return drawn;
       }
@@ -325,9 +325,10 @@ public final class Candidates {
 
   /** Returns the given node if it is a candidate. */
   public Optional<NodeView> of(NodeId id) {
-    if (!nodes.contains(id)) {
-      return Optional.empty();
-    }
+    return nodes.contains(id) ? ifEligible(id) : Optional.empty();
+  }
+
+  private Optional<NodeView> ifEligible(NodeId id) {
     return view.node(id).filter(node -> objection(node) == null);
   }
 

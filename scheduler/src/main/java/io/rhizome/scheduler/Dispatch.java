@@ -375,6 +375,18 @@ public final class Dispatch {
    * relays with a pending attempt.
    */
   private Decided decide(ClusterView view) {
+    Request asked =
+        tried.isEmpty() && pending.isEmpty()
+            ? request
+            : request.withPath(request.path().withTried(excluded()));
+    RouteDecision decision = router.route(asked, view, random);
+    RouterContract.require(router, decision.action(), asked.path(), view.self());
+    Decided last = new Decided(asked, decision);
+    decided = last;
+    return last;
+  }
+
+  private SortedSet<NodeId> excluded() {
     SortedSet<NodeId> excluded = new TreeSet<>(tried);
     for (PendingAttempt attempt : pending) {
       excluded.add(attempt.holder);
@@ -382,13 +394,7 @@ public final class Dispatch {
         excluded.add(attempt.relay);
       }
     }
-    Request asked =
-        excluded.isEmpty() ? request : request.withPath(request.path().withTried(excluded));
-    RouteDecision decision = router.route(asked, view, random);
-    RouterContract.require(router, decision.action(), asked.path(), view.self());
-    Decided last = new Decided(asked, decision);
-    decided = last;
-    return last;
+    return excluded;
   }
 
   private void startAttempt(ClusterView view, RouteDecision decision, List<Step> steps) {

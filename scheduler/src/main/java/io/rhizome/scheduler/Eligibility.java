@@ -28,6 +28,10 @@ final class Eligibility {
   private final Request request;
   private final ClusterView view;
   private final RouteRules rules;
+
+  /** True in the common case that no route restricts the request. */
+  private final boolean unrestricted;
+
   private Fallback fallback = Fallback.NONE;
   private double highestPrice = Double.POSITIVE_INFINITY;
   private double highestWeight = Double.POSITIVE_INFINITY;
@@ -37,6 +41,7 @@ final class Eligibility {
     this.request = request;
     this.view = view;
     this.rules = rules;
+    this.unrestricted = rules.equals(RouteRules.NONE);
   }
 
   Fallback fallback() {
@@ -70,6 +75,9 @@ final class Eligibility {
 
   /** Returns the policy rule that forbids the request to pass through this node, or null. */
   @Nullable String objectionHere() {
+    if (unrestricted) {
+      return null;
+    }
     return view.node(view.self()).map(here -> rules.objectionToPass(here.place())).orElse(null);
   }
 
@@ -82,7 +90,7 @@ final class Eligibility {
   /** Returns the reason why a holder is ineligible, or null if it is eligible. */
   @Nullable String objection(NodeView node) {
     Request.Path path = request.path();
-    if (path.tried().contains(node.id())) {
+    if (!path.tried().isEmpty() && path.tried().contains(node.id())) {
       return "tried";
     }
     if (node.id().equals(view.self())) {
@@ -122,6 +130,9 @@ final class Eligibility {
   }
 
   private @Nullable String objectionToRun(NodeView node) {
+    if (unrestricted) {
+      return null;
+    }
     String forbidden = rules.objectionToRun(node.place());
     if (forbidden != null) {
       return forbidden;

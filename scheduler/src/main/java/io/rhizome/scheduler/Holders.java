@@ -96,8 +96,10 @@ public final class Holders {
       most = Math.max(most, count);
     }
     long answering = current;
-    return Comparator.comparing((Long version) -> version > answering)
-        .thenComparing(Comparator.reverseOrder());
+    return (one, other) -> {
+      int byNewer = Boolean.compare(one > answering, other > answering);
+      return byNewer != 0 ? byNewer : Long.compare(other, one);
+    };
   }
 
   /** The warm holders of each version, the current version first; random access, ordered by id. */

@@ -49,7 +49,10 @@ public record Request(
 
     public Path {
       visited = List.copyOf(visited);
-      tried = Collections.unmodifiableSortedSet(new TreeSet<>(tried));
+      tried =
+          tried.isEmpty()
+              ? Collections.emptySortedSet()
+              : Collections.unmodifiableSortedSet(new TreeSet<>(tried));
     }
 
     /** Creates a path with no tried nodes. */

@@ -25,10 +25,15 @@ public final class LatencyDistribution {
   private long windowNanos;
   private boolean open;
 
+  /** No bucket above this index has samples. */
+  private int highest;
+
   /** Records a latency. */
   public synchronized void add(long nowNanos, long nanos) {
     roll(nowNanos);
-    current[bucket(Math.max(0, nanos))]++;
+    int bucket = bucket(Math.max(0, nanos));
+    highest = Math.max(highest, bucket);
+    current[bucket]++;
     currentCount++;
   }
 
@@ -39,11 +44,12 @@ public final class LatencyDistribution {
     if (count < MIN_SAMPLES) {
       return -1;
     }
-    long rank = (long) StrictMath.ceil(quantile * count);
-    long seen = 0;
-    for (int i = 0; i < BUCKETS; i++) {
-      seen += current[i] + previous[i];
-      if (seen >= rank && seen > 0) {
+    long rank = Math.max(1, (long) StrictMath.ceil(quantile * count));
+    // Search from the top, because every request asks for a high quantile.
+    long below = count;
+    for (int i = highest; i >= 0; i--) {
+      below -= current[i] + previous[i];
+      if (below < rank) {
         return upperBound(i);
       }
     }

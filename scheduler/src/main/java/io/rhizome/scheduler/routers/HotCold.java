@@ -109,11 +109,12 @@ public final class HotCold implements Router {
     double hot = hotAbove(shortlist);
     // Start at a random index to break ties randomly.
     int best = best(shortlist, estimates, hot, random.nextInt(estimates.length), view.self());
+    long bestNanos = estimates[best].totalNanos();
     List<Considered> others = new ArrayList<>(estimates.length);
     for (int i = 0; i < estimates.length; i++) {
       if (i != best) {
         NodeView node = shortlist.get(i);
-        boolean sooner = estimates[i].totalNanos() < estimates[best].totalNanos();
+        boolean sooner = estimates[i].totalNanos() < bestNanos;
         String verdict = node.load().pressure() > hot ? "hot" : sooner ? "busier" : "slower";
         others.add(new Considered(node.id(), estimates[i], verdict));
       }
@@ -127,7 +128,7 @@ public final class HotCold implements Router {
     int best = -1;
     double least = 0;
     for (int step = 0; step < estimates.length; step++) {
-      int i = (from + step) % estimates.length;
+      int i = from + step < estimates.length ? from + step : from + step - estimates.length;
       NodeView node = shortlist.get(i);
       double nanos = (double) estimates[i].totalNanos() + riskNanos(node.load());
       boolean wins = best < 0 || nanos < least || (nanos == least && node.id().equals(self));
@@ -188,18 +189,25 @@ public final class HotCold implements Router {
   }
 
   private double hotAbove(List<NodeView> shortlist) {
+    // Only full nodes can be hot, so only their pressures need sorting.
     double[] pressures = new double[shortlist.size()];
-    double most = 0;
-    for (int i = 0; i < pressures.length; i++) {
-      pressures[i] = shortlist.get(i).load().pressure();
-      most = Math.max(most, pressures[i]);
+    int full = 0;
+    for (NodeView node : shortlist) {
+      if (isFull(node.load())) {
+        pressures[full++] = node.load().pressure();
+      }
     }
-    if (most <= FULL) {
+    int rank = Math.max(0, (int) StrictMath.ceil(hotQuantile * pressures.length) - 1);
+    int rankAmongFull = rank - (pressures.length - full);
+    if (rankAmongFull < 0) {
       return FULL;
     }
-    Arrays.sort(pressures);
-    int rank = (int) StrictMath.ceil(hotQuantile * pressures.length) - 1;
-    return Math.max(FULL, pressures[Math.max(0, rank)]);
+    Arrays.sort(pressures, 0, full);
+    return pressures[rankAmongFull];
+  }
+
+  private static boolean isFull(Load load) {
+    return load.inFlight() >= load.limit();
   }
 
   @Override
