@@ -13,8 +13,8 @@ import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * so two nodes with a shared pool could deadlock.
  */
 public final class BlockingCalls implements ServerCallExecutorSupplier {
-  private final SortedMap<String, Executor> byService = new TreeMap<>();
+  private final Map<String, Executor> byService = new HashMap<>();
 
   /** Runs all blocking calls on one pool. */
   public BlockingCalls(Executor threads) {

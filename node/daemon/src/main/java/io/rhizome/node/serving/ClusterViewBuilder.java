@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the routers' {@link ClusterView}s from membership, model residency, peer statistics and
@@ -161,6 +162,9 @@ public final class ClusterViewBuilder {
     private final Peers peerStats;
     private final LongFunction<Load> here;
 
+    /** The last node read, since a decision reads its winner several times. Races are harmless. */
+    private @Nullable NodeView last;
+
     Snapshot(Index index, long nowNanos, Peers peerStats, LongFunction<Load> here) {
       this.index = index;
       this.nowNanos = nowNanos;
@@ -185,14 +189,21 @@ public final class ClusterViewBuilder {
 
     @Override
     public Optional<NodeView> node(NodeId id) {
+      NodeView node = last;
+      if (node == null || !node.id().equals(id)) {
+        node = read(id);
+        last = node;
+      }
+      return Optional.ofNullable(node);
+    }
+
+    private @Nullable NodeView read(NodeId id) {
       Member member = index.members.members().get(id);
       if (id.equals(self())) {
         Place place = member == null ? Place.UNKNOWN : routing.place(member, member);
-        return Optional.of(NodeView.here(id, here.apply(nowNanos), place));
+        return NodeView.here(id, here.apply(nowNanos), place);
       }
-      return member == null || !member.status().usable()
-          ? Optional.empty()
-          : Optional.of(peer(member));
+      return member == null || !member.status().usable() ? null : peer(member);
     }
 
     private NodeView peer(Member member) {

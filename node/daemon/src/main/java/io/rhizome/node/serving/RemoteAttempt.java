@@ -37,7 +37,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     Request onward = execution.request().forwardedBy(node.self(), step.target());
     HopMetadata hop =
         new HopMetadata(
-            TimeUnit.NANOSECONDS.toMicros(step.timeoutNanos()),
+            budgetMicros(),
             onward.path().hopLimit(),
             onward.model(),
             onward.version(),
@@ -51,6 +51,15 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     Tracing.Span parent = execution.span;
     hopSpan = parent == null ? null : parent.forward(node.view().nameOf(step.to()));
     sent = send(step.to(), hop, hopSpan == null ? null : hopSpan.context());
+  }
+
+  /**
+   * Rounds the budget up to milliseconds, so that similar requests have the same header and HTTP/2
+   * sends only its index. This node enforces the exact deadline.
+   */
+  private long budgetMicros() {
+    return TimeUnit.MILLISECONDS.toMicros(
+        TimeUnit.NANOSECONDS.toMillis(step.timeoutNanos() - 1) + 1);
   }
 
   @Override

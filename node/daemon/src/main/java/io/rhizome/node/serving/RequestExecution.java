@@ -17,8 +17,6 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouterWord;
 import io.rhizome.scheduler.Step;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -326,12 +324,15 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   /** Joins the names of the visited nodes with commas. A name with a comma becomes a short id. */
   final String path() {
-    return Stream.concat(request.path().visited().stream(), Stream.of(node.self()))
-        .map(
-            id -> {
-              String name = node.view().nameOf(id);
-              return name.contains(",") ? id.shortName() : name;
-            })
-        .collect(Collectors.joining(","));
+    StringBuilder path = new StringBuilder();
+    for (NodeId id : request.path().visited()) {
+      path.append(nameInPath(id)).append(',');
+    }
+    return path.append(nameInPath(node.self())).toString();
+  }
+
+  private String nameInPath(NodeId id) {
+    String name = node.view().nameOf(id);
+    return name.contains(",") ? id.shortName() : name;
   }
 }

@@ -22,7 +22,7 @@ import java.io.UncheckedIOException;
 
 /**
  * Descriptors of the inference methods that leave messages encoded. A request is a byte array, kept
- * for retries. A response is the transport's buffers, forwarded without a copy.
+ * for retries. A large response stays in the transport's buffers.
  */
 public final class RawMessages {
   /** {@code inference.GRPCInferenceService/ModelInfer}, as clients call it. */
@@ -36,6 +36,9 @@ public final class RawMessages {
   /** {@code rhizome.mesh.v1.ForwardService/Infer}, as nodes call it. */
   public static final MethodDescriptor<byte[], InputStream> FORWARD_INFER =
       raw(ForwardServiceGrpc.getInferMethod());
+
+  /** The size of the buffer that gRPC allocates to send a stream that is not {@link Drainable}. */
+  private static final int COPY_BUFFER_BYTES = 8 << 10;
 
   private RawMessages() {}
 
@@ -113,12 +116,22 @@ public final class RawMessages {
 
     @Override
     public InputStream parse(InputStream stream) {
+      try {
+        if (stream instanceof KnownLength && stream.available() <= COPY_BUFFER_BYTES) {
+          return new BytesStream(bytes(stream));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
       return stream instanceof Detachable detachable ? detachable.detach() : stream;
     }
   }
 
-  private static final class BytesStream extends ByteArrayInputStream
-      implements KnownLength, Drainable {
+  /**
+   * Omits {@link KnownLength}, which gRPC infers from the superclass. Checks against two interfaces
+   * would make threads contend (JDK-8180450).
+   */
+  private static final class BytesStream extends ByteArrayInputStream implements Drainable {
     BytesStream(byte[] message) {
       super(message);
     }
