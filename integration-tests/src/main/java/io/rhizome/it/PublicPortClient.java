@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
@@ -37,7 +38,7 @@ public final class PublicPortClient implements AutoCloseable {
 
   /** Returns an inference stub whose deadline starts now. */
   public GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub inference(Duration deadline) {
-    return GRPCInferenceServiceGrpc.newBlockingStub(channel)
+    return GRPCInferenceServiceGrpc.newBlockingStub(channel())
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
@@ -48,18 +49,24 @@ public final class PublicPortClient implements AutoCloseable {
 
   /** Returns an unauthenticated admin stub whose deadline starts now. */
   public AdminServiceGrpc.AdminServiceBlockingStub admin(Duration deadline) {
-    return AdminServiceGrpc.newBlockingStub(channel)
+    return AdminServiceGrpc.newBlockingStub(channel())
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Returns a health stub whose deadline starts now. */
   public HealthGrpc.HealthBlockingStub health(Duration deadline) {
-    return HealthGrpc.newBlockingStub(channel)
+    return HealthGrpc.newBlockingStub(channel())
         .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Returns the channel, for other services. */
+  /**
+   * Returns the channel, for other services. Skips gRPC's back-off, so that polling finds a
+   * restarted node at once.
+   */
   public ManagedChannel channel() {
+    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+      channel.resetConnectBackoff();
+    }
     return channel;
   }
 

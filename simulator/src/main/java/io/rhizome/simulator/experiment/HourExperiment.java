@@ -40,7 +40,7 @@ public final class HourExperiment implements Experiment {
 
     /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
-      return new Plan(1_000, 0.01, Duration.ofMinutes(5), 10);
+      return new Plan(1_000, 0.01, Duration.ofMinutes(3), 6);
     }
   }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -42,7 +43,7 @@ final class Comparison {
   record Timing(int rounds, int warmUps, Duration leadIn, Duration window) {
     /** Describes the schedule for the method text. */
     String method() {
-      return "%d rounds of %d ms windows, medians. Warm-up: 1 s rounds until the JIT compilers"
+      return "%d rounds of %d ms windows. Warm-up: 1 s rounds until the JIT compilers"
               .formatted(rounds, window.toMillis())
           + " of all processes use at most %.0f%% of a core, up to %d rounds"
               .formatted(100 * JitActivity.IDLE_CORES, warmUps);
@@ -58,6 +59,7 @@ final class Comparison {
   private final int connections;
   private final List<Load> loads;
   private final List<Target> targets;
+  private final Map<Target, LoadClient> clients = new LinkedHashMap<>();
   private final Map<Cell, List<Measured>> measured = new LinkedHashMap<>();
 
   /**
@@ -74,17 +76,35 @@ final class Comparison {
 
   /** Warms every target, then measures all rounds; prints a line for each. */
   void run() throws IOException, InterruptedException {
-    new JitActivity(targets.stream().map(Target::pid).toList())
-        .warmUpUntilIdle(
-            timing.warmUps(),
-            number -> {
-              for (Load load : loads) {
-                for (Target target : targets) {
-                  measure(load, target, Duration.ZERO, WARM_UP);
-                }
-              }
-              return "warm-up " + number;
-            });
+    try {
+      for (Target target : targets) {
+        clients.put(target, new LoadClient(target.port(), connections));
+      }
+      // Each path invalidates compiled code that it shares with the others, hence the second pass.
+      warmUp();
+      warmUp();
+      measureRounds();
+    } finally {
+      clients.values().forEach(LoadClient::close);
+    }
+  }
+
+  /** Warms one target at a time, because a JVM drops its queued compilations while it is idle. */
+  private void warmUp() throws IOException, InterruptedException {
+    JitActivity compilers = new JitActivity(targets.stream().map(Target::pid).toList());
+    for (Target target : targets) {
+      compilers.warmUpUntilIdle(
+          timing.warmUps(),
+          number -> {
+            for (Load load : loads) {
+              measure(load, target, Duration.ZERO, WARM_UP.dividedBy(loads.size()));
+            }
+            return target.name() + " warm-up " + number;
+          });
+    }
+  }
+
+  private void measureRounds() throws IOException, InterruptedException {
     for (int round = 0; round < timing.rounds(); round++) {
       for (Load load : loads) {
         for (int i = 0; i < targets.size(); i++) {
@@ -104,23 +124,34 @@ final class Comparison {
   private Measured measure(Load load, Target target, Duration leadIn, Duration window)
       throws IOException, InterruptedException {
     ModelInferRequest request = Echo.request(load.bytes());
-    int open = Math.min(connections, load.concurrency());
-    try (LoadClient client = new LoadClient(target.port(), open)) {
-      Echo.verify(request, client.call(request, CALL_LIMIT));
-      LoadClient.Window seen =
-          client.run(
-              request.toByteArray(),
-              load.bytes(),
-              load.concurrency(),
-              leadIn,
-              window,
-              () -> ProcessCounters.cpuSeconds(target.pid()));
-      return new Measured(
-          seen.latencies().quantile(0.50) / 1e3,
-          seen.latencies().quantile(0.99) / 1e3,
-          seen.perSecond(),
-          seen.counted() * 1e6 / seen.latencies().count());
-    }
+    LoadClient client = Objects.requireNonNull(clients.get(target));
+    Echo.verify(request, client.call(request, CALL_LIMIT));
+    LoadClient.Window seen =
+        client.run(
+            request.toByteArray(),
+            load.bytes(),
+            load.concurrency(),
+            leadIn,
+            window,
+            () -> ProcessCounters.cpuSeconds(target.pid()));
+    return new Measured(
+        seen.latencies().quantile(0.50) / 1e3,
+        seen.latencies().quantile(0.99) / 1e3,
+        seen.perSecond(),
+        seen.counted() * 1e6 / seen.latencies().count());
+  }
+
+  /** Returns the mean of a figure over all rounds. */
+  double mean(Load load, Target target, ToDoubleFunction<Measured> figure) {
+    return rounds(load, target).stream().mapToDouble(figure).average().orElseThrow();
+  }
+
+  /**
+   * Returns the ratio of two targets' means. Short rounds expose both to the same changes in the
+   * machine's speed.
+   */
+  double ratio(Load load, Target target, Target reference, ToDoubleFunction<Measured> figure) {
+    return mean(load, target, figure) / mean(load, reference, figure);
   }
 
   /** The median over all rounds of one figure. */

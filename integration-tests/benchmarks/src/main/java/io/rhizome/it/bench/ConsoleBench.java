@@ -38,15 +38,15 @@ record ConsoleBench(Scale scale) implements Benchmark {
   }
 
   private int loads() {
-    return scale.of(9, 3);
+    return scale.of(9, 7);
   }
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     if (!BrowserScripts.areAvailable()) {
-      System.out.println("SKIPPED: " + BrowserScripts.UNAVAILABLE);
-      return new Result(
-          name(), method(), scale.quick(), 0, List.of(Figure.skipped(FIRST_PAINT)), List.of());
+      List<Figure> figures = List.of(Figure.skipped(FIRST_PAINT));
+      Map<String, String> why = Map.of("all", BrowserScripts.UNAVAILABLE);
+      return new Result(name(), method(), scale.quick(), 0, figures, List.of(), List.of(), why);
     }
     double[] millis = measure(checkout);
     List<Figure> figures =

@@ -48,7 +48,7 @@ final class FetchBench implements Benchmark {
 
   FetchBench(boolean quick) {
     this.quick = quick;
-    this.models = quick ? 3 : 10;
+    this.models = quick ? 6 : 10;
   }
 
   /** The measurements of one fetch. */

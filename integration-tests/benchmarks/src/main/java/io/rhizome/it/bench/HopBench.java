@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.function.ToDoubleFunction;
 import org.awaitility.Awaitility;
 
 /** Measures the cost of one mesh hop relative to a plain gRPC proxy. */
@@ -37,9 +36,9 @@ final class HopBench implements Benchmark {
           SOME_LARGE,
           new Comparison.Load(LARGE, 64));
   private static final Comparison.Timing FULL =
-      new Comparison.Timing(5, 8, Duration.ofMillis(400), Duration.ofMillis(2500));
+      new Comparison.Timing(20, 60, Duration.ofMillis(100), Duration.ofMillis(400));
   private static final Comparison.Timing QUICK =
-      new Comparison.Timing(3, 12, Duration.ofMillis(300), Duration.ofMillis(1500));
+      new Comparison.Timing(25, 40, Duration.ofMillis(40), Duration.ofMillis(150));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SPREAD_LIMIT = Duration.ofSeconds(20);
   private static final int HOLDER = 1;
@@ -77,6 +76,7 @@ final class HopBench implements Benchmark {
         p50_added_ratio: (hop - direct) / (proxy - direct) for p50 at 1 KB c=1.
         cpu_ratio, rps_ratio: hop / proxy for CPU per request and requests/s at 1 KB c=64.
         rps_600k_ratio: hop / proxy for requests/s at 600 KB c=8.
+        The ratios compare means over all rounds. The table shows medians.
         """
             .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
             .lines()
@@ -125,9 +125,9 @@ final class HopBench implements Benchmark {
     comparison.run();
     System.out.println();
     System.out.print(comparison.table());
-    double base = comparison.median(ONE_SMALL, direct, Comparison.Measured::p50Micros);
-    double added = comparison.median(ONE_SMALL, hop, Comparison.Measured::p50Micros) - base;
-    double proxyAdded = comparison.median(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;
+    double base = comparison.mean(ONE_SMALL, direct, Comparison.Measured::p50Micros);
+    double added = comparison.mean(ONE_SMALL, hop, Comparison.Measured::p50Micros) - base;
+    double proxyAdded = comparison.mean(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;
     return new Result(
         name(),
         method(),
@@ -137,27 +137,18 @@ final class HopBench implements Benchmark {
             Figure.required("p50_added_ratio", added / proxyAdded, 1.3),
             Figure.required(
                 "cpu_ratio",
-                ratio(comparison, MANY_SMALL, hop, proxy, Comparison.Measured::cpuMicros),
+                comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::cpuMicros),
                 1.5),
             Figure.requiredAtLeast(
                 "rps_ratio",
-                ratio(comparison, MANY_SMALL, hop, proxy, Comparison.Measured::perSecond),
+                comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::perSecond),
                 0.8),
             Figure.requiredAtLeast(
                 "rps_600k_ratio",
-                ratio(comparison, SOME_LARGE, hop, proxy, Comparison.Measured::perSecond),
+                comparison.ratio(SOME_LARGE, hop, proxy, Comparison.Measured::perSecond),
                 0.9)),
         DecisionCosts.measure(quick),
         comparison.rows(),
         Map.of());
-  }
-
-  private static double ratio(
-      Comparison comparison,
-      Comparison.Load load,
-      Target hop,
-      Target proxy,
-      ToDoubleFunction<Comparison.Measured> figure) {
-    return comparison.median(load, hop, figure) / comparison.median(load, proxy, figure);
   }
 }

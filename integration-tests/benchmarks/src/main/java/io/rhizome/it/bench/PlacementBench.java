@@ -12,7 +12,13 @@ final class PlacementBench extends SimulatedBenchmark {
   /** The row that measures real time, alone and on one core. */
   private static final String TIMED = "plan";
 
-  private static final List<String> OPTIONS = List.of("-Xms1g", "-Xmx1g", "-XX:+UseSerialGC");
+  private static final List<String> OPTIONS =
+      List.of(
+          "-Xms1g",
+          "-Xmx1g",
+          "-XX:+AlwaysPreTouch",
+          "-XX:+UseTransparentHugePages",
+          "-XX:+UseSerialGC");
 
   PlacementBench(Scale scale) {
     super(scale);

@@ -12,7 +12,11 @@ import java.util.List;
 final class ProxyProcess implements AutoCloseable {
   /** The JVM flags, which the method text also prints. */
   static final List<String> JVM_FLAGS =
-      List.of("-Xms256m", "-Xmx1g", "-Dio.netty.leakDetection.level=disabled");
+      List.of(
+          "-Xms256m",
+          "-Xmx1g",
+          "-XX:+UseTransparentHugePages",
+          "-Dio.netty.leakDetection.level=disabled");
 
   private static final String PORT = "port ";
 

@@ -26,7 +26,7 @@ final class RestBench implements Benchmark {
   private static final Comparison.Timing FULL =
       new Comparison.Timing(7, 30, Duration.ofMillis(400), Duration.ofMillis(2500));
   private static final Comparison.Timing QUICK =
-      new Comparison.Timing(5, 30, Duration.ofMillis(300), Duration.ofMillis(1500));
+      new Comparison.Timing(9, 30, Duration.ofMillis(100), Duration.ofMillis(500));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final boolean quick;
@@ -68,7 +68,7 @@ final class RestBench implements Benchmark {
         rest: HTTP/1.1, %d connections, a JSON header and binary tensors in both directions.
         grpc: raw_input_contents, %d connections, as in deploy/bench hop.
         CPU: user and kernel time of the node during the window, including the model.
-        cpu_ratio, p50_ratio, rps_ratio: rest / grpc for CPU per request, p50 and requests/s.
+        cpu_ratio, p50_ratio, rps_ratio: rest / grpc for the medians of CPU per request, p50 and requests/s.
         """
         .formatted(CONCURRENCY, timing.method(), CONCURRENCY, cores)
         .lines()

@@ -24,8 +24,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures a router on one thread, in microseconds. Like the production view, the cluster view
- * builds each node view on access. To measure another router:
+ * Measures a router on one thread with a node's heap settings, in microseconds. Like the production
+ * view, the cluster view builds each node view on access. To measure another router:
  *
  * <pre>
  * cd integration-tests/benchmarks/target
@@ -37,7 +37,9 @@ import org.openjdk.jmh.annotations.Warmup;
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 5, time = 1)
 @Measurement(iterations = 5, time = 1)
-@Fork(2)
+@Fork(
+    value = 2,
+    jvmArgs = {"-Xms256m", "-Xmx256m", "-XX:NewRatio=4", "-XX:+UseSerialGC"})
 public class DecisionCost {
   /** The model that all nodes hold. */
   static final String MODEL = "model";

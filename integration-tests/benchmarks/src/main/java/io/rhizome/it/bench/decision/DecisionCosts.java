@@ -44,7 +44,7 @@ public final class DecisionCosts {
     if (quick) {
       options
           .forks(1)
-          .warmupTime(TimeValue.milliseconds(500))
+          .warmupTime(TimeValue.milliseconds(400))
           .measurementTime(TimeValue.milliseconds(300));
     }
     try {

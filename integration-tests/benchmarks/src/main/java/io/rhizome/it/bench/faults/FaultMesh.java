@@ -61,8 +61,12 @@ final class FaultMesh implements MeshRow.Mesh {
     this.slowRuns = slowRuns;
   }
 
-  /** Starts the mesh and waits until the entry node knows both holders. */
-  static FaultMesh create(Checkout checkout, MeshEnvironment environment)
+  /**
+   * Starts the mesh and waits until the entry node knows both holders.
+   *
+   * @param quickJit true to use only the C1 compiler, whose warm-up disturbs a short run less
+   */
+  static FaultMesh create(Checkout checkout, MeshEnvironment environment, boolean quickJit)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
     NamespaceNetwork network =
@@ -70,6 +74,9 @@ final class FaultMesh implements MeshRow.Mesh {
     try {
       LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
       try {
+        if (quickJit) {
+          mesh.useQuickJit();
+        }
         SlowRuns slowRuns =
             environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
                 ? SlowRuns.build(checkout, mesh.directory())
@@ -256,7 +263,6 @@ final class FaultMesh implements MeshRow.Mesh {
   void restart(int i) throws IOException, InterruptedException {
     launch(i);
     mesh.node(i).awaitReady(START_LIMIT);
-    mesh.client(i).channel().resetConnectBackoff();
   }
 
   /** Sends SIGTERM and waits a bounded time for the node to drain and exit. */

@@ -56,7 +56,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         the fault until both holders respond again; maximum of all rounds.
         slowest: the highest latency of the requests in flight during that time.
         silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
-        that drops packets. Rows:
+        that drops packets. In a quick run, nodes use only the C1 compiler, except in overload. Rows:
         """
         .lines()
         .toList();

@@ -25,6 +25,7 @@ interface FaultsRow extends MeshRow<FaultMesh> {
   @Override
   default FaultMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
-    return FaultMesh.create(checkout, environment());
+    return FaultMesh.create(
+        checkout, environment(), scale.quick() && environment() != MeshEnvironment.WIDE);
   }
 }

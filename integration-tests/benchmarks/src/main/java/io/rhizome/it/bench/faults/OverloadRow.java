@@ -17,6 +17,10 @@ final class OverloadRow implements FaultsRow {
   private static final double INTERACTIVE_SHARE = 0.5;
   private static final double BATCH_SHARE = 1.5;
   private static final List<String> KINDS = List.of("interactive", "batch");
+
+  /** Allows for the queued requests that finish after the last arrival. */
+  private static final double MAX_GOODPUT = 1.25;
+
   private static final int WARM_CLIENTS = 48;
 
   private static final long DEADLINE_NANOS =
@@ -33,7 +37,7 @@ final class OverloadRow implements FaultsRow {
   }
 
   private static Duration alone(Scale scale) {
-    return scale.seconds(15, 10);
+    return scale.seconds(15, 6);
   }
 
   private static Duration warmUp(Scale scale) {
@@ -45,7 +49,7 @@ final class OverloadRow implements FaultsRow {
   }
 
   private static Duration length(Scale scale) {
-    return scale.seconds(30, 15);
+    return scale.seconds(30, 10);
   }
 
   @Override
@@ -86,6 +90,10 @@ final class OverloadRow implements FaultsRow {
     double good = 0;
     for (RequestWindow ofKind : found) {
       good += ofKind.answeredWithin(DEADLINE_NANOS);
+    }
+    if (good > MAX_GOODPUT * capacity * length(scale).toSeconds()) {
+      throw new IllegalStateException(
+          "the holders answered more than their capacity, so they were not overloaded");
     }
     return readings
         .with("goodput", good / (capacity * length(scale).toSeconds()))

@@ -19,22 +19,24 @@ public final class GossipBench extends SimulatedBenchmark {
   /** The row that runs alone, pinned to one core. */
   private static final String ALONE = "speed";
 
-  /** The row that a quick run skips: it would take a third of the time. */
-  private static final String LONGEST = "rapid";
+  /** The rows that a quick run skips: they would double its time. */
+  private static final List<String> LONGEST = List.of("rapid", "join");
 
   /**
    * A thousand nodes take half a gigabyte with poor locality. Without huge pages, address
    * translation takes a third of the time, and a small young generation is collected too often.
-   * Pages are pre-touched because the first access can be slow on a virtual machine.
    */
   private static final List<String> MEMORY =
-      List.of("-Xms6g", "-Xmx6g", "-Xmn4g", "-XX:+AlwaysPreTouch", "-XX:+UseTransparentHugePages");
+      List.of("-Xms6g", "-Xmx6g", "-Xmn4g", "-XX:+UseTransparentHugePages");
 
   private static final List<String> SERIAL = List.of("-XX:+UseSerialGC");
 
-  /** Unlike the serial collector, the parallel collector keeps a node's objects adjacent. */
+  /**
+   * Unlike the serial collector, the parallel collector keeps a node's objects adjacent. Pages are
+   * pre-touched because the first access can be slow on a virtual machine.
+   */
   private static final List<String> ONE_THREAD =
-      List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=1");
+      List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=1", "-XX:+AlwaysPreTouch");
 
   /** Creates the benchmark for a full or quick run. */
   public GossipBench(Scale scale) {
@@ -93,6 +95,9 @@ public final class GossipBench extends SimulatedBenchmark {
             .formatted(scale.seed())
             .lines()
             .toList());
+    if (scale.quick()) {
+      lines.add("Quick run: most rows are shorter, and churn has 300 nodes.");
+    }
     lines.add("Configuration: " + GossipConfig.defaults());
     lines.add("Plain SWIM: " + PlainConfig.baseline());
     return lines;
@@ -126,7 +131,7 @@ public final class GossipBench extends SimulatedBenchmark {
         findings.atMost("relay_s", 2, "relay_s"),
         findings.atMost("vivaldi_p50", 0.11, "vivaldi_p50"),
         findings.atMost("flaps", 1, "rapid.flaps"),
-        findings.atMost("join_2000_s", 40, "join_s"),
+        findings.atMost("join_2000_s", 40, "join.join_s"),
         findings.none("ghosts", "ghosts"),
         findings.atLeast("speed_1000", 10, "speed_1000"));
   }

@@ -24,7 +24,7 @@ final class DiskRow implements JobsRow {
   }
 
   private static Duration length(Scale scale) {
-    return scale.seconds(20, 8);
+    return scale.seconds(20, 5);
   }
 
   @Override

@@ -16,6 +16,7 @@ import org.awaitility.Awaitility;
 
 /** Measures the overhead of the jobs subsystem on an idle node. */
 final class IdleRow implements JobsRow {
+  private static final int ROUNDS = 3;
   private static final Duration READY_LIMIT = Duration.ofMinutes(1);
   private static final Duration STORE_LIMIT = Duration.ofMinutes(1);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
@@ -32,13 +33,9 @@ final class IdleRow implements JobsRow {
     return scale.of(1, 0);
   }
 
-  private static int rounds(Scale scale) {
-    return scale.of(3, 1);
-  }
-
   /** Returns the time from process start to the memory measurement. */
   private static Duration wait(Scale scale) {
-    return scale.seconds(20, 5);
+    return scale.seconds(20, 3);
   }
 
   @Override
@@ -50,7 +47,7 @@ final class IdleRow implements JobsRow {
         ready_delay_s: additional time to the `ready:` line with jobs.
         store_s: time from that line until the node can list jobs.
         """
-        .formatted(warmUps(scale), rounds(scale), wait(scale).toSeconds())
+        .formatted(warmUps(scale), ROUNDS, wait(scale).toSeconds())
         .lines()
         .toList();
   }
@@ -72,10 +69,10 @@ final class IdleRow implements JobsRow {
 
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
-    int rounds = rounds(scale);
-    Start[] with = new Start[rounds];
-    Start[] without = new Start[rounds];
-    for (int i = -warmUps(scale); i < rounds; i++) {
+
+    Start[] with = new Start[ROUNDS];
+    Start[] without = new Start[ROUNDS];
+    for (int i = -warmUps(scale); i < ROUNDS; i++) {
       Duration wait = i < 0 ? Duration.ZERO : wait(scale);
       Start one = start(mesh, true, wait);
       Start other = start(mesh, false, wait);
@@ -110,7 +107,7 @@ final class IdleRow implements JobsRow {
     long readied = System.nanoTime();
     double store = 0;
     if (jobs) {
-      mesh.client(1).reconnect();
+
       Awaitility.await("the node's jobs")
           .atMost(STORE_LIMIT)
           .pollInterval(POLL_INTERVAL)

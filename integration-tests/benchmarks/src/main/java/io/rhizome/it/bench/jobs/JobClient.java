@@ -121,11 +121,6 @@ final class JobClient implements AutoCloseable {
     return ids.stream().map(id -> check(id, items)).reduce(ResultCounts.NONE, ResultCounts::plus);
   }
 
-  /** Resets the connection backoff after a node restart. */
-  void reconnect() {
-    node.channel().resetConnectBackoff();
-  }
-
   @Override
   public void close() {
     node.close();

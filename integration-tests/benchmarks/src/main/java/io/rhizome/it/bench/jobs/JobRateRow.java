@@ -26,11 +26,11 @@ final class JobRateRow implements JobsRow {
   }
 
   private static int maxWarmUps(Scale scale) {
-    return scale.of(24, 4);
+    return scale.of(24, 3);
   }
 
   private static int maxPacedWarmUps(Scale scale) {
-    return scale.of(72, 6);
+    return scale.of(72, 4);
   }
 
   private static Duration warmUpLength(Scale scale) {

@@ -195,7 +195,6 @@ final class JobsMesh implements MeshRow.Mesh {
     }
     for (int i = 1; i <= size(); i++) {
       node(i).awaitReady(START_LIMIT);
-      client(i).reconnect();
     }
   }
 

@@ -14,6 +14,7 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PinnedTls;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
@@ -36,7 +37,11 @@ final class JoinPart implements AutoCloseable {
   private static final int INITIAL_NODES = 3;
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int MAX_SETTLE_ROUNDS = 10;
+  private static final long SETTLE_MILLIS = 500;
+
+  /** Faster polling takes a noticeable share of the CPU from the starting node. */
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private final LocalMesh mesh;
   private final PortPlan ports;
@@ -78,6 +83,7 @@ final class JoinPart implements AutoCloseable {
     String token = mesh.token(2, "--uses", Integer.toString(joins));
     double[] seconds = new double[joins];
     for (int k = 0; k < joins; k++) {
+      awaitIdleCompilers();
       long started = System.nanoTime();
       NodeProcess node = mesh.join(token);
       await(() -> listens(node.apiPort()));
@@ -87,6 +93,17 @@ final class JoinPart implements AutoCloseable {
       seconds[k] = (System.nanoTime() - started) / 1e9;
     }
     return seconds;
+  }
+
+  /** The running nodes share the machine, and have only just started themselves. */
+  private void awaitIdleCompilers() throws IOException, InterruptedException {
+    new JitActivity(mesh.nodes().stream().map(NodeProcess::pid).toList())
+        .warmUpUntilIdle(
+            MAX_SETTLE_ROUNDS,
+            number -> {
+              Thread.sleep(SETTLE_MILLIS);
+              return "pause " + number;
+            });
   }
 
   private static boolean listens(int port) {

@@ -2,7 +2,6 @@
 package io.rhizome.it.bench.policy;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.bench.Benchmark;
 import io.rhizome.it.bench.Figure;
@@ -32,6 +31,7 @@ public final class PolicyBench implements Benchmark {
   private static final long IDLE_SECONDS = 3;
   private static final int SPREAD_CHANGES = 10;
   private static final int POWER_ROUNDS = 5;
+  private static final int JOINS = 3;
 
   /** The order of the figures in the closing line. */
   private static final List<String> ORDER =
@@ -77,8 +77,8 @@ public final class PolicyBench implements Benchmark {
         put: one writer with one connection to the leader, after %d warm-up writes. Before each
         write, 1 KB is appended and forced to a file on the same disk. The thresholds are 4 ms + 3
         x the p50 of that force, and 10 ms + 3 x its p99.
-        The follower starts after put. Nodes started from then on (in a quick run, from the
-        beginning) use only the C1 compiler, because five warming JVMs share the machine. The
+        The follower starts after put. Nodes started from then on
+        use only the C1 compiler, because five warming JVMs share the machine. The
         nodes of join and revoke use the default compilers.
         gap: the longest time without an acknowledged write around each kill -9 of the leader,
         with four writers. The node restarts and catches up before the next kill.
@@ -100,7 +100,7 @@ public final class PolicyBench implements Benchmark {
         revoke: time from a node reporting the committed revocation until all three voters have
         closed the revoked key's connections and refuse new ones.
         """
-        .formatted(warmUps(), SPREAD_CHANGES, joins())
+        .formatted(PutPart.WARM_UP_WRITES, SPREAD_CHANGES, JOINS)
         .lines()
         .toList();
   }
@@ -109,13 +109,9 @@ public final class PolicyBench implements Benchmark {
     return quick ? 0 : 1;
   }
 
-  private int joins() {
-    return quick ? 1 : 3;
-  }
-
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), this::prepare)) {
+    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), unchanged -> {})) {
       put(mesh);
       mesh.useQuickJit();
       mesh.startFollowers();
@@ -140,20 +136,9 @@ public final class PolicyBench implements Benchmark {
     return new Result(name(), method(), quick, 0, figures, List.of(), rows, skipped);
   }
 
-  private void prepare(LocalMesh mesh) {
-    if (quick) {
-      mesh.useQuickJit();
-    }
-  }
-
-  private int warmUps() {
-    return quick ? 1_500 : 6_000;
-  }
-
   private void put(PolicyMesh mesh) throws IOException {
     printHeading("put");
-    PutPart.Measurements found =
-        PutPart.run(mesh, mesh.node(1).directory(), warmUps(), quick ? 600 : 3_000);
+    PutPart.Measurements found = PutPart.run(mesh, mesh.node(1).directory(), quick ? 1_500 : 3_000);
     figures.add(Figure.required("put_p50_ms", found.putP50(), found.limitP50()));
     figures.add(Figure.reported("put_p50_limit_ms", found.limitP50()));
     figures.add(Figure.required("put_p99_ms", found.putP99(), found.limitP99()));
@@ -181,7 +166,7 @@ public final class PolicyBench implements Benchmark {
 
   private void kill(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("kill -9 of the leader");
-    double[] gaps = LeaderPart.kill(mesh, quick ? 5 : 20);
+    double[] gaps = LeaderPart.kill(mesh, quick ? 3 : 20);
     figures.add(Figure.required("gap_p50_s", Median.of(gaps), GAP_MEDIAN_SECONDS));
     figures.add(Figure.required("gap_max_s", max(gaps), GAP_SECONDS));
     row("kill", "gaps_s", gaps);
@@ -198,7 +183,7 @@ public final class PolicyBench implements Benchmark {
 
   private void restarts(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("kill -9 of all");
-    row("restart", "written_again_s", RestartPart.restartAll(mesh, quick ? 2 : 10));
+    row("restart", "written_again_s", RestartPart.restartAll(mesh, quick ? 1 : 10));
     audit(mesh);
     printHeading("torn log tail");
     recordRepair("torn", RestartPart.tornTail(mesh));
@@ -217,7 +202,7 @@ public final class PolicyBench implements Benchmark {
 
   private void compareAndSet(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("compare-and-set");
-    CasPart.Measurements found = CasPart.run(mesh, quick ? 5_000 : 50_000);
+    CasPart.Measurements found = CasPart.run(mesh, quick ? 3_000 : 50_000);
     figures.add(Figure.requiredTrue("linearizable", found.fault().isEmpty()));
     row(
         "compare-and-set",
@@ -276,7 +261,7 @@ public final class PolicyBench implements Benchmark {
 
   private void join(Checkout checkout) throws IOException, InterruptedException {
     printHeading("join and revoke");
-    try (JoinPart part = new JoinPart(checkout, joins())) {
+    try (JoinPart part = new JoinPart(checkout, JOINS)) {
       double[] joins = part.joinSeconds();
       row("join", "seconds", joins);
       figures.add(Figure.required("join_s", Median.of(joins), JOIN_SECONDS));

@@ -37,11 +37,6 @@ record PolicyClients(List<PublicPortClient> clients) {
         .withDeadlineAfter(limitMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** Resets the connection backoff after a node restart. */
-  void reconnect(int i) {
-    clients.get(i - 1).channel().resetConnectBackoff();
-  }
-
   /** Returns the status of node i, or empty if it does not respond. */
   Optional<PolicyStatusResponse> status(int i) {
     try {

@@ -177,7 +177,6 @@ final class PolicyMesh implements AutoCloseable {
 
   private void awaitReady(int i) throws InterruptedException {
     mesh.node(i).awaitReady(LIMIT);
-    nodes.reconnect(i);
   }
 
   /** All nodes' numbers. */

@@ -16,8 +16,13 @@ import java.util.concurrent.TimeUnit;
 
 /** Alternately measures the latency of a policy write and of a forced disk write. */
 final class PutPart {
+  /** The optimizing compiler starts on a method after 5,000 calls. */
+  static final int WARM_UP_WRITES = 10_000;
+
   private static final int FORCED_BYTES = 1024;
   private static final int NAMES = 25;
+  private static final int LEAD_IN = 200;
+  private static final int WARM_UP_WRITERS = 6;
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private PutPart() {}
@@ -37,8 +42,8 @@ final class PutPart {
     }
   }
 
-  static Measurements run(PolicyMesh mesh, Path directory, int warmUps, int puts)
-      throws IOException {
+  static Measurements run(PolicyMesh mesh, Path directory, int puts) throws IOException {
+    warmUp(mesh);
     int leader = mesh.leader();
     Samples put = new Samples();
     Samples force = new Samples();
@@ -46,7 +51,7 @@ final class PutPart {
     try (FileChannel file =
         FileChannel.open(
             directory.resolve("forced"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      for (int i = -warmUps; i < puts; i++) {
+      for (int i = -LEAD_IN; i < puts; i++) {
         long forceNanos = force(file);
         ProposalId id = ProposalId.random(random);
         ProposeRequest request =
@@ -56,7 +61,7 @@ final class PutPart {
                     mesh.acks().newest(),
                     Change.put(
                         ProposalSigner.key("put-" + Math.floorMod(i, NAMES)),
-                        ProposalSigner.body("mark-" + (i + warmUps)),
+                        ProposalSigner.body("mark-" + (i + LEAD_IN)),
                         Change.ANY));
         long started = System.nanoTime();
         ProposalOutcome outcome = mesh.nodes().propose(leader, request, started + LIMIT_NANOS);
@@ -78,6 +83,14 @@ final class PutPart {
         sorted.quantile(0.99) / 1e6,
         forces.quantile(0.5) / 1e6,
         forces.quantile(0.99) / 1e6);
+  }
+
+  private static void warmUp(PolicyMesh mesh) {
+    try (Writers writers = new Writers(mesh, WARM_UP_WRITERS, 0)) {
+      while (mesh.acks().count() < WARM_UP_WRITES) {
+        writers.awaitMore(LEAD_IN);
+      }
+    }
   }
 
   private static long force(FileChannel file) throws IOException {

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /** Measures the production routers in virtual time and compares the simulation with real nodes. */
 public final class RoutingBench extends SimulatedBenchmark {
-  private static final List<String> MEMORY = List.of("-Xmx768m", "-XX:+UseSerialGC");
+  private static final List<String> MEMORY =
+      List.of("-Xms768m", "-Xmx768m", "-XX:+UseTransparentHugePages", "-XX:+UseSerialGC");
 
   /** The row that a quick run skips. It takes half of the time, and 90% load is the harder test. */
   private static final String AT_70 = "disturbed_70";
@@ -83,7 +84,7 @@ public final class RoutingBench extends SimulatedBenchmark {
   public void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException {
     List<String> simulated = rows.stream().filter(row -> !row.equals(LIVE)).toList();
-    runTogether(shortened(simulated, AT_70, findings), MEMORY, findings);
+    runTogether(shortened(simulated, List.of(AT_70), findings), MEMORY, findings);
     if (rows.contains(LIVE)) {
       findings.add(LIVE, LiveRow.run(checkout, LivePlan.of(scale.quick()), scale.seed()));
     }

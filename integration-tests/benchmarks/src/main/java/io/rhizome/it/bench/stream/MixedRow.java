@@ -36,7 +36,7 @@ final class MixedRow implements StreamRow {
   }
 
   private static int seconds(Scale scale) {
-    return scale.of(60, 40);
+    return scale.of(60, 24);
   }
 
   /** Requests a second that the engines can do, if their batches are full. */

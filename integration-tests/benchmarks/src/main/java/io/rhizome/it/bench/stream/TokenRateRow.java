@@ -38,7 +38,7 @@ final class TokenRateRow implements StreamRow {
   }
 
   private static Duration window(Scale scale) {
-    return scale.seconds(8, 4);
+    return scale.seconds(8, 2);
   }
 
   @Override
