@@ -160,8 +160,9 @@
             <rhizome.nightly>${nightly}</rhizome.nightly>
           </systemPropertyVariables>
           <properties>
-            <!-- Tests mostly wait for nodes, so two classes run at a time. Those that share a mesh say SAME_THREAD. -->
+            <!-- Two classes run at a time. The longest start first (@Order), and those that share a mesh say SAME_THREAD. -->
             <configurationParameters>
+              junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
               junit.jupiter.execution.parallel.enabled = true
               junit.jupiter.execution.parallel.mode.default = same_thread
               junit.jupiter.execution.parallel.mode.classes.default = concurrent

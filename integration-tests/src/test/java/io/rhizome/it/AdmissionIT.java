@@ -33,13 +33,16 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Tests joining and revoking nodes in a mesh of real processes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(1)
 final class AdmissionIT {
   private static final int FIRST = 3;
   private static final int PLANNED = 8;
@@ -71,14 +74,20 @@ final class AdmissionIT {
     mesh.startAll();
     mesh.awaitMembers();
     mesh.pushDigits(2);
-    Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> json(2, "policy", "status").get("voters").size() == FIRST);
+    await().until(() -> json(2, "policy", "status").get("voters").size() == FIRST);
   }
 
   @AfterAll
   void stop() {
     mesh.close();
+  }
+
+  /** Polls slowly, because most conditions run the CLI. */
+  private static ConditionFactory await() {
+    return Awaitility.await()
+        .atMost(LIMIT)
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(400));
   }
 
   private JsonNode json(int asked, String... words) throws IOException, InterruptedException {
@@ -92,7 +101,7 @@ final class AdmissionIT {
   }
 
   private void awaitServed(int asked) {
-    Awaitility.await().atMost(LIMIT).until(() -> infer(asked).exit() == 0);
+    await().until(() -> infer(asked).exit() == 0);
   }
 
   private List<String> names(int asked) throws IOException, InterruptedException {
@@ -118,7 +127,7 @@ final class AdmissionIT {
     awaitServed(i);
     assertThat(json(i, "nodes").toString()).contains("\"region\":\"us\"");
     mesh.restart(1);
-    Awaitility.await().atMost(LIMIT).until(() -> names(1).contains(mesh.node(i).name()));
+    await().until(() -> names(1).contains(mesh.node(i).name()));
 
     Command again =
         mesh.rhizome(
@@ -247,24 +256,22 @@ final class AdmissionIT {
   void aRevokedNodeIsRejectedAndCannotRejoin() throws IOException, InterruptedException {
     int i = joined(mesh.token(2));
     awaitServed(i);
-    Awaitility.await().atMost(LIMIT).until(() -> names(1).contains(mesh.node(i).name()));
+    await().until(() -> names(1).contains(mesh.node(i).name()));
     mesh.operate(2, "revoke", mesh.node(i).name(), "--reason", "stolen");
 
-    Awaitility.await().atMost(LIMIT).until(() -> infer(i).exit() != 0);
+    await().until(() -> infer(i).exit() != 0);
     for (int j = 1; j <= FIRST; j++) {
       int asked = j;
-      Awaitility.await().atMost(LIMIT).until(() -> !names(asked).contains(mesh.node(i).name()));
+      await().until(() -> !names(asked).contains(mesh.node(i).name()));
       awaitServed(asked);
     }
     // The other nodes have a new mesh key, which this node did not receive.
     for (int j = 1; j <= FIRST; j++) {
       Path log = mesh.node(j).log();
-      Awaitility.await().atMost(LIMIT).until(() -> Files.readString(log).contains(NEW_KEY));
+      await().until(() -> Files.readString(log).contains(NEW_KEY));
     }
     assertThat(Files.readString(mesh.node(i).log())).doesNotContain(NEW_KEY);
-    Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> json(i, "status").get("warnings").toString().contains("revoked: stolen"));
+    await().until(() -> json(i, "status").get("warnings").toString().contains("revoked: stolen"));
     assertThat(mesh.ask(i, "health").exit()).isEqualTo(1);
 
     mesh.node(i).kill();
@@ -280,11 +287,9 @@ final class AdmissionIT {
   void aNodeThatMissedAMeshKeyRotationRejoins() throws IOException, InterruptedException {
     mesh.node(3).kill();
     mesh.operate(2, "rotate-key");
-    Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> names(2).stream().noneMatch(mesh.node(3).name()::equals));
+    await().until(() -> names(2).stream().noneMatch(mesh.node(3).name()::equals));
     mesh.restart(3);
-    Awaitility.await().atMost(LIMIT).until(() -> names(2).contains(mesh.node(3).name()));
+    await().until(() -> names(2).contains(mesh.node(3).name()));
     awaitServed(3);
   }
 
@@ -302,7 +307,7 @@ final class AdmissionIT {
 
     awaitServed(i);
     assertThat(id(i)).isNotEqualTo(before);
-    Awaitility.await().atMost(LIMIT).until(() -> names(2).contains(mesh.node(i).name()));
+    await().until(() -> names(2).contains(mesh.node(i).name()));
   }
 
   private String id(int asked) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Bind;
 import com.github.dockerjava.api.model.Capability;
 import com.github.dockerjava.api.model.ContainerNetwork;
+import com.github.dockerjava.api.model.HealthCheck;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.Volume;
 import io.rhizome.v1.StatusRequest;
@@ -36,6 +37,9 @@ import org.testcontainers.utility.DockerImageName;
  * #client} are.
  */
 final class ContainerMesh implements AutoCloseable {
+  /** The only node with the image's health check, which starts a JVM every 15 s. */
+  static final int HEALTH_CHECKED = 2;
+
   private static final int API_PORT = 8001;
   private static final int IMAGE_USER = 10001;
   private static final Duration READY_LIMIT = Duration.ofMinutes(4);
@@ -134,6 +138,9 @@ final class ContainerMesh implements AutoCloseable {
                   .withCapDrop(Capability.ALL)
                   .withSecurityOpts(List.of("no-new-privileges:true"));
               container.withUser(user);
+              if (!name.equals(name(HEALTH_CHECKED))) {
+                container.withHealthcheck(new HealthCheck().withTest(List.of("NONE")));
+              }
             })
         .waitingFor(Wait.forLogMessage(READY, 1).withStartupTimeout(READY_LIMIT));
   }

@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
@@ -24,9 +26,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * Tests the demo's scenario on five containers, two of which hold the model, with kills and
  * disconnections.
  */
-@Execution(ExecutionMode.SAME_THREAD)
+@Order(1)
 final class ContainersIT {
-  private static final int BYSTANDER = 2;
+  private static final int BYSTANDER = ContainerMesh.HEALTH_CHECKED;
   private static final long ANSWERS_BETWEEN = 100;
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -136,6 +138,10 @@ final class ContainersIT {
     awaitServedByItself(LOADED_ON);
     mesh().awaitHolders(Digits.MODEL, 2);
   }
+
+  @Nested
+  @Execution(ExecutionMode.SAME_THREAD)
+  final class OnABadNetwork extends BadNetworkCases {}
 
   private static void enterAtAllBut(int victim, SteadyLoad load, List<SteadyLoad.Entry> entries) {
     for (int i = 1; i <= NODES; i++) {

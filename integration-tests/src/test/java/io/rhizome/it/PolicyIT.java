@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.TestInstance;
  * Each test leaves all nodes running.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(1)
 final class PolicyIT {
   private static final int NODES = 5;
   private static final int VOTERS = 3;

@@ -29,10 +29,10 @@ final class SharedContainers implements BeforeAllCallback, TestExecutionExceptio
     return Objects.requireNonNull(mesh);
   }
 
-  /** The root store closes the mesh when the last test has run. */
+  /** The store closes the mesh after the class and its nested classes have run. */
   @Override
   public void beforeAll(ExtensionContext context) throws IOException, InterruptedException {
-    ExtensionContext.Store store = context.getRoot().getStore(OURS);
+    ExtensionContext.Store store = context.getStore(OURS);
     ContainerMesh running = store.get("mesh", ContainerMesh.class);
     if (running == null) {
       running = start(context.getRequiredTestClass());

@@ -10,9 +10,11 @@ import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Upgrades a mesh from an earlier release to the current build, one node at a time. */
+@Order(1)
 final class RollingUpgradeIT {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final int ITEMS = 400;

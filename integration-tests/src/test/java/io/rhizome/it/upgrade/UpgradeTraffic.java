@@ -18,7 +18,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * node that is about to stop.
  */
 final class UpgradeTraffic implements AutoCloseable {
-  private static final long PAUSE_NANOS = 20_000_000;
+  private static final long REQUEST_PAUSE_NANOS = 20_000_000;
+
+  /** A write runs the CLI, so a shorter pause would take a core from the restarting nodes. */
+  private static final long WRITE_PAUSE_NANOS = 250_000_000;
 
   private final LocalMesh mesh;
   private final byte[] image;
@@ -66,7 +69,7 @@ final class UpgradeTraffic implements AutoCloseable {
     void at(int node) throws IOException, InterruptedException;
   }
 
-  private void repeat(Call call) {
+  private void repeat(long pauseNanos, Call call) {
     for (int i = 0; !stopping; i = (i + 1) % mesh.nodes().size()) {
       entries.readLock().lock();
       try {
@@ -78,12 +81,13 @@ final class UpgradeTraffic implements AutoCloseable {
       } finally {
         entries.readLock().unlock();
       }
-      LockSupport.parkNanos(PAUSE_NANOS);
+      LockSupport.parkNanos(pauseNanos);
     }
   }
 
   private void ask() {
     repeat(
+        REQUEST_PAUSE_NANOS,
         node -> {
           String answer = new RestClient(http, mesh.node(node)).infer("digits", image);
           if (!answer.endsWith(":7")) {
@@ -94,6 +98,7 @@ final class UpgradeTraffic implements AutoCloseable {
 
   private void write() {
     repeat(
+        WRITE_PAUSE_NANOS,
         node -> {
           String site = "written-" + written.size();
           Path file = mesh.directory().resolve("written.yaml");

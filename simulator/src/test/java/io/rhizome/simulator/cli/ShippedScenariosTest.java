@@ -19,21 +19,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ShippedScenariosTest {
   @TempDir Path dir;
 
-  @ParameterizedTest
-  @MethodSource("names")
-  void passes(String name) {
-    StringWriter out = new StringWriter();
-    int status = sim(out, "run", name, "--seeds", "1..2");
-    assertThat(status).as(out.toString()).isZero();
-  }
-
   /** Per-process differences, such as hash salts, must not affect a run. */
   @ParameterizedTest
   @MethodSource("names")
-  void runsAlikeInTwoProcesses(String name) throws Exception {
-    String first = inAnotherProcess("run", name, "--seeds", "1..2", "--json");
-    String second = inAnotherProcess("run", name, "--seeds", "1..2", "--json");
-    assertThat(first).contains("\"hash\":").isEqualTo(second);
+  void passesAndRunsAlikeInTwoProcesses(String name) throws Exception {
+    String[] args = {"run", name, "--seeds", "1..2", "--json"};
+    StringWriter out = new StringWriter();
+
+    int status = sim(out, args);
+
+    assertThat(status).as(out.toString()).isZero();
+    assertThat(out.toString()).contains("\"hash\":").isEqualTo(inAnotherProcess(args));
   }
 
   @Test

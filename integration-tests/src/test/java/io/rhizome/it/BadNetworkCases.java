@@ -18,17 +18,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Tests the membership of five containers on a degraded network: no healthy node is declared dead,
  * and views converge after recovery. Needs {@link ContainerImage}, and root, nsenter, iptables and
- * iproute2 to change the containers' networks. Skipped with a message otherwise.
+ * iproute2 to change the containers' networks. Skipped with a message otherwise. Runs as part of
+ * {@link ContainersIT}.
  */
-@Execution(ExecutionMode.SAME_THREAD)
-final class GossipContainersIT {
+abstract class BadNetworkCases {
   private static final int VICTIM = 4;
 
   /** A period longer than the suspicion timeout of an isolated node. */
@@ -45,11 +42,9 @@ final class GossipContainersIT {
   private static final List<String> TOOL_DIRECTORIES =
       List.of("/usr/bin", "/usr/sbin", "/bin", "/sbin");
 
-  @RegisterExtension static final SharedContainers CONTAINERS = new SharedContainers();
-
   @BeforeAll
   static void needsToolsForNetworks() throws IOException {
-    ContainerImage.assume(GossipContainersIT.class, missing());
+    ContainerImage.assume(BadNetworkCases.class, missing());
   }
 
   private static String missing() throws IOException {
@@ -70,7 +65,7 @@ final class GossipContainersIT {
   }
 
   private static ContainerMesh mesh() {
-    return CONTAINERS.mesh();
+    return ContainersIT.CONTAINERS.mesh();
   }
 
   @Test
