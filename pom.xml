@@ -85,7 +85,7 @@
     <!-- JVM flags for tests; modules that need more override it. -->
     <test.jvm.flags>-Xmx768m</test.jvm.flags>
     <!-- Test runs are too short for the optimizing compiler: they take half the processor time without. -->
-    <test.jvm.quick>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</test.jvm.quick>
+    <test.jvm.quick>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</test.jvm.quick>
     <!-- Atomix' serializer (Kryo) looks into these. -->
     <atomix.opens>--add-opens=java.base/java.util=ALL-UNNAMED --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED</atomix.opens>
   </properties>
