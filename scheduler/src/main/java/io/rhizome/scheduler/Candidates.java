@@ -329,7 +329,8 @@ public final class Candidates {
   }
 
   private Optional<NodeView> ifEligible(NodeId id) {
-    return view.node(id).filter(node -> objection(node) == null);
+    Optional<NodeView> node = view.node(id);
+    return node.isPresent() && objection(node.get()) == null ? node : Optional.empty();
   }
 
   /** Returns the local node if it is a candidate. */

@@ -32,6 +32,9 @@ final class Eligibility {
   /** True in the common case that no route restricts the request. */
   private final boolean unrestricted;
 
+  /** True if no node is excluded as tried or visited. */
+  private final boolean firstAttempt;
+
   private Fallback fallback = Fallback.NONE;
   private double highestPrice = Double.POSITIVE_INFINITY;
   private double highestWeight = Double.POSITIVE_INFINITY;
@@ -41,6 +44,7 @@ final class Eligibility {
     this.request = request;
     this.view = view;
     this.rules = rules;
+    this.firstAttempt = request.isEntering() && request.path().tried().isEmpty();
     this.unrestricted = rules.equals(RouteRules.NONE);
   }
 
@@ -90,13 +94,13 @@ final class Eligibility {
   /** Returns the reason why a holder is ineligible, or null if it is eligible. */
   @Nullable String objection(NodeView node) {
     Request.Path path = request.path();
-    if (!path.tried().isEmpty() && path.tried().contains(node.id())) {
+    if (!firstAttempt && path.tried().contains(node.id())) {
       return "tried";
     }
     if (node.id().equals(view.self())) {
       return objectionToRun(node);
     }
-    if (path.visited().contains(node.id())) {
+    if (!firstAttempt && path.visited().contains(node.id())) {
       return "visited";
     }
     if (node.reachability() instanceof Reachability.None && fallback != Fallback.UNREACHABLE) {

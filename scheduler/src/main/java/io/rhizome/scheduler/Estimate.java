@@ -12,6 +12,11 @@ package io.rhizome.scheduler;
 public record Estimate(long networkNanos, long transferNanos, long queueNanos, long serviceNanos) {
   /** The sum of all parts. Saturates, because peers may report any value. */
   public long totalNanos() {
+    boolean cannotOverflow =
+        ((networkNanos | transferNanos | queueNanos | serviceNanos) >>> 61) == 0;
+    if (cannotOverflow) {
+      return networkNanos + transferNanos + queueNanos + serviceNanos;
+    }
     return plus(plus(plus(Math.max(0, networkNanos), transferNanos), queueNanos), serviceNanos);
   }
 

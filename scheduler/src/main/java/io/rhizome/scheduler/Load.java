@@ -38,7 +38,8 @@ public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) 
     long now = (long) inFlight + more;
     long waiting = Math.max(0, now - limit) - Math.max(0, inFlight - limit);
     // Conversion from double saturates, which matters because a peer may report any value.
-    long queue = (long) (queueNanos + (double) waiting * serviceNanos / limit);
+    long queue =
+        waiting == 0 ? queueNanos : (long) (queueNanos + (double) waiting * serviceNanos / limit);
     return new Load((int) Math.min(Integer.MAX_VALUE, now), limit, queue, serviceNanos);
   }
 }

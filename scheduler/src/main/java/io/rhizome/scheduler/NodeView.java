@@ -74,6 +74,6 @@ public record NodeView(
   public Estimate estimate(long bytes) {
     long network = rttNanos < 0 ? UNKNOWN_RTT_NANOS : rttNanos;
     double transfer = (double) transferNanosPerKib * bytes / BYTES_PER_KIB;
-    return new Estimate(network, Math.round(transfer), load.queueNanos(), load.serviceNanos());
+    return new Estimate(network, (long) (transfer + 0.5), load.queueNanos(), load.serviceNanos());
   }
 }

@@ -175,7 +175,10 @@ public final class HotCold implements Router {
     ProbePool pool = pools.of(candidates.request().model());
     for (ProbePool.Entry entry : pool.fresh(candidates.view().nowNanos())) {
       if (entry.uses() == 0 && !entry.node().equals(self)) {
-        candidates.of(entry.node()).ifPresent(shortlist::add);
+        NodeView node = candidates.of(entry.node()).orElse(null);
+        if (node != null) {
+          shortlist.add(node);
+        }
       }
     }
     // Add as few random nodes as possible, because a node without a report looks idle.

@@ -39,7 +39,13 @@ import org.openjdk.jmh.annotations.Warmup;
 @Measurement(iterations = 5, time = 1)
 @Fork(
     value = 2,
-    jvmArgs = {"-Xms256m", "-Xmx256m", "-XX:NewRatio=4", "-XX:+UseSerialGC"})
+    jvmArgs = {
+      "-Xms256m",
+      "-Xmx256m",
+      "-XX:NewRatio=4",
+      "-XX:+UseSerialGC",
+      "-XX:+UseTransparentHugePages"
+    })
 public class DecisionCost {
   /** The model that all nodes hold. */
   static final String MODEL = "model";
