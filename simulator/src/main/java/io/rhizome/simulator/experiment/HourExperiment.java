@@ -38,9 +38,11 @@ public final class HourExperiment implements Experiment {
       return new Plan(1_000, 0.01, Duration.ofHours(1), 30);
     }
 
-    /** Returns a shorter plan for quick runs. */
+    /**
+     * Returns a shorter plan for quick runs, with the same crash rate and thus the same traffic.
+     */
     public static Plan quick() {
-      return new Plan(1_000, 0.01, Duration.ofMinutes(3), 6);
+      return new Plan(1_000, 0.01, Duration.ofMinutes(4), 2);
     }
   }
 

@@ -36,7 +36,7 @@ final class HopBench implements Benchmark {
           SOME_LARGE,
           new Comparison.Load(LARGE, 64));
   private static final Comparison.Timing FULL =
-      new Comparison.Timing(20, 60, Duration.ofMillis(100), Duration.ofMillis(400));
+      new Comparison.Timing(20, 60, Duration.ofMillis(60), Duration.ofMillis(250));
   private static final Comparison.Timing QUICK =
       new Comparison.Timing(25, 40, Duration.ofMillis(40), Duration.ofMillis(150));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);

@@ -44,8 +44,8 @@ public final class DecisionCosts {
     if (quick) {
       options
           .forks(1)
-          .warmupTime(TimeValue.milliseconds(400))
-          .measurementTime(TimeValue.milliseconds(300));
+          .warmupTime(TimeValue.milliseconds(600))
+          .measurementTime(TimeValue.milliseconds(400));
     }
     try {
       return figures(new Runner(options.build()).run());
