@@ -82,6 +82,8 @@
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- JVMs that run the unit tests of a module. -->
+    <test.forks>2</test.forks>
     <!-- JVM flags for tests; modules that need more override it. -->
     <test.jvm.flags>-Xmx768m</test.jvm.flags>
     <!-- Test runs are too short for the optimizing compiler: they take half the processor time without. -->
@@ -521,7 +523,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <forkCount>2</forkCount>
+          <forkCount>${test.forks}</forkCount>
+          <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>

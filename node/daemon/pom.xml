@@ -14,6 +14,8 @@
   <name>Rhizome node: daemon</name>
 
   <properties>
+    <!-- These tests mostly wait, and no other module builds meanwhile. -->
+    <test.forks>4</test.forks>
     <test.jvm.flags>-Xmx768m ${atomix.opens}</test.jvm.flags>
   </properties>
 

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.ignite;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.SliceState;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.apache.ignite.Ignition;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** Tests nodes whose stores changed independently and then join one site. */
+final class DivergedStoresTest extends IgniteSiteFixture {
+  @Test
+  void twoClustersMergeAndKeepAllResults() throws Exception {
+    TestSite site = site(Duration.ofSeconds(3));
+    site.hide("b");
+    site.start("a");
+    site.start("b");
+    JobStore one = site.store("a");
+    JobStore two = site.store("b");
+    one.add(JOB);
+    two.add(JOB);
+    done(one, 0, "by a");
+    done(two, 0, "by b");
+    done(two, 1, "by b");
+    site.show("b");
+    JobStore both = site.counting("b", "a", "b");
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> both.slices(JOB).get(1).phase() == SliceState.Phase.DONE);
+    assertThat(both.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by a"));
+    assertThat(both.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "by b"));
+    assertThat(site.store("a").slices(JOB).get(1).phase()).isEqualTo(SliceState.Phase.DONE);
+  }
+
+  @Test
+  void aStoreThatWentAnotherWayIsSetAsideAndItsResultsAreCarriedOver() throws Exception {
+    TestSite site = site(Duration.ofSeconds(3));
+    site.start("a");
+    site.store("a").add(JOB);
+    site.start("b");
+    site.counting("b", "a", "b");
+    site.stop("a");
+    done(site.counting("b", "b"), 1, "by b");
+    site.stop("b");
+    site.start("a");
+    done(site.counting("a", "a"), 2, "by a");
+    site.start("b");
+    JobStore both = site.counting("b", "a", "b");
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> both.slices(JOB).get(1).phase() == SliceState.Phase.DONE);
+    assertThat(both.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "by b"));
+    assertThat(both.results(JOB.slice(2))).isEqualTo(results(JOB.slice(2), "by a"));
+    assertThatAStoreWasSetAsideAt("b");
+  }
+
+  /** After a power failure, the last cluster metadata change may be on one disk only. */
+  @Test
+  void aNodeThatAloneKnowsTheClustersLastChangeComesBack() throws Exception {
+    TestSite site = site(Duration.ofHours(1));
+    done(three(site), 0, "by all");
+    site.stop("b");
+    site.stop("c");
+    Ignition.ignite("a").cluster().tag("said-last");
+    // Ignite writes the change asynchronously, and loses it if stopped earlier.
+    Awaitility.await().ignoreExceptions().until(() -> isLogged("a", "said-last"));
+    site.stop("a");
+    site.start("b");
+    site.start("c");
+    done(site.store("b"), 1, "without a");
+    site.start("a");
+    JobStore all = site.counting("a", "a", "b", "c");
+    assertThat(all.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by all"));
+    assertThat(all.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "without a"));
+    assertThatAStoreWasSetAsideAt("a");
+  }
+
+  /** Returns whether a node's write-ahead log contains the text. */
+  private boolean isLogged(String node, String word) throws IOException {
+    try (var files = Files.walk(directory.resolve(node).resolve("ignite").resolve("wal"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (Files.readString(file, StandardCharsets.ISO_8859_1).contains(word)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private void assertThatAStoreWasSetAsideAt(String node) throws IOException {
+    try (var files = Files.list(directory.resolve(node))) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .anyMatch(name -> name.startsWith("ignite-aside-"));
+    }
+  }
+}
