@@ -25,14 +25,9 @@ public final class SpeedExperiment implements Experiment {
    * @param windows the number of measurements; the median is reported
    */
   public record Plan(int nodes, double loss, Duration warmUp, Duration window, int windows) {
-    /** Returns the full plan. */
+    /** Returns the full plan. A shorter one would measure the JIT compiler. */
     public static Plan full() {
       return new Plan(1_000, 0.01, Duration.ofMinutes(1), Duration.ofMinutes(1), 5);
-    }
-
-    /** Returns a shorter plan for quick runs. */
-    public static Plan quick() {
-      return new Plan(1_000, 0.01, Duration.ofMinutes(1), Duration.ofSeconds(30), 3);
     }
   }
 

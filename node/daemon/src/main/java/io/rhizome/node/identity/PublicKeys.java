@@ -59,7 +59,6 @@ public final class PublicKeys {
    * the JDK's provider 1.4 ms.
    */
   public static boolean verify(PublicKey key, byte[] message, byte[] signature) {
-
     DSADigestSigner verifier = new DSADigestSigner(new ECDSASigner(), new SHA256Digest());
     verifier.init(false, parameters((ECPublicKey) key));
     verifier.update(message, 0, message.length);

@@ -69,7 +69,6 @@ final class IdleRow implements JobsRow {
 
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
-
     Start[] with = new Start[ROUNDS];
     Start[] without = new Start[ROUNDS];
     for (int i = -warmUps(scale); i < ROUNDS; i++) {
@@ -107,7 +106,6 @@ final class IdleRow implements JobsRow {
     long readied = System.nanoTime();
     double store = 0;
     if (jobs) {
-
       Awaitility.await("the node's jobs")
           .atMost(STORE_LIMIT)
           .pollInterval(POLL_INTERVAL)

@@ -77,9 +77,9 @@ public final class PolicyBench implements Benchmark {
         put: one writer with one connection to the leader, after %d warm-up writes. Before each
         write, 1 KB is appended and forced to a file on the same disk. The thresholds are 4 ms + 3
         x the p50 of that force, and 10 ms + 3 x its p99.
-        The follower starts after put. Nodes started from then on
-        use only the C1 compiler, because five warming JVMs share the machine. The
-        nodes of join and revoke use the default compilers.
+        The follower starts after put. Nodes started from then on use only the C1 compiler,
+        because five warming JVMs share the machine. The nodes of join and revoke use the default
+        compilers, and each join waits until those are idle.
         gap: the longest time without an acknowledged write around each kill -9 of the leader,
         with four writers. The node restarts and catches up before the next kill.
         hang_gap: the same, around a SIGSTOP of 15 s.
