@@ -17,6 +17,9 @@ final class JobRateRow implements JobsRow {
   private static final double SHARE = 0.5;
   private static final int ROUNDS = 3;
 
+  /** The size of the timed job, also in a quick run: a smaller one understates the throughput. */
+  private static final int TIMED_ITEMS = 20_000;
+
   /** The required throughput, in items per second. */
   private static final double REQUIRED = 1_000;
 
@@ -46,7 +49,7 @@ final class JobRateRow implements JobsRow {
     return """
         Warm-up: consecutive jobs of %,d items, small jobs and an interactive client run together
         until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
-        items_per_s: one more large job alone, from acceptance to its last result. The write-ahead
+        items_per_s: a job of %,d items alone, from acceptance to its last result. The write-ahead
         log has its default mode: written, but not forced, before a response.
         Second warm-up: jobs of %d items are submitted round-robin at half that rate, in rounds of
         %d s until the compilers are equally idle, up to %d rounds.
@@ -65,6 +68,7 @@ final class JobRateRow implements JobsRow {
             JobSizes.items(scale),
             100 * JitActivity.IDLE_CORES,
             maxWarmUps(scale),
+            TIMED_ITEMS,
             JobSizes.PACED,
             warmUpLength(scale).toSeconds(),
             maxPacedWarmUps(scale),
@@ -89,7 +93,7 @@ final class JobRateRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
     warm(mesh, scale);
-    double rate = perSecond(mesh, "long", JobSizes.items(scale));
+    double rate = perSecond(mesh, "long", TIMED_ITEMS);
     warmPaced(mesh, scale, rate * SHARE);
     TailLatencies half = new TailLatencies(mesh, "half", rate * SHARE, rate * SHARE);
     TailLatencies required = new TailLatencies(mesh, "required", REQUIRED * SHARE, REQUIRED);

@@ -48,7 +48,9 @@ final class JobsMesh implements MeshRow.Mesh {
   private static final Pattern SITE_NODES = Pattern.compile("the site's nodes are \\[(.*)]");
   private static final Duration DONE_LIMIT = Duration.ofMinutes(5);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(2);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /** Each poll reads all slices of a job, so faster polling would slow the job down. */
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final LocalMesh mesh;
   private final PortPlan ports;
