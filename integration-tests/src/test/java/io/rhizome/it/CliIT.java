@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -149,6 +150,29 @@ final class CliIT {
     Command init =
         Command.run(directory, LIMIT, List.of("sh", "-c", script, CHECKOUT.launcher().toString()));
     assertThat(init.exit()).as(init.err()).isZero();
+  }
+
+  @Test
+  void prepareKeepsTheClassArchiveUnlessItRanANode(LocalMesh mesh) throws Exception {
+    List<String> before = classArchives();
+    assertThat(before).isNotEmpty();
+
+    mesh.rhizome("prepare", "--help").orThrow();
+    assertFailed(mesh.rhizome("prepare", "--nonsense"), "--nonsense");
+
+    assertThat(classArchives()).isEqualTo(before);
+  }
+
+  /** Returns the name and size of each class archive in the distribution. */
+  private static List<String> classArchives() throws IOException {
+    try (Stream<Path> files = Files.list(CHECKOUT.libraries())) {
+      return files
+          .map(Path::toFile)
+          .filter(file -> file.getName().contains(".jsa"))
+          .map(file -> file.getName() + " " + file.length())
+          .sorted()
+          .toList();
+    }
   }
 
   @Test
