@@ -12,6 +12,7 @@ package io.rhizome.scheduler;
 public record Estimate(long networkNanos, long transferNanos, long queueNanos, long serviceNanos) {
   /** The sum of all parts. Saturates, because peers may report any value. */
   public long totalNanos() {
+    // Four non-negative terms below 2^61 fit a long.
     boolean cannotOverflow =
         ((networkNanos | transferNanos | queueNanos | serviceNanos) >>> 61) == 0;
     if (cannotOverflow) {

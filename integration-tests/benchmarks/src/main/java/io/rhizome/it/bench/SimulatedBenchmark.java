@@ -19,14 +19,13 @@ public abstract class SimulatedBenchmark extends RowBenchmark {
     super(scale);
   }
 
-  /** Returns the rows to run. A quick run records the {@code longest} as skipped and omits them. */
-  protected final List<String> shortened(
-      List<String> rows, List<String> longest, Findings findings) {
-    if (!scale.quick()) {
+  /** Returns the rows to run. A quick run records {@code longest} as skipped and omits it. */
+  protected final List<String> shortened(List<String> rows, String longest, Findings findings) {
+    if (!scale.quick() || !rows.contains(longest)) {
       return rows;
     }
-    rows.stream().filter(longest::contains).forEach(row -> findings.skip(row, ONLY_IN_FULL));
-    return rows.stream().filter(row -> !longest.contains(row)).toList();
+    findings.skip(longest, ONLY_IN_FULL);
+    return rows.stream().filter(row -> !row.equals(longest)).toList();
   }
 
   /** Runs these experiments, two at a time, in JVMs with these options. */

@@ -4,7 +4,6 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.SmallDisk;
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,11 +17,14 @@ import java.util.Optional;
 final class DiskRow implements JobsRow {
   private static final String DIRECTORY = "jobs";
   private static final String SIZE_OPTION = "size=192m";
-  private static final Duration LENGTH = Duration.ofSeconds(20);
 
   @Override
   public String name() {
     return "disk";
+  }
+
+  private static Duration length(Scale scale) {
+    return scale.seconds(20, 8);
   }
 
   @Override
@@ -40,8 +42,8 @@ final class DiskRow implements JobsRow {
         .formatted(
             SIZE_OPTION,
             JobSizes.items(scale),
-            LENGTH.toSeconds(),
-            LENGTH.toSeconds(),
+            length(scale).toSeconds(),
+            length(scale).toSeconds(),
             JobSizes.SMALL,
             JobSizes.NODES)
         .lines()
@@ -50,9 +52,6 @@ final class DiskRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    if (scale.quick()) {
-      return Optional.of(RowBenchmark.ONLY_IN_FULL);
-    }
     Path directory = Files.createTempDirectory("rhizome-disk-");
     try {
       SmallDisk.mount(directory, "size=1m").unmount();
@@ -65,6 +64,11 @@ final class DiskRow implements JobsRow {
   }
 
   @Override
+  public boolean sharesMesh() {
+    return true;
+  }
+
+  @Override
   public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
@@ -73,6 +77,8 @@ final class DiskRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<SmallDisk> disks = new ArrayList<>();
     try {
+      // The mounts hide the job data of earlier rows.
+      mesh.killAll();
       for (int i = 1; i <= mesh.size(); i++) {
         disks.add(SmallDisk.mount(mesh.node(i).directory().resolve(DIRECTORY), SIZE_OPTION));
       }
@@ -100,7 +106,7 @@ final class DiskRow implements JobsRow {
     RetryingSubmitter submissions = new RetryingSubmitter(mesh, job, fault.reason());
     try {
       fault.begin();
-      submissions.tryFor(LENGTH);
+      submissions.tryFor(length(scale));
     } finally {
       fault.end();
     }

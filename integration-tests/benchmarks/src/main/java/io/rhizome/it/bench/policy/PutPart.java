@@ -21,7 +21,8 @@ final class PutPart {
 
   private static final int FORCED_BYTES = 1024;
   private static final int NAMES = 25;
-  private static final int LEAD_IN = 200;
+  private static final int UNMEASURED_PUTS = 200;
+  private static final int WRITES_PER_WAIT = 200;
   private static final int WARM_UP_WRITERS = 6;
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -51,7 +52,7 @@ final class PutPart {
     try (FileChannel file =
         FileChannel.open(
             directory.resolve("forced"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-      for (int i = -LEAD_IN; i < puts; i++) {
+      for (int i = -UNMEASURED_PUTS; i < puts; i++) {
         long forceNanos = force(file);
         ProposalId id = ProposalId.random(random);
         ProposeRequest request =
@@ -61,7 +62,7 @@ final class PutPart {
                     mesh.acks().newest(),
                     Change.put(
                         ProposalSigner.key("put-" + Math.floorMod(i, NAMES)),
-                        ProposalSigner.body("mark-" + (i + LEAD_IN)),
+                        ProposalSigner.body("mark-" + (i + UNMEASURED_PUTS)),
                         Change.ANY));
         long started = System.nanoTime();
         ProposalOutcome outcome = mesh.nodes().propose(leader, request, started + LIMIT_NANOS);
@@ -88,7 +89,7 @@ final class PutPart {
   private static void warmUp(PolicyMesh mesh) {
     try (Writers writers = new Writers(mesh, WARM_UP_WRITERS, 0)) {
       while (mesh.acks().count() < WARM_UP_WRITES) {
-        writers.awaitMore(LEAD_IN);
+        writers.awaitMore(WRITES_PER_WAIT);
       }
     }
   }

@@ -26,9 +26,9 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     JobStore two = site.store("b");
     one.add(JOB);
     two.add(JOB);
-    done(one, 0, "by a");
-    done(two, 0, "by b");
-    done(two, 1, "by b");
+    finishSlice(one, 0, "by a");
+    finishSlice(two, 0, "by b");
+    finishSlice(two, 1, "by b");
     site.show("b");
     JobStore both = site.counting("b", "a", "b");
     Awaitility.await()
@@ -47,10 +47,10 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     site.start("b");
     site.counting("b", "a", "b");
     site.stop("a");
-    done(site.counting("b", "b"), 1, "by b");
+    finishSlice(site.counting("b", "b"), 1, "by b");
     site.stop("b");
     site.start("a");
-    done(site.counting("a", "a"), 2, "by a");
+    finishSlice(site.counting("a", "a"), 2, "by a");
     site.start("b");
     JobStore both = site.counting("b", "a", "b");
     Awaitility.await()
@@ -65,7 +65,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
   @Test
   void aNodeThatAloneKnowsTheClustersLastChangeComesBack() throws Exception {
     TestSite site = site(Duration.ofHours(1));
-    done(three(site), 0, "by all");
+    finishSlice(startThreeNodes(site), 0, "by all");
     site.stop("b");
     site.stop("c");
     Ignition.ignite("a").cluster().tag("said-last");
@@ -74,7 +74,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     site.stop("a");
     site.start("b");
     site.start("c");
-    done(site.store("b"), 1, "without a");
+    finishSlice(site.store("b"), 1, "without a");
     site.start("a");
     JobStore all = site.counting("a", "a", "b", "c");
     assertThat(all.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by all"));

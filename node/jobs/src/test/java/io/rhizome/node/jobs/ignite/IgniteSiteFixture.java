@@ -45,7 +45,7 @@ abstract class IgniteSiteFixture {
   }
 
   /** Starts a, b and c, which all store the job. Returns the store of c. */
-  static JobStore three(TestSite site) throws Exception {
+  static JobStore startThreeNodes(TestSite site) throws Exception {
     site.start("a");
     site.store("a").add(JOB);
     site.start("b");
@@ -54,7 +54,7 @@ abstract class IgniteSiteFixture {
     return site.counting("c", "a", "b", "c");
   }
 
-  static void done(JobStore store, int number, String value) throws JobException {
+  static void finishSlice(JobStore store, int number, String value) throws JobException {
     Slice slice = JOB.slice(number);
     SliceState seen = store.slices(JOB).get(number);
     SliceState mine = store.change(slice, SliceChange.claim("test", seen)).orElseThrow();

@@ -66,23 +66,23 @@ final class IgniteSiteTest extends IgniteSiteFixture {
     site.start("a");
     JobStore first = site.store("a");
     first.add(JOB);
-    done(first, 0, "one");
+    finishSlice(first, 0, "one");
     site.start("b");
-    done(site.counting("b", "a", "b"), 1, "two");
+    finishSlice(site.counting("b", "a", "b"), 1, "two");
     site.start("c");
-    done(site.counting("c", "a", "b", "c"), 2, "three");
+    finishSlice(site.counting("c", "a", "b", "c"), 2, "three");
     site.start("d");
     site.start("e");
-    done(site.counting("e", "a", "b", "c", "d", "e"), 3, "five");
+    finishSlice(site.counting("e", "a", "b", "c", "d", "e"), 3, "five");
     site.stop("a");
-    done(site.counting("b", "b", "c", "d", "e"), 4, "without a");
+    finishSlice(site.counting("b", "b", "c", "d", "e"), 4, "without a");
     site.stop("c");
     site.counting("b", "b", "d", "e");
     site.stop("e");
     site.counting("b", "b", "d");
     site.stop("d");
     JobStore last = site.counting("b", "b");
-    done(last, 5, "alone");
+    finishSlice(last, 5, "alone");
     assertThat(last.slices(JOB)).extracting(SliceState::phase).containsOnly(SliceState.Phase.DONE);
     List<String> values = List.of("one", "two", "three", "five", "without a", "alone");
     for (int i = 0; i < values.size(); i++) {
@@ -115,7 +115,7 @@ final class IgniteSiteTest extends IgniteSiteFixture {
   @Test
   void aMinorityOfThreeWritesNothing() throws Exception {
     TestSite site = site(Duration.ofHours(1));
-    var unused = three(site);
+    var unused = startThreeNodes(site);
     site.stop("a");
     site.stop("b");
     JobStore left = site.store("c");
@@ -126,6 +126,6 @@ final class IgniteSiteTest extends IgniteSiteFixture {
         .isInstanceOf(JobException.class)
         .hasMessageContaining("only 1 of the site's 3 nodes");
     site.start("a");
-    done(site.store("a"), 0, "again");
+    finishSlice(site.store("a"), 0, "again");
   }
 }
