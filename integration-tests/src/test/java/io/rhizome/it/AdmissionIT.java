@@ -144,7 +144,8 @@ final class AdmissionIT {
 
   @Test
   void aSeedImpostorLearnsNothing() throws IOException, InterruptedException {
-    String token = mesh.token(2, "--uses", "1");
+    JsonNode created = mesh.operate(2, "token", "create", "--uses", "1", "--json").json();
+    String token = created.get("token").asText();
     JoinToken genuine =
         JoinToken.parseFrom(Base64.getUrlDecoder().decode(token.substring(TOKEN.length())));
     int seeds = genuine.getSeedsCount();
@@ -153,7 +154,12 @@ final class AdmissionIT {
     for (int k = 0; k < seeds; k++) {
       diverted.getSeedsBuilder(k).setAddress(genuine.getSeeds((k + 1) % seeds).getAddress());
     }
-    JsonNode before = mesh.operate(2, "token", "list", "--json").json();
+    // A node's copy of the policy may lag behind an acknowledged write.
+    JsonNode before =
+        await()
+            .until(
+                () -> mesh.operate(2, "token", "list", "--json").json(),
+                tokens -> tokens.findValues("id").contains(created.get("id")));
     String text = TOKEN + Base64.getUrlEncoder().encodeToString(diverted.build().toByteArray());
 
     Command join = mesh.rhizome("join", text, mesh.directory().resolve("diverted").toString());
