@@ -14,7 +14,12 @@ enum StartFailure {
   OTHER;
 
   private static final List<String> DIVERGENCE =
-      List.of("baselinetopology", "baseline topology", "not compatible", "distributed metastorage");
+      List.of(
+          "baselinetopology",
+          "baseline topology",
+          "not compatible",
+          "distributed metastorage",
+          "caches with data which are not presented");
   private static final String OTHER_VERSION = "different version numbers";
   private static final List<String> FULL = List.of("no space left", "quota exceeded");
   private static final List<String> TRANSIENT = List.of("read-only file system");

@@ -4,12 +4,14 @@ package io.rhizome.node.jobs.ignite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.SliceState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.apache.ignite.IgniteState;
 import org.apache.ignite.Ignition;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -80,6 +82,32 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     assertThat(all.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by all"));
     assertThat(all.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "without a"));
     assertThatAStoreWasSetAsideAt("a");
+  }
+
+  /** A crash or a full disk during the first join leaves a store with a baseline but no caches. */
+  @Test
+  void siteRecoversIfAStoreWithoutCachesStartsFirst() throws Exception {
+    TestSite site = site(Duration.ofHours(1));
+    try (Cluster founder = site.startUnmanaged("a")) {
+      founder.activate();
+      site.startUnmanaged("b", "a").close();
+      Site alone = new Site(1, founder.status().counted(), founder.status().counted());
+      JobStore store = founder.store(() -> alone);
+      store.add(JOB);
+      finishSlice(store, 0, "by a");
+    }
+
+    site.start("b");
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> Ignition.state("b") == IgniteState.STARTED);
+    site.start("a");
+
+    JobStore both = site.counting("b", "a", "b");
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> both.slices(JOB).get(0).phase() == SliceState.Phase.DONE);
+    assertThat(both.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by a"));
   }
 
   /** Returns whether a node's write-ahead log contains the text. */

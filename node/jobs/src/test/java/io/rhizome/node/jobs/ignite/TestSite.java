@@ -18,8 +18,10 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.Ignition;
+import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.awaitility.Awaitility;
 
 /** Nodes of a site in this process, each with a store of its own below one directory. */
@@ -41,7 +43,7 @@ final class TestSite implements AutoCloseable {
   void start(String name) throws IOException {
     SiteNode node = nodes.get(name);
     if (node == null) {
-      node = node(name);
+      node = node(name, () -> neighbours(name));
       nodes.put(name, node);
     }
     IgniteSite site = new IgniteSite(node);
@@ -50,7 +52,7 @@ final class TestSite implements AutoCloseable {
     site.start();
   }
 
-  private SiteNode node(String name) throws IOException {
+  private SiteNode node(String name, Supplier<Collection<SitePeer>> neighbours) throws IOException {
     try (ServerSocket one = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ServerSocket two = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       return new SiteNode(
@@ -59,7 +61,7 @@ final class TestSite implements AutoCloseable {
           "127.0.0.1",
           one.getLocalPort(),
           two.getLocalPort(),
-          () -> neighbours(name),
+          neighbours,
           null,
           false,
           gone);
@@ -150,5 +152,21 @@ final class TestSite implements AutoCloseable {
     for (String name : List.copyOf(running.keySet())) {
       stop(name);
     }
+  }
+
+  /** Starts a node's Ignite without {@link IgniteSite}, so that the caller decides each step. */
+  Cluster startUnmanaged(String name, String... peers) throws IOException {
+    List<SitePeer> found = new ArrayList<>();
+    for (String peer : peers) {
+      var store = new InetSocketAddress("127.0.0.1", discoveryPort(peer));
+      found.add(new SitePeer(peer, Optional.of(new SitePeer.Part(store, true, Optional.empty()))));
+    }
+    SiteNode node = node(name, () -> found);
+    return Cluster.start(node, new StoreFiles(node.directory()).ignite(), false);
+  }
+
+  private static int discoveryPort(String name) {
+    return ((TcpDiscoverySpi) Ignition.ignite(name).configuration().getDiscoverySpi())
+        .getLocalPort();
   }
 }
