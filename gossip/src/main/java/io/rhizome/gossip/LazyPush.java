@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import io.netty.util.collection.IntObjectHashMap;
-import io.netty.util.collection.IntObjectMap;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,48 +32,24 @@ final class LazyPush {
   private static final int MAX_HOT = 8_192;
   private static final int MAX_WANTED = 8_192;
 
-  private final IntObjectMap<Entry> entries = new IntObjectHashMap<>();
-  /*
-   * All entries, oldest first.
-   */
-  private final Deque<Entry> order = new ArrayDeque<>();
+  private final RecentRecords recent = new RecentRecords();
   /*
    * Entries in announcement order. Finished entries are removed lazily.
    */
-  private final Deque<Entry> queue = new ArrayDeque<>();
+  private final LongQueue queue = new LongQueue();
   /*
    * The request time of each wanted record id, oldest first.
    */
   private final Map<Integer, Long> wanted = new LinkedHashMap<>();
-  private int hot;
-
-  private static final class Entry {
-    final int id;
-
-    /** Null once the record is superseded. */
-    @Nullable SignedRecord record;
-
-    int times;
-
-    Entry(SignedRecord record) {
-      this.id = record.id();
-      this.record = record;
-    }
-
-    boolean isHot() {
-      return times < ANNOUNCEMENTS;
-    }
-  }
 
   /** Announces a record from now on. */
   void add(SignedRecord record) {
-    Entry item = new Entry(record);
-    hot++;
-    queue.addLast(item);
+    wanted.remove(record.id());
+    queue.addLast(recent.add(record, ANNOUNCEMENTS));
     if (queue.size() > MAX_HOT) {
-      stopAnnouncing(queue.removeFirst());
+      recent.stopAnnouncing(queue.removeFirst());
     }
-    remember(item);
+    trim();
   }
 
   /**
@@ -88,15 +60,14 @@ final class LazyPush {
     if (wanted.containsKey(record.id())) {
       add(record);
     } else {
-      Entry item = new Entry(record);
-      item.times = ANNOUNCEMENTS;
-      remember(item);
+      recent.add(record, 0);
+      trim();
     }
   }
 
   /** Treats a record received directly from its owner as wanted, so that it gets announced. */
   void onReceivedFromOwner(long now, SignedRecord record) {
-    if (!entries.containsKey(record.id())) {
+    if (recent.find(record.id()) == RecentRecords.NONE) {
       await(record.id(), now);
     }
   }
@@ -109,32 +80,17 @@ final class LazyPush {
     }
   }
 
-  private void remember(Entry item) {
-    wanted.remove(item.id);
-    entries.put(item.id, item);
-    order.addLast(item);
-    while (order.size() > hot + MAX_FINISHED) {
-      Entry oldest = order.removeFirst();
-      stopAnnouncing(oldest);
-      if (entries.get(oldest.id) == oldest) {
-        entries.remove(oldest.id);
-      }
+  private void trim() {
+    while (recent.size() > recent.hotCount() + MAX_FINISHED) {
+      recent.removeOldest();
     }
   }
 
   /** Stops announcing a superseded record. */
   void supersede(SignedRecord record) {
-    Entry item = entries.get(record.id());
-    if (item != null && record.equals(item.record)) {
-      stopAnnouncing(item);
-      item.record = null;
-    }
-  }
-
-  private void stopAnnouncing(Entry item) {
-    if (item.isHot()) {
-      item.times = ANNOUNCEMENTS;
-      hot--;
+    long entry = recent.find(record.id());
+    if (record.equals(recent.record(entry))) {
+      recent.clear(entry);
     }
   }
 
@@ -143,22 +99,20 @@ final class LazyPush {
    * or more than a probe packet can carry.
    */
   boolean needsDedicatedPacket() {
+    int hot = recent.hotCount();
     return hot > 0 && (hot <= FEW || hot > Message.Have.MAX_RECORDS);
   }
 
   /** Returns up to {@code room} ids, longest waiting first, and counts them as announced. */
   List<Integer> announce(int room) {
-    int count = Math.min(Math.min(room, Message.Have.MAX_RECORDS), hot);
+    int count = Math.min(Math.min(room, Message.Have.MAX_RECORDS), recent.hotCount());
     List<Integer> ids = new ArrayList<>(Math.max(0, count));
     while (ids.size() < count) {
-      Entry item = queue.removeFirst();
-      if (item.isHot()) {
-        ids.add(item.id);
-        item.times++;
-        if (item.isHot()) {
-          queue.addLast(item);
-        } else {
-          hot--;
+      long entry = queue.removeFirst();
+      if (recent.isHot(entry)) {
+        ids.add(recent.announce(entry));
+        if (recent.isHot(entry)) {
+          queue.addLast(entry);
         }
       }
     }
@@ -167,15 +121,14 @@ final class LazyPush {
 
   /** Returns a recent record by id; null if it is unknown or superseded. */
   @Nullable SignedRecord get(int id) {
-    Entry item = entries.get(id);
-    return item == null ? null : item.record;
+    return recent.record(recent.find(id));
   }
 
   /** Returns the announced ids to request, and marks them as wanted. */
   List<Integer> onHave(long now, List<Integer> ids) {
     List<Integer> missing = new ArrayList<>();
     for (int id : ids) {
-      if (!entries.containsKey(id)) {
+      if (recent.find(id) == RecentRecords.NONE) {
         Long asked = wanted.get(id);
         if (asked == null || now - asked > LOST_NANOS) {
           await(id, now);

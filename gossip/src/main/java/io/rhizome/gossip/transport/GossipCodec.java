@@ -48,7 +48,10 @@ public final class GossipCodec {
    * @throws IllegalArgumentException above {@link Message#PACKET_BYTES}
    */
   public static byte[] encode(List<Message> packet) {
-    int size = packet.stream().mapToInt(Message::bytes).sum();
+    int size = 0;
+    for (Message message : packet) {
+      size += message.bytes();
+    }
     if (size > Message.PACKET_BYTES) {
       throw new IllegalArgumentException(
           "a packet has at most " + Message.PACKET_BYTES + " bytes of messages, not " + size);
@@ -228,7 +231,9 @@ public final class GossipCodec {
 
   private static void writeIds(ByteBuffer out, List<Integer> ids) {
     out.put((byte) ids.size());
-    ids.forEach(out::putInt);
+    for (int id : ids) {
+      out.putInt(id);
+    }
   }
 
   private static List<Integer> readInts(ByteBuffer in, int count) {
