@@ -158,7 +158,7 @@ final class TestSite implements AutoCloseable {
   Cluster startUnmanaged(String name, String... peers) throws IOException {
     List<SitePeer> found = new ArrayList<>();
     for (String peer : peers) {
-      var store = new InetSocketAddress("127.0.0.1", discoveryPort(peer));
+      var store = new InetSocketAddress(InetAddress.getLoopbackAddress(), discoveryPort(peer));
       found.add(new SitePeer(peer, Optional.of(new SitePeer.Part(store, true, Optional.empty()))));
     }
     SiteNode node = node(name, () -> found);
