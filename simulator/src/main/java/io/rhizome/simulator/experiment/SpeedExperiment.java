@@ -25,9 +25,11 @@ public final class SpeedExperiment implements Experiment {
    * @param windows the number of measurements; the median is reported
    */
   public record Plan(int nodes, double loss, Duration warmUp, Duration window, int windows) {
-    /** Returns the full plan. A shorter one would measure the JIT compiler. */
+    /**
+     * Returns the full plan. The JIT compiler shares the core for the first three virtual minutes.
+     */
     public static Plan full() {
-      return new Plan(1_000, 0.01, Duration.ofMinutes(1), Duration.ofMinutes(1), 5);
+      return new Plan(1_000, 0.01, Duration.ofMinutes(3), Duration.ofMinutes(1), 5);
     }
   }
 

@@ -14,14 +14,15 @@ public final class JitActivity {
   /** The compiler load, in cores, at or below which warm-up is complete. */
   public static final double IDLE_CORES = 0.1;
 
-  private final List<Long> pids;
+  private final CompilerTime compilers;
   private double seconds;
   private long nanos;
 
   /** Starts tracking the given processes and the current one. */
   public JitActivity(List<Long> pids) throws IOException {
-    this.pids = new ArrayList<>(pids);
-    this.pids.add(ProcessHandle.current().pid());
+    List<Long> all = new ArrayList<>(pids);
+    all.add(ProcessHandle.current().pid());
+    this.compilers = new CompilerTime(all);
     double unused = coresSinceLast();
   }
 
@@ -51,10 +52,7 @@ public final class JitActivity {
   private double coresSinceLast() throws IOException {
     double before = seconds;
     long from = nanos;
-    seconds = 0;
-    for (long pid : pids) {
-      seconds += ProcessCounters.compilerSeconds(pid);
-    }
+    seconds = compilers.seconds();
     nanos = System.nanoTime();
     return (seconds - before) / ((nanos - from) / 1e9);
   }

@@ -4,9 +4,10 @@ package io.rhizome.it.bench;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Reads the Linux counters of a process. See proc(5). */
@@ -28,23 +29,29 @@ public final class ProcessCounters {
     return parseCpuSeconds(Files.readString(proc(pid).resolve("stat")));
   }
 
-  /** CPU seconds that a Java process's compilers have used. */
-  public static double compilerSeconds(long pid) throws IOException {
-    double seconds = 0;
+  /** CPU seconds of each running compiler thread of a Java process. */
+  static Map<Path, Double> compilerSeconds(long pid) throws IOException {
+    Map<Path, Double> seconds = new HashMap<>();
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
-        seconds += compilerSeconds(thread.resolve("stat"));
+        String stat = readStat(thread);
+        if (COMPILER.matcher(stat).find()) {
+          seconds.put(thread, parseCpuSeconds(stat));
+        }
       }
     }
     return seconds;
   }
 
-  private static double compilerSeconds(Path stat) throws IOException {
+  /** Returns a thread's {@code stat} line, or an empty string if the thread has exited. */
+  private static String readStat(Path thread) throws IOException {
     try {
-      String line = Files.readString(stat);
-      return COMPILER.matcher(line).find() ? parseCpuSeconds(line) : 0;
-    } catch (NoSuchFileException e) {
-      return 0; // The thread has exited.
+      return Files.readString(thread.resolve("stat"));
+    } catch (IOException e) {
+      if (Files.exists(thread)) {
+        throw e;
+      }
+      return "";
     }
   }
 
@@ -52,7 +59,7 @@ public final class ProcessCounters {
   public static int niceness(long pid, String name) throws IOException {
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
-        String stat = Files.readString(thread.resolve("stat"));
+        String stat = readStat(thread);
         if (stat.contains("(" + name)) {
           return Integer.parseInt(afterName(stat)[NICE]);
         }

@@ -20,6 +20,9 @@ final class LossyRow implements FaultsRow {
   private static final String RATE = "2mbit";
   private static final Duration ADAPTATION = Duration.ofSeconds(5);
 
+  /** A quick run needs the full length: the p99 includes the slow requests of the adaptation. */
+  private static final Duration LENGTH = Duration.ofSeconds(25);
+
   @Override
   public String name() {
     return "lossy";
@@ -34,10 +37,6 @@ final class LossyRow implements FaultsRow {
     return scale.seconds(10, 4);
   }
 
-  private static Duration lossy(Scale scale) {
-    return scale.seconds(25, 6);
-  }
-
   @Override
   public List<String> method(Scale scale) {
     return """
@@ -45,7 +44,7 @@ final class LossyRow implements FaultsRow {
         Mbit/s in each direction. After %d s to adapt, that holder's share of the attempts is
         measured for %d s.
         """
-        .formatted(clean(scale).toSeconds(), ADAPTATION.toSeconds(), lossy(scale).toSeconds())
+        .formatted(clean(scale).toSeconds(), ADAPTATION.toSeconds(), LENGTH.toSeconds())
         .lines()
         .toList();
   }
@@ -66,7 +65,7 @@ final class LossyRow implements FaultsRow {
         Thread.sleep(ADAPTATION.toMillis());
         double hopsBefore = mesh.counters().hops();
         long cleanBefore = load.answeredBy(CLEAN);
-        Thread.sleep(lossy(scale).toMillis());
+        Thread.sleep(LENGTH.toMillis());
         sent = mesh.counters().hops() - hopsBefore;
         answered = load.answeredBy(CLEAN) - cleanBefore;
         to = System.nanoTime();

@@ -22,6 +22,7 @@ final class OverloadRow implements FaultsRow {
   private static final double MAX_GOODPUT = 1.25;
 
   private static final int WARM_CLIENTS = 48;
+  private static final int MAX_WARM_UPS = 13;
 
   private static final long DEADLINE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(TimerRequest.DEADLINE_MILLIS);
@@ -44,12 +45,8 @@ final class OverloadRow implements FaultsRow {
     return scale.seconds(10, 5);
   }
 
-  private static int maxWarmUps(Scale scale) {
-    return scale.of(12, 10);
-  }
-
   private static Duration length(Scale scale) {
-    return scale.seconds(30, 10);
+    return scale.seconds(30, 15);
   }
 
   @Override
@@ -67,7 +64,7 @@ final class OverloadRow implements FaultsRow {
             capacity,
             warmUp(scale).toSeconds(),
             100 * JitActivity.IDLE_CORES,
-            maxWarmUps(scale),
+            MAX_WARM_UPS,
             alone(scale).toSeconds(),
             scale.seed(),
             INTERACTIVE_SHARE * capacity,
@@ -107,7 +104,7 @@ final class OverloadRow implements FaultsRow {
     }
     mesh.compilers()
         .warmUpUntilIdle(
-            maxWarmUps(scale),
+            MAX_WARM_UPS,
             number -> {
               var unused =
                   runOpenLoop(mesh, scale.seed() + number, warmUp(scale), new ErrorCounts());

@@ -33,10 +33,17 @@ public final class GossipBench extends SimulatedBenchmark {
 
   /**
    * Unlike the serial collector, the parallel collector keeps a node's objects adjacent. Pages are
-   * pre-touched because the first access can be slow on a virtual machine.
+   * pre-touched because the first access can be slow on a virtual machine. Most objects that
+   * survive a collection stay alive, so they are promoted at once.
    */
   private static final List<String> ONE_THREAD =
-      List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=1", "-XX:+AlwaysPreTouch");
+      List.of(
+          "-XX:+UseParallelGC",
+          "-XX:ParallelGCThreads=1",
+          "-XX:+AlwaysPreTouch",
+          "-XX:+AlwaysTenure",
+          "-XX:SurvivorRatio=30",
+          "-XX:-UseAdaptiveSizePolicy");
 
   /** Creates the benchmark for a full or quick run. */
   public GossipBench(Scale scale) {
@@ -88,7 +95,7 @@ public final class GossipBench extends SimulatedBenchmark {
         restart: all or half of 128 nodes crash at once and restart after 0.5 to 60 s. Views are
         checked 10 s later.
         speed: the workload of hour, with all packets encrypted. Nodes share equal records as one
-        object. Reports the median over windows of one virtual minute.
+        object. Reports the median over windows of one virtual minute, after three for warm-up.
         vivaldi: 1,000 nodes on a clustered latency matrix with triangle inequality violations and
         10%% jitter.
         """

@@ -64,11 +64,6 @@ final class DiskRow implements JobsRow {
   }
 
   @Override
-  public boolean sharesMesh() {
-    return true;
-  }
-
-  @Override
   public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
@@ -77,8 +72,7 @@ final class DiskRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<SmallDisk> disks = new ArrayList<>();
     try {
-      // The mounts hide the job data of earlier rows.
-      mesh.killAll();
+
       for (int i = 1; i <= mesh.size(); i++) {
         disks.add(SmallDisk.mount(mesh.node(i).directory().resolve(DIRECTORY), SIZE_OPTION));
       }

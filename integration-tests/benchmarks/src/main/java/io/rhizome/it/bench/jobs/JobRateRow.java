@@ -15,7 +15,6 @@ import java.util.List;
 final class JobRateRow implements JobsRow {
   private static final int ENTRY = 1;
   private static final double SHARE = 0.5;
-  private static final int ROUNDS = 3;
 
   /** The size of the timed job, also in a quick run: a smaller one understates the throughput. */
   private static final int TIMED_ITEMS = 20_000;
@@ -40,8 +39,12 @@ final class JobRateRow implements JobsRow {
     return scale.seconds(5, 2);
   }
 
+  private static int rounds(Scale scale) {
+    return scale.of(3, 5);
+  }
+
   private static Duration length(Scale scale) {
-    return scale.seconds(20, 3);
+    return scale.seconds(20, 2);
   }
 
   @Override
@@ -72,7 +75,7 @@ final class JobRateRow implements JobsRow {
             JobSizes.PACED,
             warmUpLength(scale).toSeconds(),
             maxPacedWarmUps(scale),
-            ROUNDS,
+            rounds(scale),
             length(scale).toSeconds(),
             REQUIRED)
         .lines()
@@ -97,7 +100,7 @@ final class JobRateRow implements JobsRow {
     warmPaced(mesh, scale, rate * SHARE);
     TailLatencies half = new TailLatencies(mesh, "half", rate * SHARE, rate * SHARE);
     TailLatencies required = new TailLatencies(mesh, "required", REQUIRED * SHARE, REQUIRED);
-    double[] idles = new double[ROUNDS];
+    double[] idles = new double[rounds(scale)];
     for (int i = 0; i < idles.length; i++) {
       idles[i] =
           InteractiveClient.during(mesh, length(scale))

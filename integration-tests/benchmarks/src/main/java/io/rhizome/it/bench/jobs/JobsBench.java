@@ -10,7 +10,7 @@ import java.util.List;
 
 /** Checks that each item gets exactly one result despite faults, and measures the cost of jobs. */
 public final class JobsBench extends MeshBenchmark<JobsMesh> {
-  /** The rows in execution order. The mesh cannot be reused after the disk row. */
+  /** The rows in execution order. */
   private static final List<JobsRow> ROWS =
       List.of(
           new NodeKillRow(),
@@ -41,8 +41,8 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   protected List<String> introduction() {
     List<String> lines = new ArrayList<>();
     if (scale.quick()) {
-      lines.add("Quick run: nodes use only the C1 compiler, which warms up faster.");
-      lines.add("kill, hang, rate and disk share a mesh; every other row has its own.");
+      lines.add("Quick run: all processes use only the C1 compiler, which warms up faster.");
+      lines.add("kill, hang and rate share a mesh; every other row has its own.");
     } else {
       lines.add("Each row has its own mesh.");
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.serve;
 
+import io.rhizome.it.bench.CompilerTime;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
@@ -17,17 +18,19 @@ import java.util.List;
 final class SpeedComparison {
   private static final int CORES = Runtime.getRuntime().availableProcessors();
   private static final int CLIENTS = 16;
-  private static final int MAX_WARM_UPS = 30;
+  private static final int MAX_WARM_UPS = 45;
+  private static final int BATCH_TRIALS = 3;
   private static final List<Integer> BATCHES = List.of(1, 2, 4, 8, 16);
   private static final Duration CPU_TURN = Duration.ofMillis(300);
-  private static final Duration WINDOW = Duration.ofMillis(1500);
-  private static final Duration LEAD_IN = Duration.ofMillis(300);
+  private static final Duration WINDOW = Duration.ofSeconds(1);
+  private static final Duration LEAD_IN = Duration.ofMillis(200);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final ServeMesh mesh;
   private final ReferenceLoop reference;
   private final ModelInferRequest request;
   private final Scale scale;
+  private final CompilerTime compilers;
 
   /**
    * Prepares a comparison.
@@ -39,6 +42,7 @@ final class SpeedComparison {
     this.reference = reference;
     this.request = request;
     this.scale = scale;
+    this.compilers = new CompilerTime(List.of(mesh.node().pid()));
   }
 
   /** Describes the method. */
@@ -50,6 +54,7 @@ final class SpeedComparison {
             .formatted(cpuTurns(scale), CPU_TURN.toMillis()),
         "Throughput: means of %d alternating windows of %d ms."
             .formatted(rounds(scale), WINDOW.toMillis()),
+        "In a window, the node's throughput is the least-squares slope of responses over time.",
         "batch_gain_share: the node with %d clients over the loop on all cores, with the best of"
             .formatted(CLIENTS),
         "the batch sizes " + BATCHES + ". batch_gain: the same clients over one client per core.");
@@ -60,7 +65,7 @@ final class SpeedComparison {
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(12, 5);
+    return scale.of(40, 14);
   }
 
   /**
@@ -135,11 +140,13 @@ final class SpeedComparison {
         .with("batch_gain", many / few);
   }
 
+  /** Tries the sizes in several passes, so that one slow moment cannot hide the best size. */
   private int bestBatch() throws IOException, InterruptedException {
     int best = 1;
     double most = 0;
-    for (int batch : BATCHES) {
-      double perSecond = reference.run(request, batch, CORES, WINDOW).rowsPerSecond();
+    for (int i = 0; i < BATCH_TRIALS * BATCHES.size(); i++) {
+      int batch = BATCHES.get(i % BATCHES.size());
+      double perSecond = reference.run(request, batch, CORES, WINDOW.dividedBy(2)).rowsPerSecond();
       if (perSecond > most) {
         most = perSecond;
         best = batch;
@@ -150,12 +157,11 @@ final class SpeedComparison {
 
   private double throughput(ModelInferRequest sent, int clients)
       throws IOException, InterruptedException {
-    return mesh.load().run(sent.toByteArray(), 1, clients, LEAD_IN, WINDOW, () -> 0).perSecond();
+    return mesh.load().throughput(sent.toByteArray(), clients, LEAD_IN, WINDOW);
   }
 
   /** The node's processor time without that of its compilers, which have less and less to do. */
   private double nodeCpuSeconds() throws IOException {
-    long pid = mesh.node().pid();
-    return ProcessCounters.cpuSeconds(pid) - ProcessCounters.compilerSeconds(pid);
+    return ProcessCounters.cpuSeconds(mesh.node().pid()) - compilers.seconds();
   }
 }
