@@ -45,20 +45,20 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   @Override
   protected List<String> introduction() {
     return """
-    Three nodes run as processes. node-1 is the entry and holds no model. node-2 and node-3
-    hold a timer model (10 ms, 4 workers each, unless stated otherwise). Eight closed-loop
-    gRPC clients send 4-byte tensors to the entry. They propagate a 2 s deadline but do not
-    enforce it, and never retry. After an error, a client waits 10 ms, or for the retry hint
-    of a rejection, and sends its next request.
-    endless: requests that end more than 100 ms after their deadline.
-    failed: errors of any kind, in all rows without a rule of their own.
-    gap: the longest time between consecutive responses across all clients, from just before
-    the fault until both holders respond again; maximum of all rounds.
-    slowest: the highest latency of the requests in flight during that time.
-    silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
-    that drops packets. In a quick run, all processes use only the C1 compiler, except the
-    nodes of overload. Rows:
-    """
+        Three nodes run as processes. node-1 is the entry and holds no model. node-2 and node-3
+        hold a timer model (10 ms, 4 workers each, unless stated otherwise). Eight closed-loop
+        gRPC clients send 4-byte tensors to the entry. They propagate a 2 s deadline but do not
+        enforce it, and never retry. After an error, a client waits 10 ms, or for the retry hint
+        of a rejection, and sends its next request.
+        endless: requests that end more than 100 ms after their deadline.
+        failed: errors of any kind, in all rows without a rule of their own.
+        gap: the longest time between consecutive responses across all clients, from just before
+        the fault until both holders respond again; maximum of all rounds.
+        slowest: the highest latency of the requests in flight during that time.
+        silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
+        that drops packets. In a quick run, all processes use only the C1 compiler, except the
+        nodes of overload. Rows:
+        """
         .lines()
         .toList();
   }
