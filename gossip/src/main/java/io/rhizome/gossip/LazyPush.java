@@ -127,8 +127,10 @@ final class LazyPush {
   /** Returns the announced ids to request, and marks them as wanted. */
   List<Integer> onHave(long now, List<Integer> ids) {
     List<Integer> missing = new ArrayList<>();
-    for (int id : ids) {
-      if (recent.find(id) == RecentRecords.NONE) {
+    long[] entries = recent.findAll(ids);
+    for (int i = 0; i < entries.length; i++) {
+      if (entries[i] == RecentRecords.NONE) {
+        int id = ids.get(i);
         Long asked = wanted.get(id);
         if (asked == null || now - asked > LOST_NANOS) {
           await(id, now);

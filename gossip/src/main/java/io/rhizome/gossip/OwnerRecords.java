@@ -126,7 +126,8 @@ final class OwnerRecords {
     int low = 0;
     int high = records.length - 1;
     while (low <= high) {
-      int middle = (low + high) >>> 1;
+      // Round up: the labels sort first and are rarely wanted.
+      int middle = (low + high + 1) >>> 1;
       int order = records[middle].key().compareTo(key);
       if (order == 0) {
         return middle;

@@ -2,6 +2,7 @@
 package io.rhizome.gossip;
 
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +52,23 @@ final class RecentRecords {
 
   /** Returns the newest entry with this record id, or {@link #NONE}. */
   long find(int id) {
-    long entry = newestInBucket[slot(id)];
+    return findInChain(newestInBucket[slot(id)], id);
+  }
+
+  /** Looks up several ids. Reading all buckets first lets their cache misses overlap. */
+  long[] findAll(List<Integer> wanted) {
+    long[] entries = new long[wanted.size()];
+    for (int i = 0; i < entries.length; i++) {
+      entries[i] = newestInBucket[slot(wanted.get(i))];
+    }
+    for (int i = 0; i < entries.length; i++) {
+      entries[i] = findInChain(entries[i], wanted.get(i));
+    }
+    return entries;
+  }
+
+  private long findInChain(long newest, int id) {
+    long entry = newest;
     while (entry >= oldest) {
       if (ids[slot(entry)] == id) {
         return entry;
