@@ -7,15 +7,15 @@ import java.util.List;
 
 /** The gossip experiments by name. All use the default configuration. */
 public final class GossipCatalogue {
-  /** The experiment names, slowest first. */
+  /** The experiment names. Slow experiments come first, so that parallel runs end together. */
   public static final List<String> NAMES =
       List.of(
           "hour",
+          "join",
           "day",
           "starved",
           "rapid",
           "churn",
-          "join",
           "links",
           "partition",
           "restart",

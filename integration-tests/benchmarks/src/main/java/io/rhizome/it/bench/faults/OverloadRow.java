@@ -22,7 +22,12 @@ final class OverloadRow implements FaultsRow {
   private static final double MAX_GOODPUT = 1.25;
 
   private static final int WARM_CLIENTS = 48;
-  private static final int MAX_WARM_UPS = 13;
+  private static final int MAX_WARM_UPS = 11;
+
+  /**
+   * The load of the first warm-up rounds. The full load would starve cold JVMs of CPU for seconds.
+   */
+  private static final List<Double> RAMP = List.of(0.25, 0.5, 0.65);
 
   private static final long DEADLINE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(TimerRequest.DEADLINE_MILLIS);
@@ -53,8 +58,8 @@ final class OverloadRow implements FaultsRow {
   public List<String> method(Scale scale) {
     double capacity = environment().capacity();
     return """
-        The capacity is %.0f requests/s. Warm-up: %d s rounds of the same load until the JIT
-        compilers of all processes use at most %.0f%% of a core, up to %d rounds.
+        The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
+        load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
         Baseline: one interactive client for %d s.
         Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
         counts from the scheduled send time.
@@ -81,7 +86,7 @@ final class OverloadRow implements FaultsRow {
     warm(mesh, scale);
     RequestWindow alone = alone(mesh, scale, errors);
     double capacity = environment().capacity();
-    List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), length(scale), errors);
+    List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), 1, length(scale), errors);
     errors.lines().forEach(line -> System.out.println("  failed: " + line));
     Readings readings = readings(alone, found.get(0), found.get(1));
     double good = 0;
@@ -102,20 +107,24 @@ final class OverloadRow implements FaultsRow {
       Thread.sleep(scale.seconds(5, 4).toMillis());
       var unused = load.stop();
     }
+    for (double load : RAMP) {
+      var unused = runOpenLoop(mesh, scale.seed(), load, warmUp(scale), new ErrorCounts());
+    }
     mesh.compilers()
         .warmUpUntilIdle(
             MAX_WARM_UPS,
             number -> {
               var unused =
-                  runOpenLoop(mesh, scale.seed() + number, warmUp(scale), new ErrorCounts());
+                  runOpenLoop(mesh, scale.seed() + number, 1, warmUp(scale), new ErrorCounts());
               return "warm-up " + number;
             });
   }
 
-  /** Applies the open-loop load and returns the outcomes for each priority class. */
+  /** Applies a share of the open-loop load and returns the outcomes for each priority class. */
   private List<RequestWindow> runOpenLoop(
-      FaultMesh mesh, long seed, Duration length, ErrorCounts errors) throws InterruptedException {
-    double capacity = environment().capacity();
+      FaultMesh mesh, long seed, double share, Duration length, ErrorCounts errors)
+      throws InterruptedException {
+    double capacity = share * environment().capacity();
     ArrivalSchedule arrivals =
         ArrivalSchedule.poisson(
             new Random(seed),

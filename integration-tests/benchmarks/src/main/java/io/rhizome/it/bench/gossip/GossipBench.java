@@ -43,7 +43,8 @@ public final class GossipBench extends SimulatedBenchmark {
           "-XX:+AlwaysPreTouch",
           "-XX:+AlwaysTenure",
           "-XX:SurvivorRatio=30",
-          "-XX:-UseAdaptiveSizePolicy");
+          "-XX:-UseAdaptiveSizePolicy",
+          "-XX:AllocatePrefetchDistance=512");
 
   /** Creates the benchmark for a full or quick run. */
   public GossipBench(Scale scale) {
