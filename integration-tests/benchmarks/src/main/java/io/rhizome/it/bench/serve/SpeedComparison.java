@@ -65,7 +65,7 @@ final class SpeedComparison {
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(40, 14);
+    return scale.of(40, 11);
   }
 
   /**
