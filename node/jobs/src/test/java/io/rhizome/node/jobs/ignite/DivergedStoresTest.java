@@ -33,9 +33,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     finishSlice(two, 1, "by b");
     site.show("b");
     JobStore both = site.counting("b", "a", "b");
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> both.slices(JOB).get(1).phase() == SliceState.Phase.DONE);
+    awaitSliceDone(both, 1);
     assertThat(both.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by a"));
     assertThat(both.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "by b"));
     assertThat(site.store("a").slices(JOB).get(1).phase()).isEqualTo(SliceState.Phase.DONE);
@@ -55,9 +53,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     finishSlice(site.counting("a", "a"), 2, "by a");
     site.start("b");
     JobStore both = site.counting("b", "a", "b");
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> both.slices(JOB).get(1).phase() == SliceState.Phase.DONE);
+    awaitSliceDone(both, 1);
     assertThat(both.results(JOB.slice(1))).isEqualTo(results(JOB.slice(1), "by b"));
     assertThat(both.results(JOB.slice(2))).isEqualTo(results(JOB.slice(2), "by a"));
     assertThatAStoreWasSetAsideAt("b");
@@ -104,10 +100,14 @@ final class DivergedStoresTest extends IgniteSiteFixture {
     site.start("a");
 
     JobStore both = site.counting("b", "a", "b");
+    awaitSliceDone(both, 0);
+    assertThat(both.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by a"));
+  }
+
+  private static void awaitSliceDone(JobStore store, int number) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> both.slices(JOB).get(0).phase() == SliceState.Phase.DONE);
-    assertThat(both.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "by a"));
+        .until(() -> store.slices(JOB).get(number).phase() == SliceState.Phase.DONE);
   }
 
   /** Returns whether a node's write-ahead log contains the text. */
