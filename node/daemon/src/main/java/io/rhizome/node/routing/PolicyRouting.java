@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.Member;
+import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -50,6 +51,8 @@ public final class PolicyRouting implements Routing {
   private final Supplier<LocalTime> timeOfDay;
   private final Router byDefault;
   private final Router engineDefault;
+  private final ParsedResources<Site> parsedSites =
+      new ParsedResources<>(SITE, resource -> site(resource.key().name(), spec(resource)));
   private volatile Rules rules;
   private volatile Map<String, LinkState> avoidedLinks = Collections.emptyMap();
 
@@ -61,7 +64,7 @@ public final class PolicyRouting implements Routing {
 
   private record Rules(
       List<Routed> routes,
-      SortedMap<String, Site> sites,
+      Map<String, Site> sites,
       List<Router> routers,
       List<Router> engineRouters) {}
 
@@ -101,10 +104,7 @@ public final class PolicyRouting implements Routing {
         Comparator.comparingInt((Routed routed) -> routed.route().specificity())
             .reversed()
             .thenComparing(routed -> routed.route().name()));
-    SortedMap<String, Site> sites = new TreeMap<>();
-    for (Resource resource : policy.list(SITE).values()) {
-      sites.put(resource.key().name(), site(resource.key().name(), spec(resource)));
-    }
+    Map<String, Site> sites = parsedSites.of(policy);
     List<Router> own = routes.stream().filter(Routed::own).map(Routed::router).toList();
     rules = new Rules(List.copyOf(routes), sites, with(byDefault, own), with(engineDefault, own));
   }

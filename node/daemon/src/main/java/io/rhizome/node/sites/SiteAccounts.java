@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.resources.Kind;
@@ -58,10 +59,13 @@ public final class SiteAccounts {
     this.traffic = traffic;
     this.files = new UsageFiles(directory);
     this.clock = clock;
-    this.terms = new SiteTerms(policy.snapshot());
+    ParsedResources<SiteTerms.Site> sites =
+        new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
+    this.terms = new SiteTerms(sites.of(policy.snapshot()));
     this.usage = restoreMonth();
     var unused =
-        PolicyWatcher.ofKinds(policy, Kind.SITE.text()::equals, now -> terms = new SiteTerms(now));
+        PolicyWatcher.ofKinds(
+            policy, Kind.SITE.text()::equals, now -> terms = new SiteTerms(sites.of(now)));
   }
 
   private MonthlyUsage restoreMonth() {

@@ -4,9 +4,7 @@ package io.rhizome.node.sites;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.resources.Kind;
 import io.rhizome.node.routing.TimeWindow;
 import java.time.LocalTime;
 import java.util.ArrayList;
@@ -30,35 +28,52 @@ final class SiteTerms {
 
   private record Compute(double pricePerHour, List<Price> windows, double budgetWatts) {}
 
-  SiteTerms(PolicySnapshot policy) {
-    for (Resource site : policy.list(Kind.SITE.text()).values()) {
-      try {
-        addSite(site.key().name(), JSON.readTree(site.body()));
-      } catch (JsonProcessingException | RuntimeException e) {
-        log.warn(
-            "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
-      }
-    }
+  /** One resource: the site's compute terms, and its links by the other site. */
+  record Site(Compute compute, Map<String, LinkTerms> links) {}
+
+  SiteTerms(Map<String, Site> sites) {
+    sites.forEach(this::addSite);
   }
 
-  private void addSite(String name, JsonNode spec) {
+  /** Parses a resource up to the first field that this release cannot read. */
+  static Site parse(Resource site) {
+    Compute compute = UNLIMITED;
+    Map<String, LinkTerms> links = new HashMap<>();
+    try {
+      JsonNode spec = JSON.readTree(site.body());
+      compute = parseCompute(spec);
+      for (JsonNode link : spec.path("links")) {
+        String other = link.path("to").asText();
+        if (!other.equals(site.key().name())) {
+          links.merge(other, LinkTerms.of(link), LinkTerms::and);
+        }
+      }
+    } catch (JsonProcessingException | RuntimeException e) {
+      log.warn(
+          "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
+    }
+    return new Site(compute, links);
+  }
+
+  private static Compute parseCompute(JsonNode spec) {
     List<Price> windows = new ArrayList<>();
     for (JsonNode window : spec.path("priceWindows")) {
       windows.add(new Price(TimeWindow.of(window), window.path("pricePerHour").asDouble()));
     }
-    compute.put(
-        name,
-        new Compute(
-            spec.path("pricePerHour").asDouble(0),
-            windows,
-            spec.path("powerBudgetWatts").asDouble(Double.POSITIVE_INFINITY)));
-    for (JsonNode link : spec.path("links")) {
-      String other = link.path("to").asText();
-      if (!other.equals(name)) {
-        addLink(name, other, LinkTerms.of(link));
-        addLink(other, name, LinkTerms.of(link));
-      }
-    }
+    return new Compute(
+        spec.path("pricePerHour").asDouble(0),
+        windows,
+        spec.path("powerBudgetWatts").asDouble(Double.POSITIVE_INFINITY));
+  }
+
+  private void addSite(String name, Site site) {
+    compute.put(name, site.compute());
+    site.links()
+        .forEach(
+            (other, terms) -> {
+              addLink(name, other, terms);
+              addLink(other, name, terms);
+            });
   }
 
   private void addLink(String site, String to, LinkTerms terms) {
