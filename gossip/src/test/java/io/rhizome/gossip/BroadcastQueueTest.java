@@ -41,7 +41,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void anAliveEndsTheAccusationButNotTheOtherWayRound() {
+  void anAliveReplacesAQueuedSuspicionButNotViceVersa() {
     SignedRecord alive = own(1, 1).alive();
     queue.add(accusation(1, 0));
     queue.add(alive);
@@ -52,7 +52,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void aLeaveEndsTheAlive() {
+  void aLeaveReplacesAQueuedAlive() {
     OwnRecords one = own(1, 1);
     queue.add(one.alive());
     queue.add(one.leave());
@@ -60,7 +60,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void takesNoMoreThanFits() {
+  void pollsOnlyMessagesThatFitThePacket() {
     SignedRecord alive = own(1, 1).alive();
     queue.add(alive);
     queue.add(own(2, 1).alive());
@@ -70,7 +70,7 @@ class BroadcastQueueTest {
   }
 
   @Test
-  void aFullQueueDropsTheMostSent() {
+  void aFullQueueDropsTheMostSentUpdate() {
     queue.add(accusation(1, 0));
     queue.pollMessages(ROOM, 9);
     queue.add(accusation(2, 0));

@@ -35,13 +35,13 @@ class GossipConfigTest {
 
   @ParameterizedTest
   @CsvSource({"1, 4000", "5, 4000", "10, 4000", "100, 8000", "1000, 12000"})
-  void theTimeToRefuteGrowsWithTheLogarithmOfTheMesh(int members, long millis) {
+  void theSuspicionTimeoutGrowsLogarithmicallyWithMeshSize(int members, long millis) {
     assertThat(config.suspicionNanos(members)).isEqualTo(millis * 1_000_000);
   }
 
   @ParameterizedTest
   @CsvSource({"1, 4", "9, 4", "10, 8", "99, 8", "999, 12"})
-  void aChangeIsToldMoreOftenInALargerMesh(int members, int times) {
+  void theRetransmitLimitGrowsWithMeshSize(int members, int times) {
     assertThat(config.retransmits(members)).isEqualTo(times);
   }
 

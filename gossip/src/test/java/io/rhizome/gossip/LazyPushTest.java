@@ -15,7 +15,7 @@ class LazyPushTest {
   private final SignedRecord labels = own(1, 1).announce().get(0);
 
   @Test
-  void announcesARecordSoManyTimesAndKnowsItLonger() {
+  void stopsAnnouncingARecordAtTheLimitButStillServesIt() {
     rumours.add(labels);
     for (int i = 0; i < LazyPush.ANNOUNCEMENTS; i++) {
       assertThat(rumours.announce(10)).containsExactly(labels.id());
@@ -25,7 +25,7 @@ class LazyPushTest {
   }
 
   @Test
-  void announcesTheNewestOfAKindOnly() {
+  void doesNotAnnounceOrServeASupersededRecord() {
     OwnRecords one = own(1, 1);
     SignedRecord first = one.announce().get(0);
     SignedRecord second = one.announce().get(0);
@@ -37,7 +37,7 @@ class LazyPushTest {
   }
 
   @Test
-  void announcesTheLeastToldFirst() {
+  void announcesTheLeastAnnouncedRecordFirst() {
     rumours.add(labels);
     rumours.announce(10);
     SignedRecord other = own(2, 1).announce().get(0);
@@ -47,14 +47,14 @@ class LazyPushTest {
   }
 
   @Test
-  void asksForWhatItDoesNotHoldAndHasNotAskedFor() {
+  void requestsOnlyMissingRecordsThatAreNotYetRequested() {
     rumours.add(labels);
     assertThat(rumours.onHave(0, List.of(labels.id(), 5))).containsExactly(5);
     assertThat(rumours.onHave(900 * MILLI, List.of(5, 6))).containsExactly(6);
   }
 
   @Test
-  void asksAnotherWhereNoAnswerCame() {
+  void requestsARecordAgainIfTheFirstRequestTimesOut() {
     rumours.onHave(0, List.of(5));
     assertThat(rumours.onHave(1_500 * MILLI, List.of(5))).containsExactly(5);
   }
@@ -68,7 +68,7 @@ class LazyPushTest {
   }
 
   @Test
-  void whatWasAskedForOrCameFromItsOwnerIsAnnounced() {
+  void announcesRecordsThatWereRequestedOrSentByTheirOwner() {
     SignedRecord other = own(2, 1).announce().get(0);
     rumours.onHave(0, List.of(labels.id()));
     rumours.addReceived(labels);
@@ -96,7 +96,7 @@ class LazyPushTest {
   }
 
   @Test
-  void forgetsTheOldestWhereThereAreTooMany() {
+  void evictsTheOldestRecordsWhenFull() {
     List<SignedRecord> many = news(20_000);
     many.forEach(rumours::add);
     assertThat(rumours.get(many.get(0).id())).isNull();

@@ -45,7 +45,7 @@ class MemberTableTest {
   }
 
   @Test
-  void twoAccusersMakeTheAliveSuspectWhileAnybodyElseIsHeard() {
+  void suspectingAMemberTakesTwoSourcesWhileOthersAreReachable() {
     meet(1, 2, 3);
     accuse(0, 2);
     assertThat(status()).isEqualTo(Status.ALIVE);
@@ -57,7 +57,7 @@ class MemberTableTest {
   }
 
   @Test
-  void oneAccuserIsEnoughWhereNobodyElseIsHeard() {
+  void oneSuspicionSourceSufficesIfNoOtherMemberIsReachable() {
     table.onAlive(0, one.alive(), out);
     accuse(0, 2);
     assertThat(status()).isEqualTo(Status.SUSPECT);
@@ -85,7 +85,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aForgedAccusationChangesNothingAndIsCounted() {
+  void aForgedSuspicionIsIgnoredAndCounted() {
     table.onAlive(0, one.alive(), out);
     SuspectMessage forged =
         new SuspectMessage(id(1), one.incarnation(), id(2), Bytes.of(new byte[] {1, 2, 3, 4}));
@@ -95,7 +95,7 @@ class MemberTableTest {
   }
 
   @Test
-  void anAccusationOfAnotherIncarnationChangesNothing() {
+  void aSuspicionOfAnotherIncarnationIsIgnored() {
     SignedRecord before = one.alive();
     table.onAlive(0, one.raiseIncarnation(before.version()), out);
     table.onSuspectMessage(0, accusation(1, before.version(), 2), out);
@@ -104,7 +104,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aSuspectThatRefutedIsAliveAgainAfterAMinuteWithoutAnAccusation() {
+  void aSuspectThatRefutedIsAliveAgainAfterAMinuteWithoutSuspicion() {
     suspect();
     table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     tick(MemberTable.CALM_NANOS - 1);
@@ -170,7 +170,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aSmallChangeOfTheRoundTripIsNoChangeOfTheView() {
+  void aSmallRoundTripChangeDoesNotUpdateTheView() {
     table.onAlive(0, one.alive(), out);
     table.links().onRoundTrip(peer(1), 8_000);
     long before = table.changes();
@@ -181,7 +181,7 @@ class MemberTableTest {
   }
 
   @Test
-  void theDeadComesBackWithAHigherIncarnationOnly() {
+  void aDeadMemberRejoinsOnlyWithAHigherIncarnation() {
     kill();
     assertThat(table.onAlive(0, one.alive(), out)).isInstanceOf(Message.Challenge.class);
     assertThat(status()).isEqualTo(Status.DEAD);
@@ -190,7 +190,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aGoodbyeMakesTheAliveTheSuspectAndTheDeadLeft() {
+  void aLeaveMarksAnAliveSuspectOrDeadMemberAsLeft() {
     table.onAlive(0, one.alive(), out);
     table.onLeave(0, one.leave(), out);
     assertThat(status()).isEqualTo(Status.LEFT);
@@ -207,7 +207,7 @@ class MemberTableTest {
   }
 
   @Test
-  void aForgedOrOldGoodbyeChangesNothing() {
+  void aForgedOrStaleLeaveIsIgnored() {
     SignedRecord old = one.leave();
     table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
     table.onLeave(0, old, out);
@@ -216,7 +216,7 @@ class MemberTableTest {
   }
 
   @Test
-  void theDepartedCannotBeAccusedAndComesBackWithAHigherIncarnation() {
+  void aMemberThatLeftCannotBeSuspectedAndRejoinsWithAHigherIncarnation() {
     table.onAlive(0, one.alive(), out);
     table.onLeave(0, one.leave(), out);
     accuse(0, 2);

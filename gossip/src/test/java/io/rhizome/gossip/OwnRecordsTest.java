@@ -36,7 +36,7 @@ class OwnRecordsTest {
   }
 
   @Test
-  void anotherAddressIsANewIncarnation() {
+  void anAddressChangeRaisesTheIncarnation() {
     long before = own.incarnation();
     NodeState moved =
         new NodeState(
@@ -55,7 +55,7 @@ class OwnRecordsTest {
   }
 
   @Test
-  void whateverTheOrderAReceiverEndsWithTheSameRecords() {
+  void receiversConvergeInAnyRecordOrder() {
     List<SignedRecord> said = new ArrayList<>(own.announce());
     for (int i = 0; i < 40; i++) {
       said.addAll(own.publish(with(residencies(i * 7, 20))));
@@ -70,7 +70,7 @@ class OwnRecordsTest {
   }
 
   @Test
-  void anEvictedModelIsKnownAsSuchInWhateverOrderItsRecordsCome() {
+  void modelStatesConvergeInAnyRecordOrder() {
     Random random = new Random(7);
     List<SignedRecord> said = new ArrayList<>(own.announce());
     List<Residency> held = List.of();
@@ -92,7 +92,7 @@ class OwnRecordsTest {
   }
 
   @Test
-  void anEvictionIsOneRecordThatOlderReleasesTakeForATombstone() {
+  void anEvictionIsOneRecordThatOlderReleasesReadAsATombstone() {
     own.publish(with(residencies(1, 1)));
     Residency evicted = residencies(1, 1).get(0).in(Residency.State.EVICTED);
 

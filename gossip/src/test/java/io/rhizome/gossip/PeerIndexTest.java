@@ -15,7 +15,7 @@ class PeerIndexTest {
       IntStream.rangeClosed(1, 50).mapToObj(PeerIndexTest::peer).toList();
 
   @Test
-  void findsEachByItsPrefixAndKeepsThemInOrder() {
+  void findsPeersByIdPrefixAndKeepsThemSorted() {
     all.forEach(peers::add);
     assertThat(all).allSatisfy(peer -> assertThat(peers.get(peer.id.prefix())).isSameAs(peer));
     assertThat(peers.ordered()).isSortedAccordingTo(Comparator.comparing((Peer peer) -> peer.id));
@@ -23,7 +23,7 @@ class PeerIndexTest {
   }
 
   @Test
-  void whoIsRemovedIsGone() {
+  void aRemovedPeerIsNoLongerFound() {
     all.forEach(peers::add);
     peers.remove(all.get(7));
     assertThat(peers.get(all.get(7).id.prefix())).isNull();
@@ -31,7 +31,7 @@ class PeerIndexTest {
   }
 
   @Test
-  void theFirstFromAPrefixIsTheLowestNotBelowIt() {
+  void firstFromReturnsTheFirstIndexAtOrAboveAPrefix() {
     all.forEach(peers::add);
     for (int at = 0; at < 50; at++) {
       long prefix = peers.ordered().get(at).id.prefix();

@@ -27,7 +27,7 @@ class ProbeTest {
   }
 
   @Test
-  void asksOthersOnceTheTimeOutIsOver() {
+  void probesIndirectlyAfterTheDirectPingTimesOut() {
     probe.next(0);
     assertThat(probe.next(TIMEOUT - 1)).isNull();
     assertThat(probe.next(TIMEOUT)).isEqualTo(Step.ASK_OTHERS);
@@ -35,7 +35,7 @@ class ProbeTest {
   }
 
   @Test
-  void anAnswerTellsWhichPingItAnswers() {
+  void eachPingOfAProbeHasItsOwnNonceAndSendTime() {
     probe.next(0);
     long first = probe.pingNonce();
     probe.next(TIMEOUT);
@@ -47,7 +47,7 @@ class ProbeTest {
   }
 
   @Test
-  void isSilentWhereNeitherItNorAHelperAnswersForThreeTimeOutsMore() {
+  void reportsSilenceAfterThreeUnansweredIndirectRounds() {
     probe.next(0);
     askOthers(TIMEOUT, 2, 3);
     askOthers(2 * TIMEOUT, 4, 5);
@@ -67,7 +67,7 @@ class ProbeTest {
   }
 
   @Test
-  void hasFailedAtItsEnd() {
+  void failsWithoutAnAckAtTheEndOfTheProbePeriod() {
     probe.next(0);
     askOthers(TIMEOUT, 2);
     long now = TIMEOUT;
@@ -84,7 +84,7 @@ class ProbeTest {
   }
 
   @Test
-  void lastsSixTimeOutsAtLeast() {
+  void lastsAtLeastSixTimeouts() {
     Probe slow = new Probe(peer, 7, 0, LENGTH, LENGTH);
     slow.next(0);
     assertThat(slow.next(LENGTH)).isEqualTo(Step.ASK_OTHERS);

@@ -15,7 +15,7 @@ class RangeSumsTest {
   private final Peer peer = new Peer(one.alive(), RecordFormat.readAlive(one.alive().value()), 0);
 
   @Test
-  void theSumOfAllIsTheSameHoweverManyTheRanges() {
+  void theTotalChecksumIsIndependentOfTheRangeCount() {
     inUse.add(peer);
     for (int ranges = 1; ranges <= 256; ranges *= 2) {
       assertThat(Arrays.stream(sums.of(ranges)).sum()).isEqualTo(sums.of(1)[0]).isNotZero();
@@ -24,7 +24,7 @@ class RangeSumsTest {
   }
 
   @Test
-  void changesWithWhatTheMemberSays() {
+  void theChecksumChangesWithAMembersRecords() {
     inUse.add(peer);
     int before = sums.of(1)[0];
     one.publish(state(1, 2)).forEach(peer.records::put);

@@ -21,7 +21,7 @@ class SeedContactTest {
   }
 
   @Test
-  void whileAloneAllSeedsAreTriedForEverWithABoundedPause() {
+  void anIsolatedNodeKeepsRetryingAllSeedsWithBoundedBackoff() {
     contact.join(0, List.of(endpoint(1), endpoint(2)));
     long now = 0;
     long longest = 0;
@@ -54,7 +54,7 @@ class SeedContactTest {
   }
 
   @Test
-  void soonTriesAgainWhenLeftAlone() {
+  void retriesSeedsSoonAfterBecomingIsolated() {
     contact.join(0, List.of(endpoint(1)));
     contact.attempt(0, inUse(1));
     contact.onAlone(2 * SECOND);

@@ -27,7 +27,7 @@ class SleeperTest {
   private long now;
 
   @Test
-  void aNodeThatSleptAsLongAsTheDeadAreRememberedKnowsNobodyAnyMore() {
+  void forgetsAllMembersAfterSleepingPastTombstoneExpiry() {
     meetBoth();
     long before = swim.view().version();
     wakeAfter(FORGOTTEN + 5 * SECOND);
@@ -74,7 +74,7 @@ class SleeperTest {
   }
 
   @Test
-  void aPacketMayWakeItBeforeItsTick() {
+  void detectsALongSleepOnAPacketThatArrivesBeforeTheTick() {
     meetBoth();
     now += FORGOTTEN + 5 * SECOND;
     swim.onPacket(now, sender(1), List.of(new Message.Ping(5, id(0))), out);
@@ -92,7 +92,7 @@ class SleeperTest {
   }
 
   @Test
-  void sleepingAgainAndAgainAddsNoSeedsWithoutEnd() {
+  void repeatedSleepsDoNotAccumulateSeeds() {
     for (int night = 0; night < 3; night++) {
       OwnRecords stranger = own(10 + night, 1);
       hear(10 + night, new Message.Statement(stranger.alive()));

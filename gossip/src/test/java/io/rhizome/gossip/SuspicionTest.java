@@ -24,12 +24,12 @@ class SuspicionTest {
   }
 
   @Test
-  void oneAccuserAloneWaitsSixTimesAsLong() {
+  void anUnconfirmedSuspicionLastsSixTimesTheMinimumTimeout() {
     assertThat(isOverAt(raise(MEMBERS), 6 * shortest)).isTrue();
   }
 
   @Test
-  void eachFurtherAccuserShortensTheTimeToWhatSwimGives() {
+  void confirmationsShortenTheTimeoutDownToTheMinimum() {
     Suspicion suspicion = raise(MEMBERS);
     assertThat(suspicion.add(accusation(9, 2))).isTrue();
     // log(2) / log(4) is a half.
@@ -42,7 +42,7 @@ class SuspicionTest {
   }
 
   @Test
-  void theSameAccuserCountsOnce() {
+  void eachSuspicionSourceCountsOnce() {
     Suspicion suspicion = raise(MEMBERS);
     assertThat(suspicion.add(accusation(9, 1))).isFalse();
     assertThat(suspicion.add(accusation(9, 2))).isTrue();
@@ -50,20 +50,20 @@ class SuspicionTest {
   }
 
   @Test
-  void whereNobodyElseCouldConfirmTheTimeIsWhatSwimGives() {
+  void usesTheMinimumTimeoutIfNoOtherMemberCanConfirm() {
     assertThat(isOverAt(raise(2), config.suspicionNanos(2))).isTrue();
     assertThat(raise(2).add(accusation(9, 2))).isFalse();
   }
 
   @Test
-  void whereFewCouldConfirmAllOfThemShortenItToWhatSwimGives() {
+  void reachesTheMinimumTimeoutOnceAllMembersOfASmallMeshConfirm() {
     Suspicion suspicion = raise(3);
     assertThat(suspicion.add(accusation(9, 2))).isTrue();
     assertThat(isOverAt(suspicion, config.suspicionNanos(3))).isTrue();
   }
 
   @Test
-  void itsTimeBeginsAgainWhenTheAccusedAnswersThisNode() {
+  void theSuspicionTimerCanBeRestarted() {
     Suspicion suspicion = raise(MEMBERS);
     suspicion.restartAt(0);
     assertThat(isOverAt(suspicion, 6 * shortest + SECOND)).isTrue();

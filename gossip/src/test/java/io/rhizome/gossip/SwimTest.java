@@ -48,7 +48,7 @@ class SwimTest {
   }
 
   @Test
-  void asksItsSeedsToBeLetInAndSaysWhenNobodyAnswers() {
+  void sendsJoinsToItsSeedsAndReportsIfNoneAnswers() {
     swim.join(0, List.of(endpoint(0), endpoint(1), endpoint(2)));
     run(SECOND / 10);
     assertThat(out.to(1, Message.Join.class)).hasSize(1);
@@ -60,7 +60,7 @@ class SwimTest {
   }
 
   @Test
-  void letsAJoinerInAndTellsItWhoIsThere() {
+  void acceptsAJoinAndRepliesWithADigest() {
     hear(1, new Message.Join(one.alive()));
     assertThat(status(1)).isEqualTo(Status.ALIVE);
     assertThat(out.to(1, Message.Digest.class))
@@ -82,7 +82,7 @@ class SwimTest {
   }
 
   @Test
-  void answersAPingMeantForItAndNoOther() {
+  void acksOnlyPingsAddressedToItself() {
     hear(1, new Message.Ping(5, id(0)));
     assertThat(out.to(1, Message.Ack.class)).containsExactly(new Message.Ack(5));
     out.clear();
@@ -91,7 +91,7 @@ class SwimTest {
   }
 
   @Test
-  void pullsAStrangerThatPingsIt() {
+  void pullsTheRecordsOfAnUnknownNodeThatPingsIt() {
     hear(1, new Message.Ping(5, id(0)));
     assertThat(out.to(1, Message.Pull.class))
         .extracting(Message.Pull::owner)
@@ -141,7 +141,7 @@ class SwimTest {
   }
 
   @Test
-  void oneHostileMemberCanNeitherKillAnotherNorSpeakForIt() {
+  void oneHostileMemberCanNeitherKillNorImpersonateAnother() {
     meet(1, 2, 3);
     answerAll(List.of(1, 2, 3), 2 * SECOND);
     for (int life = 0; life < 20; life++) {
@@ -157,7 +157,7 @@ class SwimTest {
   }
 
   @Test
-  void tellsASuspectOfTheSuspicionWithThePing() {
+  void piggybacksAChallengeOnThePingToASuspect() {
     meet(1);
     hear(2, new Message.Suspect(accusation(1, 2)));
     meet(2);
@@ -171,7 +171,7 @@ class SwimTest {
   }
 
   @Test
-  void aMemberThatAnswersAHelperAloneIsReachedThroughIt() {
+  void aMemberThatAcksOnlyIndirectProbesIsReachedThroughTheRelay() {
     meet(1, 2);
     Message.PingRequest request = nextRequest();
     hear(2, new Message.Ack(request.nonce()));
@@ -181,7 +181,7 @@ class SwimTest {
   }
 
   @Test
-  void pingsForAnotherAndPassesTheAnswerOn() {
+  void servesAPingRequestAndRelaysTheAck() {
     meet(1, 2);
     out.clear();
     hear(2, new Message.PingRequest(77, id(1)));
@@ -193,7 +193,7 @@ class SwimTest {
   }
 
   @Test
-  void refutesAnAccusationOfItsPresentIncarnation() {
+  void refutesASuspicionOfItsCurrentIncarnation() {
     hear(1, new Message.Challenge(id(0), 7L << 32));
     assertThat(swim.view().members().get(id(0)))
         .extracting(Member::incarnation)
@@ -206,7 +206,7 @@ class SwimTest {
   }
 
   @Test
-  void cannotBePushedToAnIncarnationByAnUnsignedAccusation() {
+  void cannotBePushedToAnIncarnationByAnUnsignedSuspicion() {
     hear(1, new Message.Challenge(id(0), 9L << 32));
     hear(1, new Message.Challenge(id(0), 6L << 32));
     assertThat(swim.counters().refutations()).isZero();
@@ -226,7 +226,7 @@ class SwimTest {
   }
 
   @Test
-  void twoProcessesWithOneKeyOutrankEachOtherSlowly() {
+  void rateLimitsBootEpochRaisesIfTwoProcessesShareAKey() {
     hear(1, new Message.Statement(own(0, 9).alive()));
     hear(1, new Message.Statement(own(0, 11).alive()));
     assertThat(swim.view().members().get(id(0)))
@@ -238,7 +238,7 @@ class SwimTest {
   }
 
   @Test
-  void itsOwnPacketsThatComeBackByAnotherAddressChangeNothing() {
+  void ignoresItsOwnPacketsFromAnotherAddress() {
     swim.join(0, List.of(endpoint(1)));
     run(SECOND / 10);
     Message.Join mine = out.to(1, Message.Join.class).get(0);
@@ -282,7 +282,7 @@ class SwimTest {
   }
 
   @Test
-  void refutesOncePerGossipIntervalHoweverManyAccuseIt() {
+  void refutesAtMostOncePerGossipInterval() {
     hear(1, new Message.Challenge(id(0), 7L << 32));
     hear(1, new Message.Challenge(id(0), (7L << 32) + 1));
     assertThat(swim.counters().refutations()).isEqualTo(1);
@@ -349,7 +349,7 @@ class SwimTest {
   }
 
   @Test
-  void pullsTheAliveThatAnAccusationOfANewerIncarnationSpeaksOf() {
+  void pullsTheRecordsOfAMemberSuspectedAtANewerIncarnation() {
     meet(1);
     out.clear();
     hear(2, new Message.Suspect(accusation(1, one.incarnation() + 1, 3)));
@@ -360,7 +360,7 @@ class SwimTest {
   }
 
   @Test
-  void answersAPullWithWhatTheAskerLacks() {
+  void answersAPullWithTheRecordsThatTheSenderLacks() {
     NodeState loaded = state(0, 3);
     swim.publish(0, loaded);
     hear(1, new Message.Pull(id(0).prefix(), 7L << 32, 0, -1, List.of(1, 2)));
@@ -378,7 +378,7 @@ class SwimTest {
   }
 
   @Test
-  void takesRecordsOfMembersOnlyAndOnlyGenuineOnes() {
+  void acceptsOnlyAuthenticRecordsOfKnownMembers() {
     List<SignedRecord> said = one.publish(state(1, 2));
     hear(1, new Message.Statement(said.get(0)));
     assertThat(swim.view().members()).containsOnlyKeys(id(0));
@@ -402,7 +402,7 @@ class SwimTest {
   }
 
   @Test
-  void saysGoodbyeToSomeAtOnceAndThenFallsSilent() {
+  void sendsALeaveAtOnceAndThenStopsResponding() {
     meet(1, 2);
     out.clear();
     swim.leave(now, out);
@@ -418,7 +418,7 @@ class SwimTest {
   }
 
   @Test
-  void refusesToPublishWhatDoesNotFitAndKeepsTheOldState() {
+  void rejectsAnOversizedStateAndKeepsTheOldOne() {
     TreeMap<String, String> labels = new TreeMap<>();
     labels.put("note", "x".repeat(700));
     NodeState wordy = new NodeState(endpoint(0), endpoint(0), "", labels, List.of());

@@ -25,7 +25,7 @@ class UnconfirmedSuspicionsTest {
   private final List<OwnRecords> owners = new ArrayList<>();
 
   @Test
-  void oneHostileMemberHasNoMoreThanAnEighthOfTheMeshAvoided() {
+  void oneSourceCanMakeAtMostAnEighthOfTheMeshAvoided() {
     meet(MEMBERS - 1);
     accuse(1, 2, MEMBERS - 1);
     assertThat(avoided()).hasSize(MEMBERS / 8);
@@ -34,7 +34,7 @@ class UnconfirmedSuspicionsTest {
   }
 
   @Test
-  void inASmallMeshAFewAreBelieved() {
+  void acceptsThreeUnconfirmedSuspicionsPerSourceInASmallMesh() {
     meet(7);
     accuse(1, 2, 7);
     assertThat(avoided()).hasSize(3);
@@ -50,7 +50,7 @@ class UnconfirmedSuspicionsTest {
   }
 
   @Test
-  void manyThatDieAtOnceAreAvoidedSinceManyNotice() {
+  void theLimitAppliesPerSourceSoMassFailuresAreStillAvoided() {
     meet(MEMBERS - 1);
     for (int accuser = 1; accuser <= 8; accuser++) {
       accuse(accuser, 20 + 5 * accuser, 24 + 5 * accuser);

@@ -10,7 +10,7 @@ class SuggestionsTest {
   private static final List<String> KNOWN = List.of("duration", "nodes", "QoS");
 
   @Test
-  void findsWhatIsAFewEditsAway() {
+  void suggestsAKnownWordWithinASmallEditDistance() {
     assertThat(Suggestions.of("noeds", KNOWN)).contains("nodes");
     assertThat(Suggestions.of("duraton", KNOWN)).contains("duration");
     assertThat(Suggestions.of("DURATION", KNOWN)).contains("duration");
@@ -18,7 +18,7 @@ class SuggestionsTest {
   }
 
   @Test
-  void aHugeWordTakesNoMemory() {
+  void aHugeWordGetsNoSuggestion() {
     assertThat(Suggestions.of("x".repeat(50_000_000), KNOWN)).isEmpty();
   }
 }

@@ -72,14 +72,14 @@ class YamlDocumentTest {
         "a: &x {b: 1}; <<: *x|f: aliases of lists and mappings are not allowed",
         "a: !secret x|f:1: tags such as '!secret' are not allowed",
       })
-  void whatIsNotReadIsRefusedWithItsLineAndTheRemedy(String text, String message) {
+  void rejectsInvalidOrUnsupportedYamlWithAClearMessage(String text, String message) {
     assertThatThrownBy(() -> YamlDocument.parse("f", text.replace("; ", "\n")))
         .isInstanceOf(InputException.class)
         .hasMessageStartingWith(message);
   }
 
   @Test
-  void lineEndsAndBlankLinesOfAllSystemsAreTheSame() {
+  void acceptsAllLineEndingsAndBlankLines() {
     for (String end : List.of("\n", "\r\n", "\r")) {
       String text = "---\na: 1\n  \nb: # none\n  - 2 \n\n\n".replace("\n", end);
       assertThat(YamlDocument.parse("f", text).root()).hasToString("{\"a\":\"1\",\"b\":[\"2\"]}");

@@ -29,7 +29,7 @@ class CoordinateTest {
   }
 
   @Test
-  void refusesWhatNoCoordinateSays() {
+  void rejectsNonFiniteAndOutOfRangeFields() {
     float[] bad = {Float.NaN, Float.POSITIVE_INFINITY, Float.NEGATIVE_INFINITY, 1e30f, -10.5f};
     for (int field = 0; field < 11; field++) {
       for (float value : bad) {

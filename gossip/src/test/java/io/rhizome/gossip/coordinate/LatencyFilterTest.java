@@ -25,7 +25,7 @@ class LatencyFilterTest {
   }
 
   @Test
-  void forgetsThePeerNotHeardForLongest() {
+  void evictsTheLeastRecentlyMeasuredPeer() {
     for (int peer = 0; peer < 1_000; peer++) {
       filter.filter(id(0), 10);
       filter.filter(id(peer + 1), 50);

@@ -40,12 +40,12 @@ class VivaldiTest {
   }
 
   @Example
-  void doesAsWellAsCanBeWhereNoSpaceFits() {
+  void keepsTheErrorLowOnRandomLatencies() {
     assertThat(meanError(VivaldiTest::random, ROUNDS)).isLessThanOrEqualTo(0.075);
   }
 
   @Example
-  void staysThereHoweverLongItRuns() {
+  void keepsTheErrorLowOverTenThousandRounds() {
     assertThat(errorOf(random(1), 10_000, 1)).isLessThanOrEqualTo(0.075);
   }
 
@@ -56,13 +56,13 @@ class VivaldiTest {
   }
 
   @Example
-  void aNodeThatKnowsNothingSaysSo() {
+  void anUntrainedCoordinateReportsAnErrorAboveItsEstimate() {
     RttEstimate estimate = Coordinate.ORIGIN.estimate(new Vivaldi(new Random(1)).coordinate());
     assertThat(estimate.errorNanos()).isGreaterThan(estimate.rttNanos());
   }
 
   @Example
-  void noRoundTripAtAllChangesNothing() {
+  void ignoresInvalidRoundTripTimes() {
     Vivaldi vivaldi = learn(random(2), 10, 2)[0];
     Coordinate before = vivaldi.coordinate();
     for (long bad : new long[] {0, -1, Long.MIN_VALUE, Long.MAX_VALUE, 10_000_000_001L}) {
@@ -89,7 +89,7 @@ class VivaldiTest {
 
   /** {@link Coordinate#of} throws on out-of-range values, so finishing proves the property. */
   @Property(tries = 20)
-  void nothingThatPeersSayLeavesTheBounds(@ForAll long seed) {
+  void extremePeerInputsStillYieldAPositiveEstimate(@ForAll long seed) {
     Random random = new Random(seed);
     Vivaldi vivaldi = new Vivaldi(new Random(seed));
     for (int i = 0; i < 5_000; i++) {

@@ -36,7 +36,7 @@ class EventLogTest {
   }
 
   @Test
-  void aSharedKeyIsSaidMoreAndMoreSeldomWithTheCommandThatHelps() {
+  void logsADuplicateNodeKeyWithBackoffAndARemedy() {
     for (int times = 1; times <= 10; times++) {
       log.write(new SwimEvent.EpochRaised(7 + times, times));
     }

@@ -58,12 +58,12 @@ class GossipCodecTest {
   }
 
   @Property(tries = 2_000)
-  void randomBytesAreReadOrCalledMalformed(@ForAll @Size(max = 1_200) byte[] bytes) {
+  void randomBytesAreDecodedOrRejectedAsMalformed(@ForAll @Size(max = 1_200) byte[] bytes) {
     assertThat(readOrMalformed(bytes)).isNotNull();
   }
 
   @Property(tries = 2_000)
-  void aChangedPacketIsReadOrCalledMalformed(
+  void aMutatedPacketIsDecodedOrRejectedAsMalformed(
       @ForAll("messages") Message message,
       @ForAll @IntRange(max = 1_124) int at,
       @ForAll byte value,
@@ -92,7 +92,7 @@ class GossipCodecTest {
   }
 
   @Example
-  void aMessageWithoutItsEndIsMalformed() {
+  void aTruncatedMessageIsMalformed() {
     byte[] bytes = GossipCodec.encode(List.of(new Message.Ping(1, Fixtures.id(1))));
     assertThatThrownBy(() -> GossipCodec.decode(ByteBuffer.wrap(bytes, 0, 10), NAMES))
         .hasMessage("a message ends too early");

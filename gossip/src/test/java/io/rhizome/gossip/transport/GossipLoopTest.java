@@ -89,7 +89,7 @@ class GossipLoopTest {
   }
 
   @Test
-  void whatOnePublishesTheOtherSees() throws Exception {
+  void publishedStateReachesAPeer() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
     int otherPort = freePort();
@@ -105,7 +105,7 @@ class GossipLoopTest {
   }
 
   @Test
-  void aNodeWithAnotherKeyIsNotLetInAndCounted() throws Exception {
+  void aNodeWithAnotherKeyIsRejectedAndCounted() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
     Bytes other = Bytes.of(new byte[32]);
@@ -139,7 +139,7 @@ class GossipLoopTest {
   }
 
   @Test
-  void aMemberThatComesOverAStreamIsLetIn() throws Exception {
+  void acceptsAJoinOverAStream() throws Exception {
     HeldStreams streams = new HeldStreams();
     GossipLoop one = start(1, freePort(), KEY, List.of(), MESH, streams);
     streams.deliver(Fixtures.id(2), sealed(2, MESH, joinOf(2)));
@@ -156,7 +156,7 @@ class GossipLoopTest {
   }
 
   @Test
-  void aNodeOfAnotherMeshWithTheSameKeyIsNotLetIn() throws Exception {
+  void rejectsANodeOfAnotherMeshWithTheSameKey() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
     start(

@@ -43,7 +43,7 @@ class GossipOverIpv6Test {
 
   /** A wildcard socket receives both address families, and a dual-stack name is tried on both. */
   @Test
-  void nodesOfEitherFamilyMeetThroughOneOfBoth() throws Exception {
+  void ipv4AndIpv6NodesMeetThroughADualStackSeed() throws Exception {
     int port = freePort("::");
     start(1, "::", new Endpoint("localhost", port), List.of());
     Endpoint other = new Endpoint("127.0.0.1", freePort("127.0.0.1"));

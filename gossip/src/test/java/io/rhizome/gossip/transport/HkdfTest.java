@@ -25,7 +25,7 @@ class HkdfTest {
     "0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b0b, '', '',"
         + " 8da4e775a563c18f715f802a063c5a31b8a11f5c5ee1879ec3454e5f3c738d2d9d201395faa4b61a96c8"
   })
-  void derivesWhatTheRfcSays(String keyMaterial, String salt, String info, String expected) {
+  void matchesTheRfcTestVectors(String keyMaterial, String salt, String info, String expected) {
     HexFormat hex = HexFormat.of();
     byte[] derived =
         Hkdf.extract(hex.parseHex(keyMaterial), hex.parseHex(salt))

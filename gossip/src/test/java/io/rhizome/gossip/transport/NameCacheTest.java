@@ -27,14 +27,14 @@ class NameCacheTest {
   }
 
   @Test
-  void aLiteralIsThereAtOnce() throws Exception {
+  void resolvesAnIpLiteralWithoutALookup() throws Exception {
     assertThat(resolve("10.0.0.7"))
         .containsExactly(NetUtil.createInetAddressFromIpAddressString("10.0.0.7"));
     assertThat(resolve("::1")).containsExactly(NetUtil.createInetAddressFromIpAddressString("::1"));
   }
 
   @Test
-  void aNameHasAllItsAddressesOnceLookedUp() throws Exception {
+  void returnsAllAddressesOfANameAfterTheLookup() throws Exception {
     assertThat(resolve("seeds.example")).isEmpty();
     assertThat(found("seeds.example"))
         .containsExactly(
@@ -44,12 +44,12 @@ class NameCacheTest {
   }
 
   @Test
-  void aNameWithVeryManyAddressesHasEight() throws Exception {
+  void keepsAtMostEightAddressesPerName() throws Exception {
     assertThat(found("many.example")).hasSize(8);
   }
 
   @Test
-  void aNameThatIsNotThereHasNone() throws Exception {
+  void anUnknownNameHasNoAddresses() throws Exception {
     resolve("nowhere.example");
     found("seeds.example");
     assertThat(resolve("nowhere.example")).isEmpty();

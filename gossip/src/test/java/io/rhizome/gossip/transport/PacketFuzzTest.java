@@ -59,7 +59,7 @@ class PacketFuzzTest {
   }
 
   @Test
-  void noBadPacketThrowsOrIsTakenUnsealedOrMakesMemoryGrow() {
+  void fuzzedPacketsCauseNoCrashUnsealedAcceptanceOrHeapGrowth() {
     for (byte[] content : contents) {
       deliver(content);
     }

@@ -20,7 +20,7 @@ class PacketSealTest {
   private final PacketSeal receiver = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2));
 
   @Test
-  void opensWhatAMemberSealedAndSaysWhoItWas() {
+  void opensASealedPacketAndIdentifiesTheSender() {
     PacketSeal.Opened opened = requireNonNull(receiver.open(sender.seal(CONTENT)));
     assertThat(opened.sender()).isEqualTo(Fixtures.id(1));
     assertThat(opened.content()).isEqualTo(Bytes.of(CONTENT));
@@ -34,7 +34,7 @@ class PacketSealTest {
   }
 
   @Test
-  void dropsWhatWasSealedWithAnotherKey() {
+  void dropsAPacketSealedWithAnotherKey() {
     PacketSeal stranger = new PacketSeal(filled(32, 9), "", Fixtures.id(1), filled(16, 1));
     assertThat(receiver.open(stranger.seal(CONTENT))).isNull();
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
@@ -52,7 +52,7 @@ class PacketSealTest {
   }
 
   @Test
-  void dropsWhatItHasSeenBeforeAndWhatIsTooOldToTell() {
+  void dropsReplaysAndPacketsOlderThanTheReplayWindow() {
     byte[] first = sender.seal(CONTENT);
     assertThat(receiver.open(first)).isNotNull();
     assertThat(receiver.open(first)).isNull();
@@ -65,7 +65,7 @@ class PacketSealTest {
   }
 
   @Test
-  void takesPacketsOutOfOrder() {
+  void acceptsPacketsOutOfOrder() {
     byte[] first = sender.seal(CONTENT);
     byte[] second = sender.seal(CONTENT);
     assertThat(receiver.open(second)).isNotNull();
@@ -73,7 +73,7 @@ class PacketSealTest {
   }
 
   @Test
-  void whatCameOverAStreamMayBeOlderThanAnyDatagram() {
+  void streamPacketsBypassTheReplayWindow() {
     byte[] streamed = sender.seal(CONTENT);
     for (int i = 0; i < 2_000; i++) {
       receiver.open(sender.seal(CONTENT));
@@ -85,13 +85,13 @@ class PacketSealTest {
   }
 
   @Test
-  void dropsFromAStreamWhatAnotherSealed() {
+  void dropsAStreamPacketNotSealedByTheStreamsPeer() {
     assertThat(receiver.openStreamed(sender.seal(CONTENT), Fixtures.id(3))).isNull();
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
   @Test
-  void dropsWhatWasSealedInAnotherMesh() {
+  void dropsAPacketSealedInAnotherMesh() {
     PacketSeal named = new PacketSeal(KEY, "mesh", Fixtures.id(1), filled(16, 1));
     assertThat(receiver.open(named.seal(CONTENT))).isNull();
     PacketSeal same = new PacketSeal(KEY, "mesh", Fixtures.id(2), filled(16, 2));
@@ -106,14 +106,14 @@ class PacketSealTest {
   }
 
   @Test
-  void aRestartedSenderStartsAnew() {
+  void acceptsPacketsOfARestartedSender() {
     receiver.open(sender.seal(CONTENT));
     PacketSeal again = new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 3));
     assertThat(receiver.open(again.seal(CONTENT))).isNotNull();
   }
 
   @Test
-  void theSameContentNeverLooksTheSame() {
+  void sealingTheSameContentTwiceGivesDifferentCiphertexts() {
     byte[] one = sender.seal(CONTENT);
     byte[] two = sender.seal(CONTENT);
     assertThat(Arrays.copyOfRange(one, PacketSeal.HEADER_BYTES, one.length))
@@ -121,7 +121,7 @@ class PacketSealTest {
   }
 
   @Test
-  void dropsWhatIsNotSealedAtAll() {
+  void dropsUnsealedPackets() {
     assertThat(receiver.open(new byte[0])).isNull();
     assertThat(
             receiver.open(
@@ -133,7 +133,7 @@ class PacketSealTest {
   }
 
   @Test
-  void dropsWhatSpeaksNoCommonVersion() {
+  void dropsAPacketWithAnIncompatibleProtocolVersion() {
     byte[] packet = sender.seal(CONTENT);
     packet[1] = 2;
     packet[2] = 5;
@@ -152,7 +152,7 @@ class PacketSealTest {
   }
 
   @Test
-  void packetsSealedWithTheKeyBeforeOpenUntilItIsForgotten() {
+  void acceptsThePreviousKeyUntilItIsForgotten() {
     byte[] before = sender.seal(CONTENT);
     byte[] late = sender.seal(CONTENT);
     receiver.rekey(filled(32, 5));
@@ -171,7 +171,7 @@ class PacketSealTest {
   }
 
   @Test
-  void theSameKeyAgainForgetsNothing() {
+  void rekeyingWithTheSameKeyKeepsThePreviousKey() {
     receiver.rekey(filled(32, 5));
     receiver.rekey(filled(32, 5));
     assertThat(receiver.open(sender.seal(CONTENT))).isNotNull();
@@ -184,7 +184,7 @@ class PacketSealTest {
   }
 
   @Test
-  void theReplayWindowTakesEachCounterOnce() {
+  void theReplayWindowAcceptsEachCounterOnce() {
     ReplayWindow window = new ReplayWindow();
     assertThat(window.accept(5)).isTrue();
     assertThat(window.accept(5)).isFalse();
