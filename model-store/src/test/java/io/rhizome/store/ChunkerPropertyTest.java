@@ -57,7 +57,7 @@ class ChunkerPropertyTest {
   }
 
   @Test
-  void contentWithoutVarietyIsCutAtTheMaximum() {
+  void uniformContentIsCutAtTheMaximumChunkSize() {
     assertThat(cut(new byte[5 << 20], 5 << 20)).contains(Chunker.MAX_BYTES);
   }
 

@@ -126,7 +126,7 @@ class FileModelStoreTest {
   }
 
   @Test
-  void setsAsideAFileThatRotted() throws IOException {
+  void quarantinesACorruptFile() throws IOException {
     storeDigits();
     store = open();
     Path blob = directory.resolve("blobs").resolve(model.digest().toString());
@@ -142,7 +142,7 @@ class FileModelStoreTest {
   }
 
   @Test
-  void givesOutNoRottenChunkToPeers() throws IOException {
+  void doesNotServeACorruptChunkToPeers() throws IOException {
     storeDigits();
     store = open();
     Files.writeString(directory.resolve("blobs").resolve(model.digest().toString()), "wEights");
@@ -164,7 +164,7 @@ class FileModelStoreTest {
   }
 
   @Test
-  void knowsHowAFileIsCutEvenWhereTheIndexWasLostOrSpoilt() throws IOException {
+  void rebuildsAMissingOrCorruptChunkIndex() throws IOException {
     storeDigits();
     ChunkIndex index = store.index(model.digest());
     assertThat(index.chunks()).containsExactly(new Chunk(0, CONTENT.length, model.digest()));
@@ -236,7 +236,7 @@ class FileModelStoreTest {
   }
 
   @Test
-  void garbageIsWhatBelongsToNoModelAndNothingElse() throws IOException {
+  void garbageIsExactlyTheFilesThatNoModelReferences() throws IOException {
     storeDigits();
     store.materialise(digits);
     assertThat(store.garbage()).isEmpty();

@@ -46,7 +46,7 @@ class ManifestCatalogueTest {
   }
 
   @Test
-  void refusesMoreThanItsBound() {
+  void rejectsAManifestWhenFull() {
     catalogue.add(one);
     catalogue.add(two);
     catalogue.add(ManifestFixtures.signed("other", 1));

@@ -59,7 +59,7 @@ class PartialFileTest {
   }
 
   @Test
-  void goesOnAfterARestartWithWhatArrivedAndIsStillRight() throws IOException {
+  void resumesAfterARestartWithTheIntactChunks() throws IOException {
     try (PartialFile partial = store.resume(file)) {
       partial.useIndex(index);
       for (int i : new int[] {0, 1, 3}) {
@@ -86,7 +86,7 @@ class PartialFileTest {
   }
 
   @Test
-  void writesNothingThatIsNotTheChunk() throws IOException {
+  void rejectsAChunkWithWrongContentOrLength() throws IOException {
     byte[] other = CONTENT.clone();
     other[310_000] ^= 1;
     try (PartialFile partial = store.resume(file)) {
@@ -102,7 +102,7 @@ class PartialFileTest {
   }
 
   @Test
-  void anIndexThatLiesIsDroppedAndItsRightChunksAreKept() throws IOException {
+  void discardsAWrongIndexButKeepsTheValidChunks() throws IOException {
     byte[] other = CONTENT.clone();
     other[310_000] ^= 1;
     ChunkIndex lie = index(other, 300_000);

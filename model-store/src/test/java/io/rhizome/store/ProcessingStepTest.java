@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class ProcessingStepTest {
   @Test
-  void readsStepsAsPeopleWriteThem() {
+  void parsesHandWrittenSteps() {
     assertThat(ProcessingStep.parseAll(" decode(gray)\n resize( 8, 8 ) softmax "))
         .containsExactly(
             new ProcessingStep("decode", List.of("gray")),
@@ -21,7 +21,7 @@ class ProcessingStepTest {
   }
 
   @Test
-  void showsWhereItStoppedUnderstanding() {
+  void syntaxErrorsQuoteTheOffendingText() {
     refuses("decode(gray)resize(8,8)", "'decode(gray)resize(8,8)'");
     refuses("softmax resize(8,8", "'resize(8,8'");
     refuses("softmax, topk(1)", "'softmax, topk(1)'");

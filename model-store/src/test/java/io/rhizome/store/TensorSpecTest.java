@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class TensorSpecTest {
   @Test
-  void anyIncludesNone() {
+  void aVariableDimensionAcceptsSizeZero() {
     TensorSpec boxes = TensorSpec.parse("boxes:FP32[-1,4]");
     assertThat(boxes.accepts(List.of(0L, 4L))).isTrue();
     assertThat(boxes.accepts(List.of(0L, 0L))).isFalse();

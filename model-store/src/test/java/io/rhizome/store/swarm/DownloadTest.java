@@ -21,7 +21,7 @@ class DownloadTest {
   private final NodeId two = node(2);
 
   @Test
-  void asksWithinTheBoundsPerPeerAndInAll() {
+  void limitsRequestsPerPeerAndInTotal() {
     assertThat(asks(download(9).onPeers(0, List.of(one)))).hasSize(2);
 
     List<DownloadStep.Ask> asks = asks(download(9).onPeers(0, List.of(one, two)));
@@ -30,7 +30,7 @@ class DownloadTest {
   }
 
   @Test
-  void asksMoreOfAPeerThatDeliversUpToTheBound() {
+  void growsThePerPeerWindowOnSuccessUpToTheLimit() {
     Download download = download(new BitSet(), 20, new DownloadConfig(4, 16, 1000, 100, 2), 0);
     List<DownloadStep.Ask> open = new ArrayList<>(asks(download.onPeers(0, List.of(one))));
     for (int expected : new int[] {3, 4, 4}) {
@@ -41,7 +41,7 @@ class DownloadTest {
   }
 
   @Test
-  void asksForTheNextChunkWhenOneArrivesAndCompletesWithTheLast() {
+  void requestsMoreChunksAsTheyArriveAndCompletesWithTheLast() {
     Download download = download(4);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
 
@@ -55,7 +55,7 @@ class DownloadTest {
   }
 
   @Test
-  void asksForNothingThatIsHereAlready() {
+  void doesNotRequestChunksThatItAlreadyHas() {
     BitSet here = new BitSet();
     here.set(0, 2);
     assertThat(asks(download(here, 3, CONFIG, 0).onPeers(0, List.of(one))))
@@ -68,7 +68,7 @@ class DownloadTest {
   }
 
   @Test
-  void aPeerThatLiesIsAskedNoMoreAndItsChunksAreAskedElsewhere() {
+  void bansAPeerThatSendsWrongBytesAndReassignsItsChunks() {
     Download download = download(new BitSet(), 4, new DownloadConfig(4, 2, 1000, 100, 2), 0);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
     DownloadStep.Ask lie = asks.get(0);
@@ -86,7 +86,7 @@ class DownloadTest {
   }
 
   @Test
-  void failsWhenTheOnlyPeerLiesAndSaysSo() {
+  void failsWithAReasonIfTheOnlyPeerSendsWrongBytes() {
     Download download = download(4);
     DownloadStep.Ask ask = asks(download.onPeers(0, List.of(one))).get(0);
 
@@ -110,7 +110,7 @@ class DownloadTest {
   }
 
   @Test
-  void allThatFailsAtOnceCountsOnce() {
+  void concurrentFailuresOfOnePeerCountOnce() {
     Download download = download(9);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
 
@@ -120,7 +120,7 @@ class DownloadTest {
   }
 
   @Test
-  void aChunkThatArrivesForgivesEarlierFailures() {
+  void aReceivedChunkResetsThePeersFailureCount() {
     Download download = download(3);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
     download.onFailure(1, asks.get(0), "reset");
@@ -131,7 +131,7 @@ class DownloadTest {
   }
 
   @Test
-  void aStalledChunkIsCancelledAndAskedElsewhereAndItsLateAnswerIsNotUsed() {
+  void reassignsAStalledChunkAndIgnoresItsLateResponse() {
     Download download = download(1);
     DownloadStep.Ask first = asks(download.onPeers(0, List.of(one, two))).get(0);
     assertThat(download.onTick(999)).isEmpty();
@@ -164,7 +164,7 @@ class DownloadTest {
   }
 
   @Test
-  void asksForOneChunkAtATimeWhileRequestsWaitHere() {
+  void fetchesOneChunkAtATimeWhileLocalRequestsAreQueued() {
     Download download = download(9);
     download.requestsWait(true);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
@@ -176,7 +176,7 @@ class DownloadTest {
   }
 
   @Test
-  void asksOneAtATimeOfAPeerWhereRequestsWait() {
+  void fetchesOneChunkAtATimeFromABusyPeer() {
     Download download = download(9);
     List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
     assertThat(asks).hasSize(2);
@@ -187,7 +187,7 @@ class DownloadTest {
   }
 
   @Test
-  void keepsToTheRateOverTime() {
+  void obeysTheRateLimit() {
     DownloadConfig wide = new DownloadConfig(8, 8, 1L << 40, 100, 2);
     Download download = download(new BitSet(), 100, wide, 10_000);
     long now = 0;
