@@ -17,7 +17,7 @@ class CandidatesDrawTest {
   private final Random random = new Random(1);
 
   @Test
-  void drawEachAlikeAndTwoThatDiffer() {
+  void drawsUniformlyAndWithoutDuplicates() {
     Views views = new Views().unreachable(9, 1);
     for (int i = 1; i <= 4; i++) {
       views.holder(i, MILLI, 0, 1);
@@ -38,7 +38,7 @@ class CandidatesDrawTest {
   }
 
   @Test
-  void drawTheOnlyOneOnceAndNoneWhereThereIsNone() {
+  void drawsNoMoreCandidatesThanExist() {
     ClusterView one = new Views().holder(1, MILLI, 0, 1).unreachable(2, 1).from(0);
     ClusterView none = new Views().from(0);
 
@@ -50,7 +50,7 @@ class CandidatesDrawTest {
   }
 
   @Test
-  void findTheFewThatCanServeAmongManyThatCannot() {
+  void findsTheOnlyReachableHolderAmongMany() {
     Views views = new Views().holder(500, MILLI, 0, 1);
     for (int i = 1; i < 500; i++) {
       views.unreachable(i, 1);

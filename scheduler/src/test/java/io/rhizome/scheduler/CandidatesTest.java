@@ -39,7 +39,7 @@ class CandidatesTest {
   private final Random random = new Random(1);
 
   @Test
-  void areTheHoldersOfTheCurrentVersionWhereNoneIsAskedFor() {
+  void anUnversionedRequestUsesHoldersOfTheCurrentVersion() {
     Views views = new Views().holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).holder(3, MILLI, 0, 2);
 
     assertThat(actions(request(0), views.from(0)))
@@ -55,7 +55,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseOfANewerVersionWhereThoseOfTheCurrentOneAreMerelyFull() {
+  void doesNotUseANewerVersionJustBecauseCurrentHoldersAreFull() {
     Views views = new Views().holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).holder(3, MILLI, 0, 2);
 
     assertThat(refusal(request(0), views.full(1, MILLI).full(2, MILLI).from(0)))
@@ -75,14 +75,14 @@ class CandidatesTest {
   }
 
   @Test
-  void areTheHoldersOfTheVersionAskedForThoughANewerOneExists() {
+  void usesTheRequestedVersionEvenIfANewerOneExists() {
     ClusterView view = new Views().holder(1, MILLI, 0, 2).holder(2, MILLI, 0, 1, 2).from(0);
 
     assertThat(actions(request(1), view)).containsExactly(new Action.Forward(node(2), null, 1));
   }
 
   @Test
-  void areThoseOfTheNextOlderVersionOnceTheNewestHasNoneLeft() {
+  void fallsBackToAnOlderVersionIfTheNewestHasNoHolderLeft() {
     ClusterView view =
         new Views().holder(1, MILLI, 0, 3).unreachable(2, 3).holder(3, MILLI, 0, 2).from(0);
 
@@ -90,7 +90,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatFailedTheRequest() {
+  void excludesHoldersThatWereAlreadyTried() {
     ClusterView view = new Views().holder(0, 0, 0, 1).holder(1, MILLI, 0, 1).from(0);
 
     assertThat(ids(Candidates.of(tried(0), view))).containsExactly(node(1));
@@ -99,7 +99,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areThoseThatCannotBeReachedOnlyWhereNothingElseIsLeft() {
+  void usesUnreachableHoldersOnlyAsALastResort() {
     Views views = new Views().unreachable(1, 2).holder(2, MILLI, 0, 1);
 
     assertThat(ids(Candidates.of(request(0), views.from(0))))
@@ -111,7 +111,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatTheRequestPassed() {
+  void excludesNodesThatTheRequestHasVisited() {
     ClusterView view = new Views().holder(1, MILLI, 0, 1).holder(2, 9 * MILLI, 0, 1).from(0);
 
     assertThat(actions(onItsWay(List.of(node(1)), 3, null), view))
@@ -121,7 +121,7 @@ class CandidatesTest {
   }
 
   @Test
-  void withoutHopsLeftAreThisNodeAloneEvenForAnOlderVersion() {
+  void atTheHopLimitRunsLocallyEvenWithAnOlderVersion() {
     ClusterView view = new Views().holder(0, 0, 9 * MILLI, 1).holder(1, MILLI, 0, 2).from(0);
 
     assertThat(actions(onItsWay(List.of(node(3)), 0, null), view))
@@ -129,7 +129,7 @@ class CandidatesTest {
   }
 
   @Test
-  void withoutHopsLeftAreNoneWhereThisNodeDoesNotHoldIt() {
+  void atTheHopLimitRefusesIfThisNodeLacksTheModel() {
     ClusterView view = new Views().holder(1, MILLI, 0, 2).from(0);
     Request last = onItsWay(List.of(node(3)), 0, null);
 
@@ -138,7 +138,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNoneForAModelOrVersionThatNobodyHolds() {
+  void refusesAModelOrVersionWithoutHolders() {
     ClusterView view = new Views().holder(1, MILLI, 0, 2).from(0);
 
     assertThat(refusal(Request.entering("other", 0, 100), view)).isEqualTo(Refusal.NO_HOLDER);
@@ -146,7 +146,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatAreGoneThoughTheIndexStillNamesThem() {
+  void excludesDepartedNodesThatAreStillIndexed() {
     ClusterView whole = new Views().holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).from(0);
     ClusterView view = new Without(whole, node(1));
 
@@ -155,7 +155,7 @@ class CandidatesTest {
   }
 
   @Test
-  void keepWhatAPeerSentHereEvenWhenAnotherSeemsCheaper() {
+  void runsAForwardedRequestLocallyEvenIfAnotherHolderIsCheaper() {
     ClusterView view = new Views().holder(0, 0, 5 * MILLI, 1).holder(1, 0, 0, 1, 2).from(0);
 
     assertThat(actions(onItsWay(List.of(node(2)), 3, null), view))
@@ -171,14 +171,14 @@ class CandidatesTest {
   }
 
   @Test
-  void behindARelayAreReachedThroughIt() {
+  void reachesAHolderThroughItsRelay() {
     ClusterView view = behindRelay(bare(2)).from(0);
 
     assertThat(actions(request(0), view)).containsExactly(new Action.Forward(node(2), node(1), 1));
   }
 
   @Test
-  void excludeHoldersBehindAnUnusableRelay() {
+  void excludesHoldersBehindAnUnusableRelay() {
     NodeView relay = bare(2);
     RouteRules rules = new RouteRules(List.of("de"), List.of(), 0);
     NodeView holder = with(with(bare(1), new Reachability.Via(node(2))), BERLIN);
@@ -206,7 +206,7 @@ class CandidatesTest {
   }
 
   @Test
-  void aRelayThatMayNotRunItMayPassIt() {
+  void aRelayMayForwardARequestThatItMayNotRun() {
     RouteRules cores = new RouteRules(List.of(), List.of("core"), 0);
     NodeView holder = with(with(bare(1), new Reachability.Via(node(2))), BERLIN);
     ClusterView view = new Views().holder(holder, 1).put(with(bare(2), PARIS)).rules(cores).from(0);
@@ -226,7 +226,7 @@ class CandidatesTest {
   }
 
   @Test
-  void atARelayIsThisNodeWhereItHoldsIt() {
+  void aRelayThatHoldsTheModelRunsTheRequestItself() {
     ClusterView view = new Views().holder(0, 0, 0, 1).holder(1, MILLI, 0, 1).from(0);
 
     assertThat(actions(onItsWay(List.of(node(3)), 3, node(1)), view))
@@ -242,7 +242,7 @@ class CandidatesTest {
   }
 
   @Test
-  void atARelayMayBeSuspectedOrEjected() {
+  void aRelayForwardsToItsTargetEvenIfTheTargetIsEjected() {
     ClusterView view =
         new Views().holder(with(bare(1), Standing.EJECTED), 1).holder(bare(2), 1).from(0);
 
@@ -251,7 +251,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areSuspectedAndEjectedOnesOnlyAsALastResort() {
+  void usesSuspectedAndEjectedHoldersOnlyAsALastResort() {
     Views views = new Views().holder(with(bare(1), Standing.SUSPECT), 2).holder(bare(2), 1);
     NodeView ejected = with(bare(2), Standing.EJECTED);
 
@@ -265,7 +265,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatPolicyForbids() {
+  void excludesHoldersThatPolicyForbids() {
     Views views =
         new Views().put(with(bare(0), GUARDED)).holder(with(bare(1), PARIS), 1).rules(GERMAN);
 
@@ -281,21 +281,21 @@ class CandidatesTest {
   }
 
   @Test
-  void policyHoldsForThisNodeToo() {
+  void policyAlsoAppliesToTheLocalNode() {
     Views views = new Views().holder(with(bare(0), PARIS), 1).rules(GERMAN);
 
     assertThat(refusal(request(0), views.from(0))).isEqualTo(Refusal.FORBIDDEN);
   }
 
   @Test
-  void policyRefusesWhereNothingIsKnownOfAPlace() {
+  void residencyRulesExcludeAHolderWithAnUnknownLocation() {
     ClusterView view = new Views().holder(1, MILLI, 0, 1).rules(GERMAN).from(0);
 
     assertThat(refusal(request(0), view)).isEqualTo(Refusal.FORBIDDEN);
   }
 
   @Test
-  void theRefusalIsForbiddenOnlyWhereNoHolderIsAllowed() {
+  void refusesAsForbiddenOnlyIfNoHolderIsAllowed() {
     ClusterView view =
         new Views()
             .put(with(bare(0), GUARDED))
@@ -310,7 +310,7 @@ class CandidatesTest {
   }
 
   @Test
-  void listsNoMoreThanSixtyFourInARefusal() {
+  void aRefusalListsAtMostSixtyFourHolders() {
     int[] all = IntStream.range(1, 100).toArray();
     Views views = new Views();
     for (int i : all) {
@@ -342,7 +342,7 @@ class CandidatesTest {
   }
 
   @Test
-  void policyThatDoesNotLetARequestPassThisNodeLeavesNobody() {
+  void refusesARequestThatMayNotPassThroughThisNode() {
     Views views =
         new Views()
             .put(with(bare(0), new Place("r", "s", "edge", "us", 0)))
@@ -353,7 +353,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNotThoseThatWouldTakeLongerThanTheirTierMay() {
+  void excludesHoldersAboveTheLatencyBoundOfTheirTier() {
     RouteRules bounds =
         new RouteRules(
             List.of(),
@@ -386,7 +386,7 @@ class CandidatesTest {
   }
 
   @Test
-  void refusalsGiveAReasonForEveryNodeAndForTheOneThatMayNotPassIt() {
+  void aRefusalGivesAReasonForEachHolderAndTheLocalNode() {
     Views views =
         new Views()
             .put(with(bare(0), PARIS))
@@ -415,7 +415,7 @@ class CandidatesTest {
   }
 
   @Test
-  void areNoneWhilePolicyIsClosed() {
+  void closedRouteRulesForbidEveryHolder() {
     Views views = new Views().holder(0, 0, 0, 1).rules(RouteRules.NONE.closedFor("not now"));
 
     assertThat(refusal(request(0), views.from(0))).isEqualTo(Refusal.FORBIDDEN);
@@ -423,7 +423,7 @@ class CandidatesTest {
   }
 
   @Test
-  void elsewhereIsTheLeastBusyThatIsKnownToHaveRoom() {
+  void theSuggestedAlternativeIsTheLeastBusyHolderWithKnownCapacity() {
     long second = 1_000 * MILLI;
     Request came = onItsWay(List.of(node(5)), 3, null);
     Views views =

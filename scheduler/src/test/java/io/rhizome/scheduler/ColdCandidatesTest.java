@@ -87,7 +87,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areOneNodeTheSameWhereverTheRequestEnters() {
+  void everyEntryNodePicksTheSameLoader() {
     Views views = mesh();
     for (int i = 0; i < NODES; i++) {
       views.cold(bare(i), 1);
@@ -112,7 +112,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void modelsSpreadOverTheNodesAndMoveOnlyWhereTheirNodeLeaves() {
+  void modelsSpreadOverTheNodesAndMoveOnlyIfTheirNodeLeaves() {
     SortedMap<NodeId, Integer> share = new TreeMap<>();
     int models = 400;
     int gone = 3;
@@ -142,7 +142,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areTheNextOnceTheFirstFailedAndNobodyOnceAllDid() {
+  void triesLoadersInOrderUntilAllHaveFailed() {
     ClusterView view = stored(1, 2, 3).from(0);
     int first = number(chosen(request(MODEL), view));
     int second = number(chosen(tried(first), view));
@@ -167,7 +167,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areNoneWithoutTheRule() {
+  void loadsNothingUnlessARouteAllowsLoadingOnDemand() {
     ClusterView view = stored(1, 2).rules(RouteRules.NONE).from(0);
 
     assertThat(refusal(request(MODEL), view)).isEqualTo(Refusal.NO_HOLDER);
@@ -177,7 +177,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areNoneWhereOneHasItLoadedThoughThatIsFullOrOfAnOlderVersion() {
+  void loadsNothingIfAHealthyHolderHasAnySuitableVersionLoaded() {
     Views views = stored(1, 2).holder(3, MILLI, 0, 1);
 
     assertThat(chosen(request(MODEL), views.from(0))).contains(node(3));
@@ -191,7 +191,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void takeOverFromOneThatHadItLoadedAndIsLost() {
+  void aColdHolderTakesOverAfterAnUnhealthyWarmHolderFails() {
     NodeView loaded = bare(3);
 
     for (NodeView lost :
@@ -206,7 +206,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areOfTheNewestVersionAndOfTheNextWhereThatHasNoneLeft() {
+  void loadsTheNewestVersionAndFallsBackToOlderOnes() {
     ClusterView view = mesh().cold(bare(1), 1, 2).cold(bare(2), 3).from(0);
 
     assertThat(action(request(MODEL), view)).isEqualTo(new Action.Forward(node(2), null, 3));
@@ -220,7 +220,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areThoseThatPolicyAllows() {
+  void loadsOnlyOnNodesThatPolicyAllows() {
     Place german = new Place("eu", "berlin", "core", "de", 3);
     Place french = new Place("eu", "paris", "core", "fr", 3);
     Views views =
@@ -239,7 +239,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void areSuspectedAndUnreachedOnesOnlyAsALastResort() {
+  void usesSuspectedAndUnreachableLoadersOnlyAsALastResort() {
     Views views =
         mesh()
             .cold(with(bare(1), Standing.SUSPECT), 2)
@@ -262,7 +262,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void behindARelayAreReachedThroughIt() {
+  void reachesALoaderThroughItsRelay() {
     ClusterView entry =
         mesh().cold(with(bare(1), new Reachability.Via(node(2))), 1).put(bare(2)).from(0);
 
@@ -273,7 +273,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void explainNamesTheOneThatWouldLoadItAndWhyNotTheOthers() {
+  void explainNamesTheLoaderAndWhyOthersWereNotChosen() {
     ClusterView view = stored(1, 2, 3).from(0);
     NodeId first = node(number(chosen(request(MODEL), view)));
 
@@ -291,7 +291,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void explainTellsWhatWouldHaveItLoaded() {
+  void explainNamesTheRuleThatPreventsALoad() {
     Explanation explanation = explain(stored(1).rules(RouteRules.NONE).from(0));
 
     assertThat(explanation.decision().action()).isEqualTo(new Action.Refuse(Refusal.NO_HOLDER));
@@ -302,7 +302,7 @@ class ColdCandidatesTest {
   }
 
   @Test
-  void explainListsColdHoldersBehindThoseThatHaveItLoaded() {
+  void explainListsColdHoldersAfterWarmOnes() {
     Explanation explanation = explain(stored(1).holder(2, 9 * MILLI, 0, 1).from(0));
 
     assertThat(explanation.holders())

@@ -39,7 +39,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void thisNodeIsToldToLoadItFirst() {
+  void aLocalColdAttemptLoadsTheModelFirst() {
     assertThat(dispatch().start(cold(0, 0).from(0)))
         .containsExactly(new Step.RunHere(1, 1, DEADLINE, true));
   }
@@ -71,7 +71,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void whereTooManyWaitForALoadNobodyElseIsMadeToLoad() {
+  void aFullLoadQueueDoesNotTriggerALoadOnAnotherNode() {
     Dispatch dispatch = dispatch();
     dispatch.start(cold(0, 1, 2).from(0));
 
@@ -82,7 +82,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void whereTooManyWaitForALoadThatIsDoneMeanwhileItIsTriedThere() {
+  void aFullLoadQueueRetriesOnAHolderThatBecameWarm() {
     Dispatch dispatch = dispatch();
     int first = number(dispatch.start(cold(0, 1, 2).from(0)).get(0));
 
@@ -105,7 +105,7 @@ class DispatchColdTest extends DispatchFixture {
   }
 
   @Test
-  void aHedgeMakesNobodyLoad() {
+  void aHedgeNeverTriggersALoad() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1));

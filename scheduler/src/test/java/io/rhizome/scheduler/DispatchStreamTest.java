@@ -21,7 +21,7 @@ class DispatchStreamTest extends DispatchFixture {
   }
 
   @Test
-  void aStreamLastsUntilItIsAnsweredToTheEndAndHasOneOutcome() {
+  void aStreamReportsOneOutcomeWhenItCompletes() {
     Dispatch dispatch = streaming();
     assertThat(dispatch.nextTimerNanos()).isEqualTo(DEADLINE);
     assertThat(router.outcomes).isEmpty();
@@ -33,7 +33,7 @@ class DispatchStreamTest extends DispatchFixture {
   }
 
   @Test
-  void theHeadOfAStreamGivesUpTheOtherAttempt() {
+  void theHeadOfAStreamCancelsTheOtherAttempt() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2));

@@ -28,7 +28,7 @@ class DispatchTest extends DispatchFixture {
   // NEW
 
   @Test
-  void startRunsHereWhereTheRouterSaysSo() {
+  void startRunsLocallyIfTheRouterChoosesThisNode() {
     Dispatch dispatch = dispatch();
 
     assertThat(dispatch.start(holders(0, 0, 1))).containsExactly(here(1, DEADLINE));
@@ -36,7 +36,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startForwardsWithWhatIsLeftOfTheDeadline() {
+  void startForwardsWithTheRemainingTimeBudget() {
     assertThat(dispatch().start(holders(400 * MILLI, 1)))
         .containsExactly(forward(1, 1, 600 * MILLI));
   }
@@ -59,7 +59,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startAlsoAsksForTheLoadThatTheRouterWantsToKnow() {
+  void startSendsTheLoadProbesThatTheRouterRequests() {
     router.ask.add(node(3));
 
     assertThat(dispatch().start(holders(0, 1)))
@@ -75,7 +75,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startWithoutAnyHolderSaysSo() {
+  void startFailsWithNoHolderIfNoNodeHasTheModel() {
     DispatchError error = fail(dispatch().start(holders(0)));
 
     assertThat(error.kind()).isEqualTo(Kind.NO_HOLDER);
@@ -84,7 +84,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startWithHoldersBehindALostRelayOnlyIsUnavailableAndNamesThem() {
+  void startFailsAsUnavailableIfAllHoldersAreBehindALostRelay() {
     Views views =
         new Views().unreachable(2).holder(with(bare(1), new Reachability.Via(node(2))), 1);
 
@@ -96,7 +96,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startWhereAllHoldersAreFullIsOverloadedAndTellsWhenToTryAgain() {
+  void startFailsAsOverloadedWithARetryDelayIfAllHoldersAreFull() {
     Views views = new Views().holder(1, MILLI, 0, 1).holder(2, MILLI, 0, 1).full(1, 9).full(2, 5);
 
     DispatchError error = fail(dispatch().start(views.from(0)));
@@ -119,7 +119,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void startWherePolicyForbidsEveryHolderSaysWhichRule() {
+  void startNamesTheRuleIfPolicyForbidsEveryHolder() {
     Views views =
         new Views().holder(1, MILLI, 0, 1).rules(new RouteRules(List.of("de"), List.of(), 0));
 
@@ -226,7 +226,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void theDeadlineEndsTheRequestAndGivesUpWhatIsOut() {
+  void theDeadlineEndsTheRequestAndCancelsPendingAttempts() {
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2));
 
@@ -258,7 +258,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void aRefusalElsewhereComesBackToThisNode() {
+  void fallsBackToTheLocalNodeAfterARemoteRefusal() {
     ClusterView busyHere = new Views().holder(0, 0, 9 * MILLI, 1).holder(1, MILLI, 0, 1).from(0);
     Dispatch dispatch = dispatch(REQUEST, DispatchConfig.DEFAULT, budgets(0, 0));
     dispatch.start(busyHere);
@@ -288,7 +288,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void isOverloadedWhereTheBudgetEndsAfterARefusalForWantOfRoom() {
+  void failsAsOverloadedIfTheRetryBudgetRunsOutAfterAnOverload() {
     Dispatch dispatch = dispatch(REQUEST, DispatchConfig.DEFAULT, budgets(0, 0));
     dispatch.start(holders(0, 1, 2, 3));
     dispatch.onFailure(holders(1, 1, 2, 3), 1, OVERLOADED, null);
@@ -381,7 +381,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void aForwardedRequestIsTriedLessWidelyThanAtItsEntry() {
+  void aForwardedRequestGetsFewerAttemptsThanAtItsEntryNode() {
     assertThat(DispatchConfig.DEFAULT).isEqualTo(new DispatchConfig(8, 1));
     assertThat(attempts(REQUEST)).isEqualTo(8);
     assertThat(attempts(REQUEST.withPath(new Path(List.of(node(99)), 3, null)))).isEqualTo(1);
@@ -419,7 +419,7 @@ class DispatchTest extends DispatchFixture {
   // PENDING: relays
 
   @Test
-  void aRelayThatAnAttemptBrokeAtIsNotTriedAgain() {
+  void doesNotRetryThroughARelayAfterABrokenAttempt() {
     Dispatch dispatch = dispatch();
     dispatch.start(behindRelay(true));
 
@@ -432,7 +432,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void aRelayThatBroughtARefusalIsTriedAgain() {
+  void reusesARelayAfterAnOverloadRejection() {
     Dispatch dispatch = dispatch();
     dispatch.start(behindRelay(false));
 
@@ -472,7 +472,7 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void aMessageNamesAFewOfThoseLeftOutAndCountsTheRest() {
+  void anErrorListsEightExcludedHoldersAndCountsTheRest() {
     int[] all = IntStream.rangeClosed(1, 20).toArray();
     List<NodeId> passed = IntStream.of(all).mapToObj(Views::node).toList();
     Request returned = Request.entering(MODEL, 1, 9).withPath(new Path(passed, 3, null));

@@ -23,7 +23,7 @@ class DispatchTimersTest extends DispatchFixture {
   // PENDING: time-outs
 
   @Test
-  void anAttemptThatTakesFarTooLongIsGivenUpForAnother() {
+  void aTimedOutAttemptIsCancelledAndRetriedOnAnotherHolder() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
     dispatch.start(holders(0, 1, 2));
@@ -110,7 +110,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void whereTooLittleIsKnownOnlyTheDeadlineCounts() {
+  void usesOnlyTheDeadlineWithTooFewLatencySamples() {
     for (int i = 0; i < 19; i++) {
       resilience.latencies().add(0, MODEL, MILLI);
     }
@@ -132,7 +132,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aSilentAttemptGoesOnWhereNobodyElseIsLeft() {
+  void aTimedOutAttemptContinuesIfNoOtherHolderIsLeft() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
     dispatch.start(holders(0, 1));
@@ -146,7 +146,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aSilentAttemptGoesOnWithoutABudget() {
+  void aTimedOutAttemptContinuesWithoutARetryBudget() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(0, 0);
     dispatch.start(holders(0, 1, 2));
@@ -160,7 +160,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void theLastAttemptAllowedIsNotGivenUp() {
+  void theLastAllowedAttemptIsNotCancelledOnTimeout() {
     answersTake10Millis();
     Dispatch dispatch = dispatch(REQUEST, new DispatchConfig(1, 1), resilience);
     dispatch.start(holders(0, 1, 2));
@@ -172,7 +172,7 @@ class DispatchTimersTest extends DispatchFixture {
   // PENDING: hedges
 
   @Test
-  void asksASecondNodeWhereTheFirstTakesLong() {
+  void hedgesASlowAttemptOnASecondNode() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2, 3));
@@ -185,7 +185,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void doesNotHedgeWithoutABudgetOrAnybodyElse() {
+  void doesNotHedgeWithoutABudgetOrASecondHolder() {
     answersTake10Millis();
     Dispatch poor = dispatchWith(9, 0);
     poor.start(holders(0, 1, 2));
@@ -204,7 +204,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void theFirstAnswerOfTwoCountsAndTheRouterHearsOfBoth() {
+  void theFirstHedgedAnswerWinsAndTheRouterGetsBothOutcomes() {
     Dispatch dispatch = hedged();
 
     assertThat(dispatch.onAnswer(holders(2 * hedge(), 1, 2, 3), 2, null))
@@ -218,7 +218,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aFailureBesideAPendingAttemptWaitsForThat() {
+  void doesNotRetryWhileAHedgeIsStillPending() {
     Dispatch dispatch = hedged();
 
     assertThat(dispatch.onFailure(holders(hedge() + 1, 1, 2, 3), 1, BROKEN, null)).isEmpty();
@@ -227,7 +227,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aFinalFailureGivesUpTheOtherAttempt() {
+  void aFinalFailureCancelsTheOtherAttempt() {
     Dispatch dispatch = hedged();
 
     List<Step> steps =
@@ -239,7 +239,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aSilentAttemptBesideAnotherIsGivenUpForThat() {
+  void cancelsATimedOutAttemptWithoutARetryWhileAHedgeIsPending() {
     Dispatch dispatch = hedged();
 
     assertThat(dispatch.onTimer(holders(timeout(), 1, 2, 3)))
@@ -251,7 +251,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void aRetryHasTheWholeTimeBeforeItIsHedged() {
+  void aRetryRestartsTheHedgeDelay() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
     dispatch.start(holders(0, 1, 2, 3));
@@ -275,7 +275,7 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
-  void stopsARouterThatHedgesWhereTheFirstAttemptIs() {
+  void stopsARouterThatHedgesOnTheNodeOfTheFirstAttempt() {
     answersTake10Millis();
     Dispatch dispatch = stubborn(REQUEST, new Action.Forward(node(1), null, 1));
     dispatch.start(holders(0, 1));

@@ -32,14 +32,14 @@ class EvictedCandidatesTest {
   }
 
   @Test
-  void oneOfThoseThatEvictedItIsAskedWhereNoneHasItLoaded() {
+  void routesToANodeThatEvictedTheModelIfNoneHasItLoaded() {
     assertThat(decided(REQUEST, new Views().evicted(bare(1), 1).put(bare(0))))
         .isEqualTo(forward(1, 1));
     assertThat(decided(REQUEST, new Views().evicted(bare(0), 1))).isEqualTo(new Action.RunHere(1));
   }
 
   @Test
-  void whatAnOperatorUnloadedIsNotLoaded() {
+  void doesNotReloadAModelThatAnOperatorUnloaded() {
     Views views = new Views().cold(bare(1), 1).put(bare(0));
 
     assertThat(decided(REQUEST, views)).isInstanceOf(Action.Refuse.class);
@@ -47,7 +47,7 @@ class EvictedCandidatesTest {
   }
 
   @Test
-  void aNodeThatHasItLoadedGoesFirst() {
+  void prefersANodeThatHasTheModelLoaded() {
     assertThat(decided(REQUEST, new Views().evicted(bare(0), 1).holder(bare(1), 1)))
         .isEqualTo(forward(1, 1));
   }
@@ -61,14 +61,14 @@ class EvictedCandidatesTest {
   }
 
   @Test
-  void aNodeThatIsFullIsNoReasonToLoadItElsewhere() {
+  void aFullHolderDoesNotTriggerAReloadElsewhere() {
     Views views = new Views().put(bare(0)).holder(bare(1), 1).full(1, 1_000).evicted(bare(2), 1);
 
     assertThat(decided(REQUEST, views)).isInstanceOf(Action.Refuse.class);
   }
 
   @Test
-  void whatAPeerSentHereIsLoadedHere() {
+  void aForwardedRequestReloadsTheModelLocally() {
     assertThat(decided(sentBy(1), new Views().evicted(bare(0), 1).holder(bare(2), 1)))
         .isEqualTo(new Action.RunHere(1));
   }

@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 
 class LoadTest {
   @Test
-  void senselessClaimsAreBroughtIntoRange() {
+  void clampsInvalidValues() {
     assertThat(new Load(-1, 0, -1, -1)).isEqualTo(Load.UNKNOWN);
   }
 
   @Test
-  void pressureAboveOneMeansThatSomeWait() {
+  void pressureIsTheRatioOfRequestsInFlightToTheLimit() {
     assertThat(new Load(4, 8, 0, 1).pressure()).isEqualTo(0.5);
     assertThat(new Load(12, 8, 0, 1).pressure()).isEqualTo(1.5);
   }
@@ -35,14 +35,14 @@ class LoadTest {
   }
 
   @Test
-  void noneMoreIsTheSame() {
+  void addingZeroOrFewerRequestsReturnsTheSameLoad() {
     Load load = new Load(3, 4, 0, 100);
     assertThat(load.plus(0)).isSameAs(load);
     assertThat(load.plus(-5)).isSameAs(load);
   }
 
   @Test
-  void hugeClaimsStayHuge() {
+  void addingRequestsSaturatesInsteadOfOverflowing() {
     Load huge = new Load(Integer.MAX_VALUE, 1, Long.MAX_VALUE, Long.MAX_VALUE);
     assertThat(huge.plus(5)).isEqualTo(huge);
     assertThat(new Load(Integer.MAX_VALUE - 1, Integer.MAX_VALUE, 0, 1).plus(9).inFlight())

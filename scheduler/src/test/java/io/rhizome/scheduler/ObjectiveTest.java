@@ -20,7 +20,7 @@ class ObjectiveTest {
   private static final Place PARIS = new Place("eu", "paris", "edge", "fr", 1);
 
   @Test
-  void areOnlyThoseThatTheCheapestLinkLeadsToWhereCostIsTheObjective() {
+  void theCostObjectiveKeepsOnlyHoldersBehindTheCheapestLinks() {
     RouteRules cost =
         new RouteRules(List.of(), List.of(), 0, new TreeMap<>(), true, false, false, "");
     Views views =
@@ -39,7 +39,7 @@ class ObjectiveTest {
   }
 
   @Test
-  void areOnlyThoseWhereARunWeighsLeastWhereEnergyIsTheObjective() {
+  void theEnergyObjectiveKeepsOnlyHoldersWithTheLowestWeight() {
     Views views =
         new Views()
             .holder(with(bare(1), PARIS.withEnergyWeight(400)), 1)
@@ -64,7 +64,7 @@ class ObjectiveTest {
   }
 
   @Test
-  void areAllWhereEnergyIsTheObjectiveAndNoSiteSaysWhatARunWeighs() {
+  void theEnergyObjectiveKeepsAllHoldersIfNoSiteHasAWeight() {
     Views views =
         new Views().holder(with(bare(1), PARIS), 1).holder(bare(2), 1).rules(energy(false));
 
@@ -72,7 +72,7 @@ class ObjectiveTest {
   }
 
   @Test
-  void areTheLightestOfTheCheapestWhereBothAreObjectives() {
+  void combinedObjectivesRankByCostAndThenByEnergy() {
     Views views =
         new Views()
             .holder(with(bare(1), PARIS.withPrice(0.09).withEnergyWeight(10)), 1)

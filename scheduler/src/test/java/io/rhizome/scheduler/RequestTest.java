@@ -15,7 +15,7 @@ class RequestTest {
   private final Request request = Request.entering("digits", 3, 100);
 
   @Test
-  void oneThatEntersHasBeenNowhere() {
+  void anEnteringRequestHasAnEmptyPathAndDefaultOptions() {
     assertThat(request.isEntering()).isTrue();
     assertThat(request.path()).isEqualTo(new Path(List.of(), 4, null));
     assertThat(request.priority()).isEqualTo(Priority.STANDARD);
@@ -24,7 +24,7 @@ class RequestTest {
   }
 
   @Test
-  void aHopIsOneNodePassedAndOneHopLess() {
+  void forwardingExtendsThePathAndDecrementsTheHopLimit() {
     Request once = request.forwardedBy(node(1), node(3));
     Request twice = once.forwardedBy(node(2), null);
 
@@ -44,7 +44,7 @@ class RequestTest {
   }
 
   @Test
-  void aChangeLeavesTheRestAlone() {
+  void copyMethodsPreserveTheOtherFields() {
     Client client = new Client("acme", "de", "session-1");
     Request changed = request.withClient(client).withPriority(Priority.BATCH).once();
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class SortedIdsTest {
   @Test
-  void findsThoseThatItHasAndNoOthers() {
+  void findsExactlyTheIdsThatItContains() {
     Random random = new Random(1);
     SortedSet<NodeId> some = new TreeSet<>();
     SortedSet<NodeId> others = new TreeSet<>();
@@ -42,7 +42,7 @@ class SortedIdsTest {
   }
 
   @Test
-  void bringsThemIntoOrderAndHasEachOnce() {
+  void sortsAndDeduplicatesIds() {
     assertThat(new SortedIds(List.of(node(2), node(1), node(2)))).containsExactly(node(1), node(2));
   }
 }

@@ -85,7 +85,7 @@ class AdmissionTest {
   }
 
   @Test
-  void keepsOnePlaceInSixteenForMoreUrgentOnesWhileSuchCome() {
+  void reservesOneSlotInSixteenWhileHigherPriorityRequestsArrive() {
     Admission<String> admission = admission(16, 100);
     List<Ticket<String>> running = new ArrayList<>();
     for (int i = 0; i < 16; i++) {
@@ -107,7 +107,7 @@ class AdmissionTest {
   }
 
   @Test
-  void runsWhereAPlaceIsFree() {
+  void runsARequestAtOnceIfASlotIsFree() {
     Admission<String> two = admission(2, 100);
     run(two, standard("a"));
     run(two, standard("b"));
@@ -118,7 +118,7 @@ class AdmissionTest {
   }
 
   @Test
-  void oneOfferedPastItsDeadlineHasExpired() {
+  void expiresARequestOfferedPastItsDeadline() {
     Ticket<String> late = ticket("late", "", Priority.STANDARD, 0);
 
     Change<String> change = one.offer(now, late);
@@ -130,7 +130,7 @@ class AdmissionTest {
   }
 
   @Test
-  void waitsForItsTurnAndThenRuns() {
+  void runsTheNextQueuedRequestWhenASlotIsFreed() {
     Ticket<String> first = run(one, standard("first"));
     Ticket<String> second = queue(one, standard("second"));
     queue(one, standard("third"));
@@ -143,7 +143,7 @@ class AdmissionTest {
   }
 
   @Test
-  void moreUrgentOnesGoFirst() {
+  void runsHigherPrioritiesFirst() {
     Ticket<String> running = run(one, standard("running"));
     queue(one, ticket("batch", Priority.BATCH));
     queue(one, ticket("standard", Priority.STANDARD));
@@ -163,7 +163,7 @@ class AdmissionTest {
   }
 
   @Test
-  void oneWhoseDeadlinePassedWhileItWaitedDoesNotRun() {
+  void expiresARequestWhoseDeadlinePassesInTheQueue() {
     Ticket<String> running = run(one, standard("running"));
     Ticket<String> hasty = queue(one, ticket("hasty", "", Priority.STANDARD, MILLI));
     Ticket<String> patient = queue(one, standard("patient"));
@@ -177,7 +177,7 @@ class AdmissionTest {
   }
 
   @Test
-  void aCancelledOneLeavesTheQueueAtOnce() {
+  void aCancelledRequestLeavesTheQueueAtOnce() {
     Ticket<String> running = run(one, standard("running"));
     Ticket<String> gone = queue(one, standard("gone"));
 
@@ -197,12 +197,12 @@ class AdmissionTest {
   }
 
   @Test
-  void oneThatWasNotOfferedCannotBeCancelled() {
+  void cancelIgnoresARequestThatWasNeverOffered() {
     assertThat(one.cancel(standard("new"))).isFalse();
   }
 
   @Test
-  void anEndCountsOnce() {
+  void ignoresADuplicateCompletion() {
     Ticket<String> running = run(one, standard("running"));
     one.onEnd(now, running, MILLI);
 
@@ -212,14 +212,14 @@ class AdmissionTest {
   }
 
   @Test
-  void isOfferedOnce() {
+  void rejectsOfferingATicketTwice() {
     Ticket<String> running = run(one, standard("running"));
 
     assertThatIllegalStateException().isThrownBy(() -> one.offer(now, running));
   }
 
   @Test
-  void oneThatDidNotGetToRunFreesItsPlaceAndTeachesNothing() {
+  void aRequestThatNeverRanFreesItsSlotAndRecordsNoRunTime() {
     Ticket<String> running = run(one, standard("running"));
     now += SECOND;
     one.onEnd(now, running, -1);
@@ -228,7 +228,7 @@ class AdmissionTest {
   }
 
   @Test
-  void refusesAtOnceWhatWouldWaitTooLongForItsDeadline() {
+  void rejectsARequestWhoseExpectedWaitIsTooLongForItsDeadline() {
     teach(one, 100 * MILLI);
     run(one, standard("running"));
     for (int i = 0; i < 5; i++) {
@@ -247,7 +247,7 @@ class AdmissionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"INTERACTIVE", "STANDARD"})
-  void aSlowModelsRequestsWaitForHalfOfTheTimeToTheirDeadlineWhateverTheirClass(Priority urgency) {
+  void queuesSlowRequestsOfAnyPriorityForUpToHalfTheirDeadline(Priority urgency) {
     teach(one, 3 * SECOND);
     run(one, ticket("running", "", urgency, 30 * SECOND));
     for (int i = 0; i < 5; i++) {
@@ -258,7 +258,7 @@ class AdmissionTest {
   }
 
   @Test
-  void aTenantThatSendsMuchWaitsBehindItselfAlone() {
+  void aBusyTenantDoesNotCauseRejectionsForOthers() {
     teach(one, 100 * MILLI);
     run(one, standard("running"));
     for (int i = 0; i < 5; i++) {
@@ -288,7 +288,7 @@ class AdmissionTest {
   }
 
   @Test
-  void anIdleNodeRunsBatchHoweverMuchUrgentWorkThereWas() {
+  void pastInteractiveLoadDoesNotBlockBatchRequests() {
     for (int i = 0; i < 1_000; i++) {
       Ticket<String> urgent = run(one, ticket("urgent", Priority.INTERACTIVE));
       now += 10 * MILLI;
@@ -334,7 +334,7 @@ class AdmissionTest {
   }
 
   @Test
-  void theNewestOfTheLeastUrgentMakesRoomInAFullQueue() {
+  void aFullQueueEvictsTheNewestRequestOfTheLowestPriority() {
     Admission<String> small = admission(1, 8);
     run(small, standard("running"));
     fill(small, 6, Priority.BATCH);
@@ -350,7 +350,7 @@ class AdmissionTest {
   }
 
   @Test
-  void theMoreUrgentFindRoomThatOthersMayNotFill() {
+  void reservesQueueCapacityForHigherPriorities() {
     Admission<String> small = admission(1, 8);
     run(small, standard("running"));
     fill(small, 6, Priority.BATCH);
@@ -375,7 +375,7 @@ class AdmissionTest {
   }
 
   @Test
-  void aLessUrgentOneOfTheSameModelMakesRoomWhereTheModelHasItsShare() {
+  void aModelAtItsQueueShareEvictsItsOwnLowerPriorityRequest() {
     Admission<String> small = admission(1, 8);
     run(small, standard("running"));
     queue(small, new Ticket<>("other", "", Priority.BATCH, now + SECOND, "other"));
@@ -390,7 +390,7 @@ class AdmissionTest {
   }
 
   @Test
-  void aTenantThatFillsTheQueueMakesRoomForAnother() {
+  void aFullQueueEvictsFromTheTenantWithTheMostRequests() {
     Admission<String> small = admission(1, 8);
     Ticket<String> running = run(small, standard("running"));
     for (int i = 0; i < 7; i++) {
@@ -413,7 +413,7 @@ class AdmissionTest {
   }
 
   @Test
-  void saysHowBusyItIs() {
+  void reportsItsLoad() {
     Admission<String> two = admission(2, 100);
     assertThat(two.load(now)).isEqualTo(new Load(0, 2, 0, 0));
     teach(two, 10 * MILLI);

@@ -68,7 +68,7 @@ class ConcurrencyLimitTest {
 
   @ParameterizedTest
   @CsvSource({"1", "2", "4", "16"})
-  void settlesJustAboveWhatTheExecutorRunsAtOnce(int workers) {
+  void settlesJustAboveTheExecutorsWorkerCount(int workers) {
     for (int start : new int[] {1, workers, 4 * workers}) {
       for (int seed = 0; seed < 4; seed++) {
         LongSupplier runNanos = seed == 0 ? () -> RUN : exponential(seed);
@@ -108,7 +108,7 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void runsThatTakeLongerAreNoReasonToRunFewer() {
+  void longerRunTimesDoNotLowerTheLimit() {
     long[] run = {RUN};
     Saturation load = new Saturation(16, new ConcurrencyLimit(16, 256), () -> run[0]);
     time.pass(10 * SECOND);
@@ -133,7 +133,7 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void doesNotMoveWhileFewRequestsCome() {
+  void staysConstantUnderLightLoad() {
     ConcurrencyLimit limit = new ConcurrencyLimit(16, 256);
     for (int i = 0; i < 10_000; i++) {
       time.pass(10 * MILLI);
@@ -143,7 +143,7 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void theTimeThatThreadsTakeToWakeIsNotWaiting() {
+  void doesNotCountThreadWakeUpLatencyAsQueueing() {
     ConcurrencyLimit limit = new ConcurrencyLimit(16, 16);
     for (int i = 0; i < 10_000; i++) {
       time.pass(MILLI);
@@ -154,7 +154,7 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void isNeverBelowOneNorAboveItsMost() {
+  void staysBetweenOneAndTheMaximum() {
     ConcurrencyLimit limit = new ConcurrencyLimit(4, 8);
     for (int i = 0; i < 1_000; i++) {
       time.pass(10 * MILLI);
@@ -190,7 +190,7 @@ class ConcurrencyLimitTest {
   }
 
   @Test
-  void senselessTimesDoNoHarm() {
+  void staysInRangeWithInvalidDurations() {
     ConcurrencyLimit limit = new ConcurrencyLimit(4, 8);
     long[] times = {0, -1, Long.MIN_VALUE, Long.MAX_VALUE};
     for (int i = 0; i < 1_000; i++) {

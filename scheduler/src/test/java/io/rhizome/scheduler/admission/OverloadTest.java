@@ -59,7 +59,7 @@ class OverloadTest {
     "1024, 17",
     "1024, 18"
   })
-  void anOverloadedNodeAnswersWhatItCanAndUrgentOnesHardlyNotice(int queueCapacity, long seed) {
+  void overloadKeepsGoodputHighAndInteractiveLatencyLow(int queueCapacity, long seed) {
     Admission<Work> admission =
         new Admission<>(new AdmissionConfig(WORKERS, 16 * WORKERS, queueCapacity));
     Random random = new Random(seed);

@@ -18,14 +18,14 @@ class RunTimesTest {
   }
 
   @Test
-  void isNothingBeforeTheFirstRunAndThatRunAfterIt() {
+  void startsAtZeroAndThenEqualsTheFirstRunTime() {
     assertThat(times.nanos(0)).isZero();
     run(0, 800);
     assertThat(times.nanos(800)).isEqualTo(800);
   }
 
   @Test
-  void isBelievedHalfAsMuchAfterEachIdleSecond() {
+  void theEstimateHalvesWithEachIdleSecond() {
     run(0, 800);
     assertThat(times.nanos(800 + SECOND)).isEqualTo(400);
     assertThat(times.nanos(800 + 3 * SECOND)).isEqualTo(100);
@@ -33,14 +33,14 @@ class RunTimesTest {
   }
 
   @Test
-  void isBelievedWhileSomethingLongRuns() {
+  void theEstimateDoesNotDecayWhileBusy() {
     run(0, 800);
     times.onBusy(900);
     assertThat(times.nanos(900 + 50 * SECOND)).isEqualTo(800);
   }
 
   @Test
-  void isTheMeanOfAFewAtFirst() {
+  void averagesTheFirstFewRuns() {
     run(0, 800_000);
     run(900_000, 1_000);
 
@@ -60,7 +60,7 @@ class RunTimesTest {
   }
 
   @Test
-  void afterALongPauseItLearnsAtOnce() {
+  void adaptsAtOnceAfterALongPause() {
     run(0, 800_000);
     run(10 * SECOND, 1_000);
 

@@ -30,7 +30,7 @@ class SpreadStartsTest {
   }
 
   @Test
-  void startsOfTheLessUrgentAreSpreadWhileMoreUrgentOnesCome() {
+  void pacesLowPriorityStartsWhileHigherPriorityRequestsArrive() {
     Admission<String> admission = admission(20);
     List<Ticket<String>> running = new ArrayList<>();
     running.add(run(admission, ticket("urgent", Priority.INTERACTIVE)));
@@ -63,7 +63,7 @@ class SpreadStartsTest {
   }
 
   @Test
-  void aSpreadStartNeverWaitsForNothing() {
+  void pacedRequestsAllRunEventually() {
     Admission<String> admission = admission(4);
     Ticket<String> urgent = run(admission, ticket("urgent", Priority.INTERACTIVE));
     now += SECOND / 2;

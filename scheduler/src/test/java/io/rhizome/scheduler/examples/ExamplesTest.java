@@ -38,7 +38,7 @@ class ExamplesTest {
 
   @ParameterizedTest
   @CsvSource({"LocalFirst, 50", "QRouting, 80"})
-  void areShownInTheDocumentationAsTheyAreAndInFewLines(String name, int most) throws IOException {
+  void theDocumentationShowsEachShortExampleVerbatim(String name, int most) throws IOException {
     String source = Files.readString(SOURCES.resolve(name + ".java"));
     String shown = source.substring(source.indexOf("package "));
 
@@ -66,7 +66,7 @@ class ExamplesTest {
   }
 
   @Test
-  void qRoutingLearnsWhereAnswersComeSoonest() {
+  void qRoutingLearnsTheFastestHolder() {
     Router router = new QRouting();
     ClusterView view = busyHere(0);
     for (int i = 0; i < 300; i++) {
@@ -82,7 +82,7 @@ class ExamplesTest {
   }
 
   @Test
-  void qRoutingTurnsAwayFromOneThatFails() {
+  void qRoutingAvoidsAFailingHolder() {
     Router router = new QRouting();
     router.onOutcome(0, REQUEST, new Outcome(node(0), null, 9 * MILLI, null));
     router.onOutcome(0, REQUEST, new Outcome(node(1), null, 9 * MILLI, null));
@@ -94,7 +94,7 @@ class ExamplesTest {
   }
 
   @Test
-  void qRoutingTellsItsOwnEstimateAndPeersRouteByIt() {
+  void qRoutingSharesItsEstimateAndPeersRouteByIt() {
     Router holder = new QRouting();
     assertThat(holder.word(0, MODEL, node(2))).describedAs("it ran nothing yet").isEmpty();
     holder.onOutcome(0, REQUEST, new Outcome(node(2), null, 3 * MILLI, null));
@@ -111,7 +111,7 @@ class ExamplesTest {
   }
 
   @Test
-  void qRoutingIgnoresWordsThatMakeNoSense() {
+  void qRoutingIgnoresInvalidPayloads() {
     Router router = new QRouting();
     for (int i = 0; i < 3; i++) {
       router.onOutcome(0, REQUEST, new Outcome(node(i), null, (i + 1L) * 5 * MILLI, null));

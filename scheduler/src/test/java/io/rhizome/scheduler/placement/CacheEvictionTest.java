@@ -53,7 +53,7 @@ class CacheEvictionTest {
   }
 
   @Test
-  void nobodyLeavesInVain() {
+  void evictsNoModelUnnecessarily() {
     assertThat(plan(100, 5, List.of(idle("a", 5, 10, 1, 0), idle("b", 50, 10, 1, 0)))).isEmpty();
     assertThat(plan(50, 0, List.of(idle("worthless", 1, 1, 0, 0), idle("large", 50, 10, 1, 0))))
         .contains(List.of("large"));

@@ -26,7 +26,7 @@ class BudgetTest {
   }
 
   @Test
-  void requestsEarnAShare() {
+  void eachRequestEarnsAFractionOfAToken() {
     Budget budget = new Budget(0.25, 0, 7);
     takeAll(budget, START);
     for (int i = 0; i < 7; i++) {
@@ -38,7 +38,7 @@ class BudgetTest {
   }
 
   @Test
-  void timeEarnsAFloor() {
+  void refillsAtAMinimumRateOverTime() {
     Budget budget = new Budget(0, 10, 20);
     takeAll(budget, START);
     assertThat(takeAll(budget, START + SECOND / 20)).isZero();
@@ -47,7 +47,7 @@ class BudgetTest {
   }
 
   @Test
-  void noMoreIsSavedUpThanTheBurst() {
+  void capsTheBalanceAtTheBurstSize() {
     Budget budget = new Budget(1, 10, 5);
     takeAll(budget, START);
     for (int i = 0; i < 100; i++) {
@@ -57,7 +57,7 @@ class BudgetTest {
   }
 
   @Test
-  void noMomentCountsTwiceWhereReadingsComeOutOfOrder() {
+  void outOfOrderTimestampsDoNotRefillTwice() {
     Budget budget = new Budget(0, 1, 5);
     takeAll(budget, START);
     int taken = 0;
@@ -69,7 +69,7 @@ class BudgetTest {
   }
 
   @Test
-  void refusesSenselessNumbers() {
+  void rejectsInvalidParameters() {
     assertThatIllegalArgumentException().isThrownBy(() -> new Budget(-1, 0, 1));
     assertThatIllegalArgumentException().isThrownBy(() -> new Budget(0, -1, 1));
     assertThatIllegalArgumentException().isThrownBy(() -> new Budget(0, 0, 0.5));
@@ -77,7 +77,7 @@ class BudgetTest {
   }
 
   @Test
-  void aNodeRetriesAFifthAndHedgesAFiftieth() {
+  void theDefaultsAllowTwentyPercentRetriesAndTwoPercentHedges() {
     Resilience defaults = Resilience.defaults();
     assertThat(takeAll(defaults.retries(), START)).isEqualTo(128);
     assertThat(takeAll(defaults.hedges(), START)).isEqualTo(10);

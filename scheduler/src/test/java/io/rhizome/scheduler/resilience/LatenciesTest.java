@@ -17,13 +17,13 @@ class LatenciesTest {
   }
 
   @Test
-  void knowsNothingOfAModelThatWasNotAnswered() {
+  void hasNoTimeoutOrHedgeDelayWithoutSamples() {
     assertThat(latencies.timeoutNanos(0, "digits")).isEqualTo(-1);
     assertThat(latencies.hedgeNanos(0, "digits")).isEqualTo(-1);
   }
 
   @Test
-  void modelsHaveTimesOfTheirOwn() {
+  void tracksEachModelSeparately() {
     add(100, "small", 8 * MILLI);
     add(100, "large", 800 * MILLI);
 
@@ -51,7 +51,7 @@ class LatenciesTest {
   }
 
   @Test
-  void neitherIsTooShort() {
+  void timeoutAndHedgeDelayHaveMinimums() {
     add(100, "digits", 1);
 
     assertThat(latencies.timeoutNanos(0, "digits")).isEqualTo(100 * MILLI);
@@ -59,14 +59,14 @@ class LatenciesTest {
   }
 
   @Test
-  void timesBeyondMeasureDoNotWrap() {
+  void hugeLatenciesDoNotOverflow() {
     add(100, "digits", Long.MAX_VALUE);
 
     assertThat(latencies.timeoutNanos(0, "digits")).isGreaterThan(Long.MAX_VALUE / 2);
   }
 
   @Test
-  void thereAreOnlySoManyModels() {
+  void tracksABoundedNumberOfModels() {
     for (int i = 0; i < 4_096; i++) {
       add(1, "model" + i, MILLI);
     }

@@ -26,7 +26,7 @@ class LatencyDistributionTest {
   }
 
   @Test
-  void saysNothingOfTooFew() {
+  void hasNoQuantileBelowTheMinimumSampleCount() {
     add(LatencyDistribution.MIN_SAMPLES - 1, START, 5);
     assertThat(distribution.quantileNanos(START, 0.5)).isEqualTo(-1);
     add(1, START, 5);
@@ -55,7 +55,7 @@ class LatencyDistributionTest {
   }
 
   @Test
-  void theLongestAndTheShortestHaveTheirPlace() {
+  void handlesNegativeAndMaximumDurations() {
     add(10, START, -5);
     add(10, START, Long.MAX_VALUE);
     assertThat(distribution.quantileNanos(START, 0)).isZero();
@@ -63,7 +63,7 @@ class LatencyDistributionTest {
   }
 
   @Test
-  void remembersTheWindowBefore() {
+  void includesThePreviousWindow() {
     add(20, START, 7);
     assertThat(distribution.quantileNanos(START + 19 * SECOND, 1)).isEqualTo(7);
     add(20, START + 19 * SECOND, 3);
@@ -72,7 +72,7 @@ class LatencyDistributionTest {
   }
 
   @Test
-  void forgetsWhatWasLongAgo() {
+  void forgetsExpiredWindows() {
     add(20, START, 7);
     add(20, START + 12 * SECOND, 3);
     assertThat(distribution.quantileNanos(START + 20 * SECOND, 1)).isEqualTo(3);
@@ -82,7 +82,7 @@ class LatencyDistributionTest {
   }
 
   @Test
-  void readingsOutOfOrderDoNoHarm() {
+  void toleratesOutOfOrderTimestamps() {
     add(20, START + 10 * SECOND, 7);
     add(20, START, 3);
     assertThat(distribution.quantileNanos(START, 1)).isEqualTo(7);

@@ -29,7 +29,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void threeFailuresInARowEject() {
+  void ejectsAPeerAfterThreeConsecutiveFailures() {
     assertThat(fail(A)).isFalse();
     assertThat(fail(A)).isFalse();
     assertThat(detector.isEjected(A)).isFalse();
@@ -40,7 +40,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void anAnswerBetweenBreaksTheRow() {
+  void aResponseResetsTheFailureCount() {
     fail(A);
     fail(A);
     detector.onAnswer(A);
@@ -50,7 +50,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void failuresOfOthersAreNoPartOfTheRow() {
+  void countsFailuresPerPeer() {
     fail(A);
     fail(A);
     assertThat(fail(B)).isFalse();
@@ -58,13 +58,13 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void oneFailureOfAConnectionEjects() {
+  void ejectsAPeerAfterOneConnectionFailure() {
     assertThat(breakConnection(A, PEERS)).isTrue();
     assertThat(detector.isEjected(A)).isTrue();
   }
 
   @Test
-  void isEjectedOnceHoweverOftenItFails() {
+  void countsOneEjectionForRepeatedFailures() {
     breakConnection(A, PEERS);
     assertThat(breakConnection(A, PEERS)).isFalse();
     assertThat(detector.ejections()).isEqualTo(1);
@@ -72,7 +72,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void anAnswerLetsItInAgain() {
+  void aResponseReadmitsAnEjectedPeer() {
     breakConnection(A, PEERS);
     detector.onAnswer(A);
     assertThat(detector.isEjected(A)).isFalse();
@@ -83,7 +83,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void noMoreThanATenthIsLeftOutYetAlwaysOne() {
+  void limitsEjectionsToATenthOfThePeersButAllowsOne() {
     assertThat(breakConnection(A, 0)).isTrue();
     assertThat(breakConnection(B, 19)).isFalse();
     assertThat(breakConnection(B, 20)).isTrue();
@@ -101,7 +101,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void isAskedAfterEverLongerPauses() {
+  void probesAnEjectedPeerWithExponentialBackoff() {
     breakConnection(A, PEERS);
     long start = now;
     long due = 0;
@@ -131,7 +131,7 @@ class OutlierDetectorTest {
   }
 
   @Test
-  void aPeerThatSaysHowBusyItIsAndHangsIsAskedMoreAndMoreRarely() {
+  void keepsBackingOffIfAPeerAnswersProbesButFailsRequests() {
     NodeId peer = A;
     OutlierDetector detector = new OutlierDetector();
     detector.onFailure(0, peer, true, 9);

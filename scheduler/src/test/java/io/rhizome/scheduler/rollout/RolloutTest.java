@@ -104,7 +104,7 @@ final class RolloutTest {
   }
 
   @RepeatedTest(SEEDS)
-  void triesASiteWithoutCopiesOnThoseOfOthers() {
+  void aSiteWithoutReplicasSendsCanaryRequestsToOtherSites() {
     mesh.at("a").forEach(node -> node.served.clear());
     mesh.run(20);
     assertThat(first.canaryRequests).isPositive();

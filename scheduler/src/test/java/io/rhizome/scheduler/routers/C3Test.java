@@ -22,7 +22,7 @@ class C3Test {
   private final Router router = new C3();
 
   @Test
-  void weighsTheQueueWithItsThirdPower() {
+  void penalizesQueueLengthCubically() {
     // (1 + 1)^3 * 4 = 32 ms; (1 + 2)^3 * 1 = 27 ms; (1 + 3)^3 * 1 = 64 ms
     heard(1, 1, 4);
     heard(2, 2, 1);
@@ -35,7 +35,7 @@ class C3Test {
   }
 
   @Test
-  void countsItsOwnRequestsForThoseOfAllClients() {
+  void multipliesItsOutstandingRequestsByTheClientCount() {
     heard(1, 0, 1);
     heard(2, 4, 1);
     Router ofTen = new C3().with(Draws.parameters("clients", "10"));
@@ -47,7 +47,7 @@ class C3Test {
   }
 
   @Test
-  void addsHowLongAnswersTook() {
+  void includesResponseTimesInTheScore() {
     heard(1, 0, 1);
     heard(2, 0, 1);
     Draws.answered(router, 0, node(1), 9 * MILLI);
@@ -57,7 +57,7 @@ class C3Test {
   }
 
   @Test
-  void isNotDrawnToOneThatRefusesFast() {
+  void doesNotPreferAHolderThatRejectsQuickly() {
     heard(1, 0, 1);
     heard(2, 0, 1);
     Draws.answered(router, 0, node(1), 9 * MILLI);
@@ -69,7 +69,7 @@ class C3Test {
   }
 
   @Test
-  void goesByTheViewWhereItHeardNothing() {
+  void usesTheClusterViewWithoutLoadReports() {
     ClusterView view =
         new Views()
             .holder(at(bare(1), MILLI, new Load(3, 8, 0, MILLI)), 1)
@@ -80,7 +80,7 @@ class C3Test {
   }
 
   @Test
-  void knowsItsOwnLoadExactly() {
+  void usesItsCurrentLocalLoadInsteadOfReports() {
     heard(0, 50, 1);
     heard(1, 2, 1);
     ClusterView view = new Views().holder(bare(0), 1).holder(bare(1), 1).from(0);

@@ -35,7 +35,7 @@ class HotColdTest {
   private final Random random = new Random(1);
 
   @Test
-  void choosesAsInTheExample() {
+  void picksTheFastestColdHolderAsInTheExample() {
     Views views =
         new Views()
             .holder(1, 2 * MILLI, 10 * MILLI, 1)
@@ -56,7 +56,7 @@ class HotColdTest {
   }
 
   @Test
-  void takesTheLeastOfNetworkQueueAndServiceTogether() {
+  void minimizesTheSumOfNetworkQueueAndServiceTime() {
     Views views =
         new Views()
             .holder(at(bare(1), 2 * MILLI, new Load(0, 8, 0, 9 * MILLI)), 1)
@@ -107,7 +107,7 @@ class HotColdTest {
   }
 
   @Test
-  void isNotHotWhileItHasRoom() {
+  void aHolderWithFreeSlotsIsNotHot() {
     Views views = new Views().holder(at(bare(1), MILLI, new Load(7, 8, 0, MILLI)), 1);
     for (int i = 2; i <= 8; i++) {
       views.holder(i, 120 * MILLI, 0, 1);
@@ -119,7 +119,7 @@ class HotColdTest {
   }
 
   @Test
-  void avoidsTheNumberOfHotOnesThatItsQuantileSays() {
+  void theHotQuantileDeterminesWhichHoldersAreAvoided() {
     Views views = new Views();
     for (int i = 1; i <= 10; i++) {
       views.holder(at(bare(i), MILLI, new Load(8 + i, 8, (11 - i) * MILLI, MILLI)), 1);
@@ -137,7 +137,7 @@ class HotColdTest {
   }
 
   @Test
-  void asksTwoThatWereNotHeardOfLatelyNeverItselfNorWhomItChose() {
+  void probesUpToTwoStaleHoldersButNotItselfOrTheChosenOne() {
     Views views = new Views().holder(0, 0, 9 * MILLI, 1);
     for (int i = 1; i <= 6; i++) {
       views.holder(with(bare(i), 0, i <= 4 ? LONG_AGO : MILLI), 1);
@@ -172,7 +172,7 @@ class HotColdTest {
   }
 
   @Test
-  void findsAFastOneOfManyOnceItHeardOfIt() {
+  void findsAFastHolderAmongManyWhileItsReportIsFresh() {
     Views views = views(1_000).holder(77, MILLI / 2, 0, 1);
 
     router.onLoad(0, MODEL, node(77), Load.UNKNOWN);
@@ -184,7 +184,7 @@ class HotColdTest {
   }
 
   @Test
-  void forgetsOneOfManyThatDidNotAnswer() {
+  void dropsATimedOutHolderFromTheShortlist() {
     Views views = views(1_000).holder(77, MILLI / 2, 0, 1);
     router.onLoad(0, MODEL, node(77), Load.UNKNOWN);
 
@@ -208,7 +208,7 @@ class HotColdTest {
   }
 
   @Test
-  void learnsOfOneModelNothingForAnother() {
+  void keepsReportsPerModel() {
     Views views = views(1_000).holder(77, MILLI / 2, 0, 1);
 
     router.onLoad(0, "other", node(77), Load.UNKNOWN);
@@ -217,7 +217,7 @@ class HotColdTest {
   }
 
   @Test
-  void sharesNothingWithItsLikeOfOtherParameters() {
+  void aReconfiguredCopySharesNoState() {
     Views views = views(1_000).holder(77, MILLI / 2, 0, 1);
     router.onLoad(0, MODEL, node(77), Load.UNKNOWN);
 

@@ -18,7 +18,7 @@ class LeastRequestTest {
   private final Router router = new LeastRequest();
 
   @Test
-  void takesTheOneWithFewerOutstandingHoweverSlow() {
+  void picksTheHolderWithFewerOutstandingRequestsEvenIfSlower() {
     Views views =
         new Views()
             .holder(with(bare(1), 3, 0), 1)
@@ -28,7 +28,7 @@ class LeastRequestTest {
   }
 
   @Test
-  void choosesAsTwoDrawsOfThreeDo() {
+  void picksTheBetterOfTwoRandomHolders() {
     Views views = new Views();
     for (int i = 1; i <= 3; i++) {
       views.holder(with(bare(i), i, 0), 1);
@@ -41,7 +41,7 @@ class LeastRequestTest {
   }
 
   @Test
-  void countsAllThatIsInFlightOnThisNode() {
+  void countsAllInFlightRequestsForTheLocalNode() {
     Views views =
         new Views()
             .holder(at(bare(0), 0, new Load(5, 8, 0, MILLI)), 1)
@@ -51,7 +51,7 @@ class LeastRequestTest {
   }
 
   @Test
-  void drawsAsManyAsItIsTold() {
+  void samplesTheConfiguredNumberOfHolders() {
     Views views = new Views();
     for (int i = 1; i <= 8; i++) {
       views.holder(with(bare(i), i, 0), 1);

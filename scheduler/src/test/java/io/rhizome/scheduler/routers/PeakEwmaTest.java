@@ -23,7 +23,7 @@ class PeakEwmaTest {
   private final Router router = new PeakEwma();
 
   @Test
-  void prefersTheOneThatAnswersSooner() {
+  void prefersTheHolderWithLowerLatency() {
     answered(0, 1, 20);
     answered(0, 2, 10);
 
@@ -31,7 +31,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void countsWhatIsOutstanding() {
+  void weighsLatencyByOutstandingRequests() {
     answered(0, 1, 20);
     answered(0, 2, 10);
 
@@ -41,7 +41,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void believesOneSlowAnswerAtOnceAndManyFastOnesSlowly() {
+  void reactsToALatencyPeakAtOnceAndRecoversSlowly() {
     answered(0, 2, 10);
     for (int i = 0; i < 100; i++) {
       answered(0, 1, 5);
@@ -81,7 +81,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void isNotDrawnToOneThatRefusesFast() {
+  void doesNotPreferAHolderThatRejectsQuickly() {
     answered(0, 1, 20);
     answered(0, 2, 20);
     failed(0, 1, Failure.Kind.REFUSED, null);
@@ -90,7 +90,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void takesARefusingHolderAtItsWordAboutItsQueue() {
+  void usesTheQueueTimeReportedWithARejection() {
     answered(0, 2, 40);
     failed(0, 1, Failure.Kind.OVERLOADED, new Load(9, 1, 50 * MILLI, MILLI));
 
@@ -98,7 +98,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void learnsNothingFromCallersWhoGiveUpOrAskWrongly() {
+  void ignoresCancelledExpiredAndInvalidRequests() {
     answered(0, 1, 10);
     answered(0, 2, 11);
     failed(0, 1, Failure.Kind.CANCELLED, null);
@@ -109,7 +109,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void goesByEstimateWhereThisNodeNeverRanIt() {
+  void usesTheEstimateForTheLocalNodeWithoutSamples() {
     answered(0, 1, 10);
     ClusterView view = new Views().holder(0, 0, 3 * MILLI, 1).holder(bare(1), 1).from(0);
 
@@ -117,7 +117,7 @@ class PeakEwmaTest {
   }
 
   @Test
-  void forgetsAsFastAsItIsTold() {
+  void decaysAtTheConfiguredRate() {
     Router fast = router.with(Draws.parameters("decay_ms", "100"));
     for (Router each : new Router[] {router, fast}) {
       Draws.answered(each, 0, node(1), 100 * MILLI);

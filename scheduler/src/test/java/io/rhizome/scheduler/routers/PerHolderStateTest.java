@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PerHolderStateTest {
   @Test
-  void keepsWhatWasLearntOfEachHolderOfEachModel() {
+  void keepsStatePerModelAndHolder() {
     PerHolderState<Integer> learnt = new PerHolderState<>(0);
 
     learnt.update("a", node(1), known -> known + 1);
@@ -21,7 +21,7 @@ class PerHolderStateTest {
   }
 
   @Test
-  void forgetsThoseThatNothingWasLearntOfForLongest() {
+  void evictsTheLeastRecentlyUpdatedEntry() {
     PerHolderState<Integer> learnt = new PerHolderState<>(0);
     learnt.update("first", node(1), known -> 1);
     learnt.update("second", node(1), known -> 1);

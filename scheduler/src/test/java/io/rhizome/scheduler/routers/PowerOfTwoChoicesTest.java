@@ -21,7 +21,7 @@ class PowerOfTwoChoicesTest {
   private final PowerOfTwoChoices router = new PowerOfTwoChoices();
 
   @Test
-  void runsHereWhenThatIsNoWorse() {
+  void runsLocallyOnATie() {
     ClusterView view = new Views().holder(0, 0, 2 * MILLI, 1).holder(1, 2 * MILLI, 0, 1).from(0);
 
     assertThat(chosen(view)).containsExactly(0);

@@ -32,7 +32,7 @@ class PrequalTest {
   private final Random random = new Random(1);
 
   @Test
-  void asksThreeRandomHoldersWithEachRequest() {
+  void probesThreeRandomHoldersPerRequest() {
     ClusterView view = views(100).from(0);
     SortedSet<NodeId> asked = new TreeSet<>();
 
@@ -46,7 +46,7 @@ class PrequalTest {
   }
 
   @Test
-  void asksAsManyAsItIsToldAndNeverItself() {
+  void probesTheConfiguredNumberOfHoldersButNeverItself() {
     Router five = router.with(Draws.parameters("probes", "5"));
     ClusterView view = views(6).holder(0, 0, 0, 1).from(0);
 
@@ -58,7 +58,7 @@ class PrequalTest {
   }
 
   @Test
-  void choosesAtRandomUntilItHeardOfTwo() {
+  void choosesAtRandomUntilItHasTwoProbeResponses() {
     ClusterView view = views(100).from(0);
     assertThat(Draws.counts(router, view, 500)).hasSizeGreaterThan(90);
 
@@ -70,7 +70,7 @@ class PrequalTest {
   }
 
   @Test
-  void takesTheColdOneOfLeastLatencyWhateverTheNetwork() {
+  void picksTheColdHolderWithTheLowestLatencyIgnoringRoundTrips() {
     Views views = views(100).holder(2, 200 * MILLI, 0, 1);
     heard(0, 1, 3, 7);
     heard(0, 2, 3, 5);
@@ -80,7 +80,7 @@ class PrequalTest {
   }
 
   @Test
-  void avoidsTheHotOneThoughItWouldBeSooner() {
+  void avoidsAHotHolderEvenIfItIsFaster() {
     for (int i = 1; i <= 9; i++) {
       heard(0, i, 1, 10 + i);
     }
@@ -96,7 +96,7 @@ class PrequalTest {
   }
 
   @Test
-  void whereAllAreHotTakesTheOneOfFewestInFlight() {
+  void picksTheFewestRequestsInFlightIfAllHoldersAreHot() {
     // Earlier reports showed little load, so the quantile is low.
     for (int i = 1; i <= 100; i++) {
       heard(0, i, 1, 1);
@@ -108,7 +108,7 @@ class PrequalTest {
   }
 
   @Test
-  void countsWhatItSentItself() {
+  void addsItsOwnRequestsToTheReportedLoad() {
     for (int i = 1; i <= 8; i++) {
       heard(0, i, 0, i == 1 ? 1 : 5);
     }
@@ -121,7 +121,7 @@ class PrequalTest {
   }
 
   @Test
-  void forgetsAnswersAfterASecondOrAsLongAsItIsTold() {
+  void expiresProbesAfterASecondOrTheConfiguredAge() {
     Router shorter = router.with(Draws.parameters("max_age_ms", "100"));
     for (Router each : List.of(router, shorter)) {
       for (int i = 1; i <= 4; i++) {
@@ -137,7 +137,7 @@ class PrequalTest {
   }
 
   @Test
-  void usesAnAnswerOnceOrTwiceWhereHoldersAreMany() {
+  void reusesAProbeOnlyRarelyAmongManyHolders() {
     ClusterView view = views(1_000).from(0);
     int uses = 0;
     for (int round = 0; round < 200; round++) {
@@ -155,7 +155,7 @@ class PrequalTest {
   }
 
   @Test
-  void removesTheOldestAndTheWorstInTurn() {
+  void alternatelyRemovesTheOldestAndTheWorstProbe() {
     ClusterView view = views(1_000).from(0);
     for (int i = 1; i <= 16; i++) {
       heard(i, i, i == 5 ? 40 : 0, 100 - i);
@@ -171,7 +171,7 @@ class PrequalTest {
   }
 
   @Test
-  void forgetsOneThatDidNotAnswer() {
+  void dropsTheProbeOfATimedOutHolder() {
     for (int i = 1; i <= 4; i++) {
       heard(0, i, 0, i);
     }
@@ -182,7 +182,7 @@ class PrequalTest {
   }
 
   @Test
-  void knowsItsOwnLoadWithoutAsking() {
+  void usesItsLocalLoadWithoutAProbe() {
     Views views = views(100).holder(at(bare(0), 0, new Load(0, 8, 0, MILLI)), 1);
     heard(0, 1, 0, 2);
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class RandomChoiceTest {
   @Test
-  void choosesEachHolderAlikeWhateverItsLoad() {
+  void choosesUniformlyRegardlessOfLoad() {
     Views views = new Views();
     for (int i = 0; i < 5; i++) {
       views.holder(i, i * MILLI, i * 100L * MILLI, 1);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class RecentCountsTest {
   @Test
-  void hasTheQuantilesOfTheLast128() {
+  void computesQuantilesOverTheLast128Counts() {
     Random random = new Random(1);
     RecentCounts counts = new RecentCounts();
     int[] all = new int[1_000];
@@ -24,7 +24,7 @@ class RecentCountsTest {
   }
 
   @Test
-  void nothingIsAboveTheQuantileOfNoneNorAboveOne() {
+  void theQuantileIsUnboundedWithoutSamplesOrAtOne() {
     RecentCounts counts = new RecentCounts();
     assertThat(counts.quantile(0.5)).isEqualTo(Integer.MAX_VALUE);
 

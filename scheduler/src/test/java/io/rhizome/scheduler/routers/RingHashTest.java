@@ -30,7 +30,7 @@ class RingHashTest {
   private final Random random = new Random(1);
 
   @Test
-  void sendsAKeyToOneHolderFromWhicheverNodeAndInstance() {
+  void everyNodeMapsAKeyToTheSameHolder() {
     Views views = views(20);
 
     for (int key = 0; key < 50; key++) {
@@ -85,7 +85,7 @@ class RingHashTest {
   }
 
   @Test
-  void passesAKeyOnWhereItsHolderHasMoreThanItsShare() {
+  void spillsAKeyToTheNextHolderAboveTheLoadBound() {
     Views views = views(4);
     int first = holder(router, 7, views.from(0));
     views.holder(at(bare(first), MILLI, new Load(3, 8, 0, MILLI)), 1);
@@ -115,7 +115,7 @@ class RingHashTest {
   }
 
   @Test
-  void givesAHolderThatRunsMoreAtOnceAGreaterShare() {
+  void givesAHolderWithMoreSlotsAGreaterShare() {
     Views views = views(2);
     int first = holder(router, 7, views.from(0));
     int other = 3 - first;
@@ -129,14 +129,14 @@ class RingHashTest {
   }
 
   @Test
-  void sendsRequestsWithoutKeyAnywhere() {
+  void spreadsRequestsWithoutAKeyEvenly() {
     assertThat(Draws.counts(router, views(4).from(0), 4_000).values())
         .hasSize(4)
         .allSatisfy(count -> assertThat(count).isBetween(850, 1_150));
   }
 
   @Test
-  void keepsAKeyLongerWhereTheBoundIsWider() {
+  void keepsAKeyLongerWithAWiderBound() {
     Views views = views(4);
     int first = holder(router, 7, views.from(0));
     views.holder(at(bare(first), MILLI, new Load(3, 8, 0, MILLI)), 1);

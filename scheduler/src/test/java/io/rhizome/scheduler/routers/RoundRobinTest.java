@@ -38,7 +38,7 @@ class RoundRobinTest {
   }
 
   @Test
-  void passesOverOneThatCannotServeAndGoesOnWhereItWasWhenOneIsNew() {
+  void skipsAnUnreachableHolderAndKeepsItsPositionIfOneIsAdded() {
     Views views = views(4);
     goUpTo(views.from(0), 2);
 
@@ -48,7 +48,7 @@ class RoundRobinTest {
   }
 
   @Test
-  void triesTheNextInTurnWhereOneFailed() {
+  void skipsAHolderThatWasAlreadyTried() {
     ClusterView view = views(4).from(0);
     goUpTo(view, 2);
     Path path = Path.ENTRY.withTried(new TreeSet<>(List.of(node(3))));
@@ -57,7 +57,7 @@ class RoundRobinTest {
   }
 
   @Test
-  void countsNoTurnForWhatAPeerSentHere() {
+  void doesNotAdvanceForAForwardedRequest() {
     ClusterView view = views(4).holder(0, 0, 0, 1).from(0);
     goUpTo(view, 2);
     List<NodeId> visited = List.of(node(9));
@@ -69,7 +69,7 @@ class RoundRobinTest {
   }
 
   @Test
-  void beginsAnywhere() {
+  void startsAtARandomHolder() {
     List<Integer> firsts = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       firsts.add(Draws.send(new RoundRobin(), views(4).from(0), random));

@@ -57,7 +57,7 @@ class RoutersPropertyTest {
           Standing.EJECTED);
 
   @Property(tries = 2_000)
-  void noRouterChoosesWhatIsNoCandidate(
+  void everyRouterChoosesOnlyCandidates(
       @ForAll("names") String name,
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 40) int nodes) {

@@ -43,7 +43,7 @@ class RoutersTest {
   private final Routers routers = new Routers(List.of());
 
   @Test
-  void knowsThoseBuiltInByTheirNames() {
+  void createsBuiltInRoutersByName() {
     assertThat(routers.names()).containsExactly(BUILT_IN).contains(Routers.DEFAULT);
     for (String name : BUILT_IN) {
       assertThat(routers.create(name, Draws.parameters()).name()).isEqualTo(name);
@@ -51,7 +51,7 @@ class RoutersTest {
   }
 
   @Test
-  void knowsThoseThatTheServiceLoaderFinds() {
+  void discoversRoutersThroughTheServiceLoader() {
     Routers all = new Routers(ServiceLoader.load(Router.class).stream().toList());
 
     assertThat(all.names()).contains(BUILT_IN).contains("local_first", "q_routing");
@@ -62,7 +62,7 @@ class RoutersTest {
   }
 
   @Test
-  void givesEachUseAnInstanceOfItsOwn() {
+  void createsIndependentInstances() {
     Views views = new Views();
     for (int i = 1; i <= 100; i++) {
       views.holder(i, i == 7 ? MILLI / 2 : MILLI, 0, 1);
@@ -77,7 +77,7 @@ class RoutersTest {
   }
 
   @Test
-  void handsParametersOver() {
+  void passesParametersToTheRouter() {
     assertThatThrownBy(() -> routers.create("ring_hash", Draws.parameters("bound", "0")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("ring_hash")
@@ -90,14 +90,14 @@ class RoutersTest {
   }
 
   @Test
-  void namesThoseThatThereAreForAnUnknownOne() {
+  void listsTheAvailableRoutersForAnUnknownName() {
     assertThatThrownBy(() -> routers.create("hot-cold", Draws.parameters()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("there is no router 'hot-cold'; there are " + Arrays.toString(BUILT_IN));
   }
 
   @Test
-  void refusesTwoOfOneName() {
+  void rejectsDuplicateRouterNames() {
     List<Supplier<Router>> twice = List.of(() -> new Named("mine"), () -> new Named("mine"));
 
     assertThatThrownBy(() -> new Routers(twice))
@@ -110,7 +110,7 @@ class RoutersTest {
   }
 
   @Test
-  void refusesANameThatNobodyCouldWrite() {
+  void rejectsAnInvalidRouterName() {
     assertThatThrownBy(() -> new Routers(List.of(() -> new Named("My Router"))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("'My Router' is not a valid name such as hot_cold");

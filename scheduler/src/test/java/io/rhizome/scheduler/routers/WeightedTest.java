@@ -45,7 +45,7 @@ class WeightedTest {
   }
 
   @Test
-  void takesAHolderThatItKnowsNothingOfForAnAverageOne() {
+  void givesAnUnmeasuredHolderTheAverageWeight() {
     Views views =
         new Views()
             .holder(at(bare(1), MILLI, new Load(0, 1, 0, 10 * MILLI)), 1)
@@ -56,7 +56,7 @@ class WeightedTest {
   }
 
   @Test
-  void choosesAlikeWhereItKnowsNothing() {
+  void choosesUniformlyWithoutLoadReports() {
     Views views = new Views();
     for (int i = 1; i <= 4; i++) {
       views.holder(at(bare(i), MILLI, Load.UNKNOWN), 1);

@@ -25,7 +25,7 @@ class ZoneAwareTest {
   private final Views views = new Views().put(with(bare(0), HERE));
 
   @Test
-  void staysInTheSiteWhileOneThereHasRoom() {
+  void staysInTheSiteWhileALocalHolderHasCapacity() {
     holder(1, HERE, 7).holder(holderView(2, HERE, 0), 1).holder(holderView(3, NEAR, 0), 1);
 
     assertThat(Draws.counts(router, views.from(0), 100)).containsOnlyKeys(1, 2);
@@ -46,14 +46,14 @@ class ZoneAwareTest {
   }
 
   @Test
-  void doesNotTakeASiteOfAnotherRegionForItsOwnBecauseOfItsName() {
+  void distinguishesSitesOfTheSameNameInDifferentRegions() {
     holder(1, NAMESAKE, 0).holder(holderView(2, NEAR, 0), 1);
 
     assertThat(Draws.counts(router, views.from(0), 100)).containsOnlyKeys(2);
   }
 
   @Test
-  void takesTheSoonerOfTwoInsideAGroup() {
+  void picksTheFasterOfTwoHoldersInASite() {
     views
         .holder(with(at(bare(1), 5 * MILLI, new Load(0, 8, 0, MILLI)), HERE), 1)
         .holder(with(at(bare(2), MILLI, new Load(0, 8, 0, MILLI)), HERE), 1);
@@ -62,7 +62,7 @@ class ZoneAwareTest {
   }
 
   @Test
-  void spreadsInsideAGroup() {
+  void spreadsEvenlyWithinASite() {
     for (int i = 1; i <= 4; i++) {
       holder(i, HERE, 0);
     }
@@ -73,7 +73,7 @@ class ZoneAwareTest {
   }
 
   @Test
-  void takesTheSoonerOfTwoWhereAllAreFull() {
+  void picksTheFasterOfTwoHoldersIfAllAreFull() {
     views
         .holder(with(at(bare(1), MILLI, new Load(9, 8, 50 * MILLI, MILLI)), HERE), 1)
         .holder(with(at(bare(2), 20 * MILLI, new Load(8, 8, MILLI, MILLI)), FAR), 1);
@@ -82,14 +82,14 @@ class ZoneAwareTest {
   }
 
   @Test
-  void isItselfOfItsSiteThoughNobodyNamedIt() {
+  void treatsItselfAsLocalEvenWithoutASiteName() {
     Views nameless = new Views().holder(0, 0, 0, 1).holder(1, MILLI, 0, 1);
 
     assertThat(Draws.counts(router, nameless.from(0), 100)).containsOnlyKeys(0);
   }
 
   @Test
-  void takesAHolderForFullWhenItIsTold() {
+  void usesTheConfiguredThresholdForAFullHolder() {
     holder(1, HERE, 7).holder(holderView(2, NEAR, 0), 1);
 
     Router early = router.with(Draws.parameters("full", "0.5"));
