@@ -52,7 +52,7 @@ class HopMetadataTest {
   }
 
   @Property
-  void refusesAnyOtherBytesCleanly(@ForAll @Size(max = 120) byte[] value) {
+  void arbitraryBytesAreDecodedOrRejectedAsMalformed(@ForAll @Size(max = 120) byte[] value) {
     try {
       assertThat(HopMetadata.decode(value).visited()).isNotEmpty();
     } catch (MalformedException expected) {
@@ -117,7 +117,7 @@ class HopMetadataTest {
   }
 
   @Property
-  void aReportOfAnyOtherBytesIsRefusedCleanly(@ForAll @Size(max = 200) byte[] value) {
+  void arbitraryReportBytesAreDecodedOrRejectedAsMalformed(@ForAll @Size(max = 200) byte[] value) {
     try {
       assertThat(HopReport.decode(value).limit()).isPositive();
     } catch (MalformedException expected) {
