@@ -88,7 +88,7 @@ class EpochsTest {
   }
 
   @Test
-  void believesNeitherAForgedOneNorOneOfAnotherMeshNorNonsense() throws IOException {
+  void rejectsForgedForeignAndMalformedEpochStatements() throws IOException {
     Epochs epochs = epochs();
     EpochStatement forged = new EpochStatement("mesh", 1, node(1), node(9), Bytes.EMPTY);
     EpochStatement others = new EpochStatement("another", 1, node(1), node(9), SIGNATURE);
@@ -108,7 +108,7 @@ class EpochsTest {
   }
 
   @Test
-  void aDamagedFileIsAnErrorAndNoOlderEpoch() {
+  void aDamagedEpochFileIsAnError() {
     saved.bytes = Optional.of(new byte[] {1});
     assertThatThrownBy(this::epochs)
         .isInstanceOf(IOException.class)
@@ -116,7 +116,7 @@ class EpochsTest {
   }
 
   @Test
-  void aNewEpochKeepsResourcesAndMeetsNoVersionOfTheOld() {
+  void aNewEpochKeepsResourcesAndStartsANewVersionRange() {
     ResourceKey key = new ResourceKey("Site", "edge");
     PolicySnapshot old =
         new PolicySnapshot(12, new TreeMap<>(Map.of(key, new Resource(key, 9, "{}", "x", 1))));

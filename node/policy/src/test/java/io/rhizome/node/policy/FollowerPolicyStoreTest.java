@@ -122,7 +122,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void hasEveryVersionOnceAndInOrderThoughItsVoterBreaksOff() throws IOException {
+  void deliversEveryVersionOnceAndInOrderAcrossAReconnect() throws IOException {
     FollowerPolicyStore follower = follower();
     List<Long> seen = new CopyOnWriteArrayList<>();
     follower.watch(
@@ -149,7 +149,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void takesAnImageWhereRecordsAreForgotten() throws IOException {
+  void installsASnapshotIfTheLogWasCompacted() throws IOException {
     write(PolicyLimits.MAX_RECORDS + 5);
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(VOTER));
@@ -157,7 +157,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void startsWithItsCopyWhereNoVoterIsThere() throws IOException {
+  void startsFromItsSavedCopyWithoutAVoter() throws IOException {
     write(2);
     FollowerPolicyStore first = follower();
     first.onVoters(List.of(VOTER));
@@ -170,7 +170,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void closedWhileItWaitsItFollowsNobodyAnyMore() throws IOException {
+  void stopsFollowingIfClosedDuringBackoff() throws IOException {
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(GONE));
     await().until(() -> !follower.status().voters().isEmpty());
@@ -182,7 +182,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void writesThroughWhicheverVoterIsThere() throws IOException {
+  void writesThroughAnyReachableVoter() throws IOException {
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(GONE, VOTER));
     await().until(() -> !follower.status().voters().isEmpty());
@@ -190,7 +190,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void saysWhomItDidNotReach() throws IOException {
+  void aFailedWriteNamesTheUnreachableVoters() throws IOException {
     FollowerPolicyStore follower = follower();
     List<NodeId> nobody = new ArrayList<>(List.of(GONE));
     follower.onVoters(nobody);
@@ -204,7 +204,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void leavesAVoterThatSkipsAVersion() throws IOException {
+  void reconnectsIfTheVoterSkipsAVersion() throws IOException {
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(VOTER));
     write(1);
@@ -245,7 +245,7 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
-  void keepsItsCopyOnceAFullDiskHasRoomAgain() throws IOException {
+  void savesItsCopyOnceAFullDiskHasRoomAgain() throws IOException {
     saved.full = true;
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(VOTER));

@@ -27,7 +27,7 @@ class FollowerStateTest {
   }
 
   @Test
-  void followsOneVoterUntilItEnds() {
+  void followsOneVoterUntilItsStreamEnds() {
     following.onVoters(List.of(A, B));
     assertThat(following.onTick(0)).isPresent();
     assertThat(following.onTick(Long.MAX_VALUE / 2)).isEmpty();
@@ -43,7 +43,7 @@ class FollowerStateTest {
   }
 
   @Test
-  void waitsLongerEachTimeUpToABoundAndShortlyAfterProgress() {
+  void backsOffUpToALimitAndResetsAfterProgress() {
     following.onVoters(List.of(A));
     long now = 0;
     for (int i = 0; i < 10; i++) {

@@ -11,7 +11,7 @@ class LastConfirmedTest {
   private final LastConfirmed confirmed = new LastConfirmed();
 
   @Test
-  void isOlderThanAnythingUntilSomebodyConfirmsIt() {
+  void theAgeIsInfiniteUntilTheFirstConfirmation() {
     confirmed.onVersion(7);
     assertThat(confirmed.ageNanos(5)).isEqualTo(Long.MAX_VALUE);
 
@@ -20,7 +20,7 @@ class LastConfirmedTest {
   }
 
   @Test
-  void aVersionThatIsStillMissingConfirmsNothingUntilItIsHere() {
+  void aConfirmationCountsOnlyOnceItsVersionHasArrived() {
     confirmed.onNewest(2, 100);
     confirmed.onNewest(3, 200);
     confirmed.onVersion(1);
@@ -31,7 +31,7 @@ class LastConfirmedTest {
   }
 
   @Test
-  void anOlderConfirmationTakesNothingBack() {
+  void ignoresAnOlderConfirmation() {
     confirmed.onNewest(0, 200);
     confirmed.onNewest(0, 100);
     assertThat(confirmed.ageNanos(300)).isEqualTo(100);

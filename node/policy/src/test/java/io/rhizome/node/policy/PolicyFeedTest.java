@@ -47,7 +47,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aWatcherIsToldWhatItMissedAndWhatComesOnceAndInOrder() {
+  void aWatcherGetsMissedAndNewRecordsOnceAndInOrder() {
     write(5);
     Seen seen = new Seen();
     store.watch(2, seen);
@@ -56,7 +56,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aWatcherThatWasAwayTooLongGetsASnapshotFirst() {
+  void aWatcherBehindTheRetainedLogGetsASnapshotFirst() {
     write(PolicyLimits.MAX_RECORDS + 2);
     Seen seen = new Seen();
     store.watch(1, seen);
@@ -66,7 +66,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aWatcherThatKnowsMoreThanTheStoreIsToldNothingAgain() {
+  void aWatcherAheadOfTheStoreGetsOnlyNewerRecords() {
     Seen seen = new Seen();
     store.watch(3, seen);
     write(5);
@@ -74,7 +74,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aStoppedWatcherIsToldNothingMore() {
+  void aStoppedWatcherGetsNoMoreRecords() {
     Seen seen = new Seen();
     Runnable stop = store.watch(0, seen);
     write(3);
@@ -98,7 +98,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aWatcherThatFailsSilencesNoOtherAndNoWriter() {
+  void aFailingWatcherAffectsNeitherWritersNorOtherWatchers() {
     Seen before = new Seen();
     Seen after = new Seen();
     store.watch(0, before);
@@ -112,7 +112,7 @@ class PolicyFeedTest {
   }
 
   @Test
-  void aWatcherThatFailedAtARecordGoesOnFromASnapshot() {
+  void aWatcherThatFailedOnARecordResumesFromASnapshot() {
     Seen seen =
         new Seen() {
           @Override
@@ -154,7 +154,7 @@ class PolicyFeedTest {
 
   /** A slow watcher delays only its own notifications. */
   @Test
-  void noWriterAndNoOtherWatcherWaitsForAWatcher() throws Exception {
+  void aSlowWatcherBlocksNeitherWritersNorOtherWatchers() throws Exception {
     CountDownLatch busy = new CountDownLatch(1);
     CountDownLatch free = new CountDownLatch(1);
     Seen slow =

@@ -35,7 +35,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void decidingChangesNothingAndReplayingDoes() {
+  void onlyReplayingADecisionChangesTheState() {
     Decision decision = machine.decide(proposal(Change.put(DIGITS, "{}", Change.ABSENT)), 1000);
     assertThat(machine.snapshot()).isEqualTo(PolicySnapshot.EMPTY);
     machine.replay(((Decision.Commit) decision).record());
@@ -44,7 +44,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void aConflictNamesWhatWasExpectedWhatWasFoundByWhomAndWhen() {
+  void aConflictNamesBothVersionsTheAuthorAndTheTime() {
     commit(proposal(Change.put(DIGITS, "{}", Change.ABSENT)));
     Decision decision = machine.decide(proposal(Change.put(DIGITS, "{}", 7)), 2000);
     assertThat(decision)
@@ -56,7 +56,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void changesAreCommittedAllOrNone() {
+  void changesAreCommittedAtomically() {
     Decision decision =
         machine.decide(
             proposal(Change.put(DIGITS, "{}", Change.ABSENT), Change.delete(EDGE, Change.ANY)), 1);
@@ -93,7 +93,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void aMachineFromAnImageDecidesAlike() {
+  void aMachineRestoredFromASnapshotDecidesIdentically() {
     Proposal first = proposal(Change.put(DIGITS, "{}", Change.ANY));
     commit(first);
     commit(proposal(Change.delete(DIGITS, 1)));
@@ -103,7 +103,7 @@ class PolicyMachineTest {
   }
 
   @Test
-  void aKindIsListedWithoutThoseWhoseNamesBeginLikeIt() {
+  void listingAKindExcludesKindsWithTheSamePrefix() {
     ResourceKey mesh = new ResourceKey("Mesh", "mesh");
     commit(
         proposal(
@@ -113,13 +113,13 @@ class PolicyMachineTest {
   }
 
   @Test
-  void aGapIsNotReplayed() {
+  void replayRejectsAVersionGap() {
     PolicyRecord third = new PolicyRecord(3, new ProposalId(1, 2), "a", 1, List.of());
     assertThatThrownBy(() -> machine.replay(third)).hasMessage("version 3 cannot follow 0");
   }
 
   @Test
-  void aProposalReadsAsItWasWritten() {
+  void aProposalRoundTripsThroughTheCodec() {
     Proposal proposal = proposal(Change.put(DIGITS, "{\"a\":1}", 4), Change.delete(EDGE, 2));
     assertThat(PolicyCodec.proposal(PolicyCodec.encode(proposal))).isEqualTo(proposal);
     byte[] longer = Arrays.copyOf(PolicyCodec.encode(proposal), 500);

@@ -35,7 +35,7 @@ class SwitchingPolicyStoreTest {
   }
 
   @Test
-  void watchersAreToldEveryVersionOnceAcrossASwitch() {
+  void watchersGetEveryVersionOnceAcrossASwitch() {
     PolicyStore first = store();
     SwitchingPolicyStore switching = new SwitchingPolicyStore(first);
     List<Long> seen = new ArrayList<>();
@@ -83,7 +83,7 @@ class SwitchingPolicyStoreTest {
   }
 
   @Test
-  void aStoreThatKnowsEnoughIsTakenAtOnce() {
+  void switchesAtOnceToAStoreThatHasCaughtUp() {
     SwitchingPolicyStore switching = new SwitchingPolicyStore(store());
     PolicyStore second = store();
     switching.switchOnceCaughtUp(second, Runnable::run, () -> true);
@@ -92,7 +92,7 @@ class SwitchingPolicyStoreTest {
   }
 
   @Test
-  void aStoreThatIsNoLongerWantedIsNotTaken() {
+  void doesNotSwitchIfTheSwitchIsNoLongerWanted() {
     PolicyStore first = store();
     SwitchingPolicyStore switching = new SwitchingPolicyStore(first);
     write(switching);

@@ -46,23 +46,23 @@ class VoterChoiceTest {
   }
 
   @Test
-  void goesOnFromTwoToThree() {
+  void growsFromTwoVotersToThree() {
     assertThat(next(voters(A, B), node(A, "x", 99), node(B, "x", 99), node(C, "x", 20)))
         .contains(C);
   }
 
   @Test
-  void doesNotStopAtTwo() {
+  void doesNotAddASecondVoterIfNoThirdIsAvailable() {
     assertThat(next(voters(A), node(A, "x", 99), node(B, "x", 99))).isEmpty();
   }
 
   @Test
-  void passesOverNodesThatHaveNotBeenThereForLong() {
+  void skipsRecentlyJoinedNodes() {
     assertThat(next(voters(A), node(A, "x", 99), node(B, "x", 9), node(C, "y", 99))).isEmpty();
   }
 
   @Test
-  void asksNobodyWhereEnoughVote() {
+  void choosesNobodyIfThereAreEnoughVoters() {
     assertThat(next(voters(A, B, C), node(A, "x", 99), node(B, "x", 99), node(C, "y", 99)))
         .isEmpty();
   }

@@ -81,7 +81,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void asksOneVoterWhereThatOneAnswers() {
+  void asksOnlyTheFirstVoterIfItAnswers() {
     CompletableFuture<Long> result = propose();
     of(A).complete(7L);
     assertThat(result.join()).isEqualTo(7);
@@ -89,7 +89,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void asksAllOthersAtOnceWhereTheFirstSeesNoQuorumAndTakesTheOneThatDoes() {
+  void asksAllOtherVotersIfTheFirstHasNoQuorum() {
     CompletableFuture<Long> result = propose();
     of(A).completeExceptionally(noQuorum());
     assertThat(asked).containsOnlyKeys(A, B, C);
@@ -98,7 +98,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void asksAllOthersWhereTheFirstIsSilent() {
+  void asksAllOtherVotersIfTheFirstIsSilent() {
     CompletableFuture<Long> result = propose();
     await().until(() -> asked.size() == 3);
     of(B).complete(9L);
@@ -106,7 +106,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void saysNoQuorumOnceAllHaveSaidSo() {
+  void failsWithNoQuorumOnlyAfterAllVotersHaveFailed() {
     CompletableFuture<Long> result = propose();
     of(A).completeExceptionally(noQuorum());
     of(B).completeExceptionally(new ConnectException("refused"));
@@ -128,7 +128,7 @@ class VoterRoundTest {
   }
 
   @Test
-  void aReasonedRefusalDecides() {
+  void aConflictIsFinalWithoutAskingOtherVoters() {
     CompletableFuture<Long> result = propose();
     of(A).completeExceptionally(new PolicyException(Code.CONFLICT, "found 9"));
     assertThat(code(result)).isEqualTo(Code.CONFLICT);

@@ -36,7 +36,7 @@ class AdaptiveTimeoutsTest {
   }
 
   @Test
-  void roundTripsOf600MillisecondsGiveSeveralOfThem() {
+  void scalesTheElectionTimeoutToA600MillisecondRoundTrip() {
     measure(1, 2, 20);
     measure(2, 600, 5);
     assertThat(pace.election()).isBetween(Duration.ofMillis(3_600), Duration.ofMillis(4_800));
@@ -44,7 +44,7 @@ class AdaptiveTimeoutsTest {
   }
 
   @Test
-  void onALossyLinkTheAnswersThatCameAtOnceCount() {
+  void ignoresRetransmissionDelaysOnALossyLink() {
     measure(1, 2_500, 1);
     for (int i = 0; i < 10; i++) {
       measure(1, 600, 3);
@@ -54,7 +54,7 @@ class AdaptiveTimeoutsTest {
   }
 
   @Test
-  void aTimeOutThatIsRightEnoughStays() {
+  void smallRoundTripChangesLeaveTheTimeoutUnchanged() {
     measure(1, 600, 10);
     Duration before = pace.election();
     measure(1, 700, 10);

@@ -61,7 +61,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void everyVoterTakesWritesAndHasThem() throws Exception {
+  void everyVoterAcceptsAndReplicatesWrites() throws Exception {
     voters.grow(3);
 
     for (int i = 1; i <= 3; i++) {
@@ -82,7 +82,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void onlyALeaderThatKnowsOfThisVoteDecidesWhetherItIsOver() throws Exception {
+  void onlyALeaderOfTheCurrentOrALaterTermCanConfirmAVotersRemoval() throws Exception {
     voters.grow(2);
     AtomixPolicyStore store = voters.store(node(2));
     long term = voters.store(voters.leader()).status().term();
@@ -114,7 +114,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void theNextLeaderHasWhateverTheLastOneAcknowledged() throws Exception {
+  void aNewLeaderHasAllAcknowledgedWrites() throws Exception {
     voters.grow(3);
     NodeId first = voters.leader();
     for (int i = 0; i < 20; i++) {
@@ -131,7 +131,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void allOfThemComeBackWithEverything() throws Exception {
+  void keepsAllWritesAcrossARestartOfAllVoters() throws Exception {
     voters.grow(3);
     for (int i = 0; i < 10; i++) {
       voters.write(node(1), "m" + i);
@@ -213,7 +213,7 @@ class AtomixPolicyStoreTest {
   }
 
   @Test
-  void aVoterDoesNotTakeAnothersDirectoryForItsOwn() throws Exception {
+  void aVoterRejectsAnotherNodesDirectory() throws Exception {
     voters.grow(1);
     voters.stop(node(1));
     Files.move(voters.directory(node(1)), voters.directory(node(2)));

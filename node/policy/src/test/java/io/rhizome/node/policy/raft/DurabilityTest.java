@@ -71,7 +71,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aLeaderSeesNoAcknowledgementBeforeItHasForced() {
+  void aLeaderCountsNoAcknowledgementBeforeItsOwnFsync() {
     Deque<Runnable> later = new ArrayDeque<>();
     RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, later::add));
 
@@ -90,7 +90,7 @@ class DurabilityTest {
   }
 
   @Test
-  void entriesThatWereReplacedBeforeTheirForceDoNotCountAsForced() {
+  void entriesReplacedBeforeTheirFsyncDoNotCountAsDurable() {
     Deque<Runnable> later = new ArrayDeque<>();
     RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, later::add));
     guard.registerAppendHandler(
@@ -110,7 +110,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aLeaderThatCannotForceSeesNoAcknowledgement() {
+  void aLeaderThatCannotFsyncCountsNoAcknowledgement() {
     RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     force.broken = true;
 
@@ -121,7 +121,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aFollowerForcesEntriesBeforeItAcknowledgesThem() {
+  void aFollowerFsyncsEntriesBeforeItAcknowledgesThem() {
     RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     CompletableFuture<AppendResponse> written = new CompletableFuture<>();
     guard.registerAppendHandler(request -> written);
@@ -135,7 +135,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aFollowerForcesAgainWhatReplacedForcedEntries() {
+  void aFollowerFsyncsEntriesThatReplaceDurableOnes() {
     RaftServerProtocol guard = wire.with(new DurableAppendGuard(force, Runnable::run));
     guard.registerAppendHandler(
         request -> CompletableFuture.completedFuture(RecordedProtocol.success(request)));
@@ -147,7 +147,7 @@ class DurabilityTest {
   }
 
   @Test
-  void aLoneVoterShowsNothingThatIsNotForced() {
+  void aLoneVoterExposesOnlyDurableEntries() {
     PolicyReplica replica =
         new PolicyReplica(
             new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0, index -> {});
@@ -187,7 +187,7 @@ class DurabilityTest {
   }
 
   @Test
-  void anAppendThatComesAgainTakesNothingBack() {
+  void aDuplicateAppendDoesNotTruncateTheLog() {
     RaftServerProtocol guard = wire.with(new LogTruncationGuard());
     List<AppendRequest> reached = new ArrayList<>();
     guard.registerAppendHandler(
@@ -263,7 +263,7 @@ class DurabilityTest {
   }
 
   @Test
-  void anEntryOfALaterReleaseStopsTheVoterBeforeItDecidesOtherwise() {
+  void anEntryOfALaterReleaseStopsTheVoterWithoutBeingApplied() {
     PolicyReplica replica =
         new PolicyReplica(
             new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0, index -> {});
@@ -278,7 +278,7 @@ class DurabilityTest {
 
   /** Voters of the first release refuse a proposal with a number, and read such entries. */
   @Test
-  void aProposalHasTheNumberOfItsRulesInTheLogAndNotOnTheWire() {
+  void aProposalCarriesItsRulesVersionInTheLogButNotOnTheWire() {
     List<CommandRequest> sent = new ArrayList<>();
     RaftDispatcher dispatcher =
         new RaftDispatcher(

@@ -136,7 +136,7 @@ class FaultsTest {
   }
 
   @Test
-  void aWatcherIsToldEveryVersionOnceAcrossALeaderChange() throws Exception {
+  void aWatcherGetsEveryVersionOnceAcrossALeaderChange() throws Exception {
     voters.grow(3);
     NodeId leader = voters.leader();
     NodeId watched = leader.equals(node(1)) ? node(2) : node(1);
@@ -232,7 +232,7 @@ class FaultsTest {
   }
 
   @Test
-  void aVoterWithALostDiskGivesItsVoteUpAndJoinsAnew() throws Exception {
+  void aVoterThatLostItsDiskRejoinsAsANewVoter() throws Exception {
     voters.grow(3);
     for (int i = 0; i < 5; i++) {
       voters.write(node(1), "m" + i);
@@ -252,7 +252,7 @@ class FaultsTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeUsedIsAnErrorThatSaysSo() throws Exception {
+  void anUnusableDirectoryIsNamedInTheError() throws Exception {
     Files.createFile(voters.directory(node(1)));
 
     assertThatThrownBy(() -> voters.start(node(1), new TreeSet<>()))

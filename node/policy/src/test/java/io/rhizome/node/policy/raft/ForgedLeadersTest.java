@@ -156,7 +156,7 @@ class ForgedLeadersTest {
   }
 
   @Test
-  void anAppendThatComparesNothingCommitsNothing() throws Exception {
+  void anAppendWithoutALogConsistencyCheckCommitsNothing() throws Exception {
     long session = last + 1;
     List<RaftLogEntry> first = List.of(session(term + 1), put(term + 1, session, 1, "uncommitted"));
     assertThat(append(node(2), term + 1, last, term, first, session).succeeded()).isTrue();

@@ -143,7 +143,7 @@ class GuardsTest {
 
   /** The node may be a former voter that lost its disk, which the other voter cannot know. */
   @Test
-  void aNodeThatNoLeaderTookInDoesNotVote() throws Exception {
+  void aNodeThatHasNotJoinedTheQuorumDoesNotVote() throws Exception {
     voters.stop(node(2));
     voters.stop(node(3));
     AtomixPolicyStore store = voters.store(node(1));
@@ -229,7 +229,7 @@ class GuardsTest {
   }
 
   @Test
-  void aVoterSpeaksForNobodyElse() {
+  void aVoterCannotImpersonateAnother() {
     long term = voters.store(node(1)).status().term() + 1;
 
     refused(node(3), "vote", vote(node(2), term));

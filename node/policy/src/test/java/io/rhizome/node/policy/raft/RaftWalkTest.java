@@ -28,7 +28,7 @@ class RaftWalkTest {
   }
 
   @Test
-  void threeVotersKeepRaftsPromisesWhateverHappensToThem() throws Exception {
+  void threeVotersKeepRaftsInvariantsUnderRandomFaults() throws Exception {
     for (long seed : seeds()) {
       RaftWalks.walk(seed, STEPS, directory.resolve(String.valueOf(seed)));
     }
@@ -51,12 +51,12 @@ class RaftWalkTest {
         "clock an hour behind",
         "boots in 1970"
       })
-  void everybodyGetsEverythingAfter(String scenario) throws Exception {
+  void allVotersConvergeAfterEachFaultScenario(String scenario) throws Exception {
     assertThat(RaftWalks.scenario(scenario, directory)).contains("acknowledged=");
   }
 
   @Test
-  void theSameSeedWalksTheSameWay() throws Exception {
+  void theSameSeedGivesTheSameRun() throws Exception {
     String once = RaftWalks.walk(5, 150, directory.resolve("once"));
     String again = RaftWalks.walk(5, 150, directory.resolve("again"));
 

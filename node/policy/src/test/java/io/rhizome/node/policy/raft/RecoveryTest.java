@@ -75,7 +75,7 @@ class RecoveryTest {
   }
 
   @Test
-  void theSurvivorGoesOnWithWhatItHasAndGrowsAgain() throws Exception {
+  void theSurvivorRecoversWithItsStateAndAcceptsANewVoter() throws Exception {
     voters.grow(3);
     for (int i = 0; i < 5; i++) {
       voters.write(node(1), "m" + i);
@@ -118,7 +118,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aLargePolicyBeginsInParts() throws Exception {
+  void recoversAndReplicatesALargePolicy() throws Exception {
     voters.grow(1);
     String body = "\"" + "x".repeat(30 << 10) + "\"";
     AtomixPolicyStore store = voters.store(node(1));
@@ -143,7 +143,7 @@ class RecoveryTest {
   }
 
   @Test
-  void theOldVotersComeBackAndDecideNothing() throws Exception {
+  void returningOldVotersCannotCommit() throws Exception {
     voters.grow(3);
     voters.write(node(1), "before");
     await().atMost(Voters.SOON).until(() -> voters.store(node(3)).snapshot().version() == 1);
@@ -194,7 +194,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aGrowthThatIsInterruptedByARestartOfTheJoinerGoesOn() throws Exception {
+  void addingAVoterSurvivesARestartOfTheJoiner() throws Exception {
     voters.grow(2);
     voters.wires.cut(node(3));
     AtomixPolicyStore joiner = voters.start(node(3), new TreeSet<>(List.of(node(1), node(2))));
@@ -213,7 +213,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aGrowthThatIsInterruptedByARestartOfTheLeaderGoesOn() throws Exception {
+  void addingAVoterSurvivesARestartOfTheLeader() throws Exception {
     voters.grow(1);
     AtomixPolicyStore joiner = voters.start(node(2), new TreeSet<>(List.of(node(1))));
     voters.stop(node(1));
@@ -225,7 +225,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aForgedEpochStopsNobody() throws Exception {
+  void aForgedEpochIsIgnored() throws Exception {
     voters.grow(3);
 
     assertThat(voters.epochs(node(1)).learnEpoch(SignedEpochs.forged(1, node(3))))

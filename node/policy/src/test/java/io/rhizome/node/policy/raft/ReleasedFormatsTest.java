@@ -59,7 +59,7 @@ class ReleasedFormatsTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"policy.zip", "policy-with-snapshot.zip"})
-  void aStoredLogComesToTheSamePolicy(String stored) throws Exception {
+  void aStoredLogReplaysToTheSamePolicy(String stored) throws Exception {
     try (Voters voters = new Voters(directory, (policy, proposal) -> {})) {
       PolicyImage expected = unpack(stored, voters.directory(Voters.node(1)));
 

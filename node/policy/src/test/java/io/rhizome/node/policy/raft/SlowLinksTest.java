@@ -39,7 +39,7 @@ class SlowLinksTest {
   }
 
   @Test
-  void aLeaderThatLivesIsNotReplacedAndWritesCommit() throws Exception {
+  void slowLinksCauseNoElectionAndWritesCommit() throws Exception {
     voters.grow(3);
     voters.wires.slow(ONE_WAY_MILLIS, LOST_OF);
     await()

@@ -45,7 +45,7 @@ class TornTailTest {
   }
 
   @Test
-  void findsALengthThatNothingFollows() throws Exception {
+  void findsALengthPrefixWithoutAnEntry() throws Exception {
     Path segment = written();
     byte[] bytes = Files.readAllBytes(segment);
     int end = end(bytes);
