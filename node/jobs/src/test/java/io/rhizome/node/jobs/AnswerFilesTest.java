@@ -44,7 +44,7 @@ final class AnswerFilesTest {
   }
 
   @Test
-  void refusesMoreThanItMayKeepUntilAJobIsGone() throws Exception {
+  void rejectsWritesOverTheSizeLimitUntilAJobIsRemoved() throws Exception {
     byte[] third = "nine!".getBytes(StandardCharsets.UTF_8);
     Digest digest = Digest.sha256(third);
     answers.keep(ONE, DIGEST, ANSWER);
@@ -62,7 +62,7 @@ final class AnswerFilesTest {
   }
 
   @Test
-  void listsThoseOfTheJobsAskedFor() throws Exception {
+  void listsOnlyTheResponsesOfTheRequestedJobs() throws Exception {
     answers.keep(ONE, DIGEST, ANSWER);
     answers.keep(TWO, DIGEST, ANSWER);
     Files.write(directory.resolve("night-1/." + DIGEST + ".tmp"), ANSWER);
@@ -73,7 +73,7 @@ final class AnswerFilesTest {
   }
 
   @Test
-  void clearsOnlyOldOnesOfJobsThatAreNotKnown() throws Exception {
+  void deletesOnlyOldResponsesOfUnknownJobs() throws Exception {
     answers.keep(ONE, DIGEST, ANSWER);
     answers.keep(TWO, DIGEST, ANSWER);
     answers.clear(Set.of(ONE), 1_000);
@@ -84,7 +84,7 @@ final class AnswerFilesTest {
   }
 
   @Test
-  void theSameAnswerMayComeSeveralTimesAtOnce() throws Exception {
+  void toleratesConcurrentWritesOfTheSameResponse() throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
       for (int i = 0; i < 50; i++) {

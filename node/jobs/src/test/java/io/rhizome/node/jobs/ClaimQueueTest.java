@@ -196,7 +196,7 @@ final class ClaimQueueTest {
   }
 
   @Test
-  void aJobThatIsDoneIsClaimedWhenItGoesOnAgain() throws Exception {
+  void claimsAFinishedJobAgainAfterARetry() throws Exception {
     Job job = job("a", 0, 1);
     ClaimQueue.Claim claim = finished(1);
     assertThat(next()).isEmpty();

@@ -63,7 +63,7 @@ class DailyWindowTest {
   }
 
   @Test
-  void isReadAsItIsWritten() {
+  void roundTripsThroughItsText() {
     DailyWindow window = DailyWindow.parse("22:00-06:00 Europe/Rome");
     assertThat(window).hasToString("22:00-06:00 Europe/Rome");
     assertThat(DailyWindow.parse(window.toString())).isEqualTo(window);

@@ -9,7 +9,7 @@ final class JobIdTest {
   private static final JobId JUNE = new JobId("june");
 
   @Test
-  void twoTenantsMayCallTheirJobsTheSame() {
+  void twoTenantsMayUseTheSameJobName() {
     JobId lab = JobId.of("lab", JUNE);
     assertThat(lab).isNotEqualTo(JobId.of("acme", JUNE)).isEqualTo(JobId.of("lab", JUNE));
     assertThat(lab.name()).isEqualTo("june");

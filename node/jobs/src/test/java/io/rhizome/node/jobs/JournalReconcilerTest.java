@@ -91,7 +91,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void aNodeKeepsLargeAnswersBeforeItHasTheirJob() throws Exception {
+  void aNodeStoresLargeResultsBeforeItHasTheirJob() throws Exception {
     JobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
     TestNode two = node("b", store);
@@ -119,7 +119,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void noClockThatLeapsOrIsWrongFromTheStartEndsAJob() throws Exception {
+  void aWrongOrJumpingClockDoesNotExpireAJobEarly() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a");
     TestNode alone = node("a", store);
     store.add(sealed(alone, TestNode.NOW));
@@ -141,7 +141,7 @@ final class JournalReconcilerTest {
   }
 
   @Test
-  void aJobThatWasAcceptedIn1970OutlivesThatTheClockIsSet() throws Exception {
+  void aJobAcceptedIn1970SurvivesTheClockCorrection() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a", "b");
     TestNode one = node("a", store);
     TestNode two = node("b", store);

@@ -92,7 +92,7 @@ final class JournalRoomTest {
   }
 
   @Test
-  void leavesSomeOfEachDiskToPolicy() throws Exception {
+  void reservesDiskSpaceForPolicy() throws Exception {
     assertLeaves(256 * MIB, 100_000 * MIB);
     assertLeaves(24 * MIB, 192 * MIB);
   }

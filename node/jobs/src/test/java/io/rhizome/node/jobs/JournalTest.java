@@ -58,7 +58,7 @@ final class JournalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"uploads/night-1@0123", "coming/job-1"})
-  void aJobThatACrashKeptFromItsNameIsThereAfterARestart(String made) throws Exception {
+  void recoversASealedJobAfterACrashBeforeItsRename(String made) throws Exception {
     JournalEntry entry = sealed(open(), 40);
     Files.move(directory.resolve("jobs/night-1"), directory.resolve(made));
     assertThat(open().entries()).containsExactly(entry);
@@ -68,7 +68,7 @@ final class JournalTest {
   }
 
   @Test
-  void aJobThatWasComingWhenTheNodeDiedIsForgotten() throws Exception {
+  void discardsAPartlyReplicatedJobAfterACrash() throws Exception {
     JournalEntry entry = sealed(open(), 40);
     Path file = directory.resolve("jobs/night-1");
     Path made = directory.resolve("coming/job-1");
@@ -80,7 +80,7 @@ final class JournalTest {
   }
 
   @Test
-  void anUploadGoesOnAfterTheLastWholeItem() throws Exception {
+  void anUploadResumesAfterTheLastCompleteItem() throws Exception {
     Journal journal = open();
     try (ItemsFile file = journal.uploads().open(ID, "lab")) {
       file.add(item(0));
@@ -102,7 +102,7 @@ final class JournalTest {
   }
 
   @Test
-  void aSubmissionThatHasEndedIsReadBeforeItIsSealedAsAfter() throws Exception {
+  void aCompletedUploadReadsTheSameBeforeAndAfterSealing() throws Exception {
     Journal journal = open();
     try (ItemsFile file = journal.uploads().open(ID, "lab")) {
       file.add(item(0));
@@ -120,7 +120,7 @@ final class JournalTest {
   }
 
   @Test
-  void aJobWhoseItemsAreNotAllThereIsSkippedAndNamed() throws Exception {
+  void setsAsideAndReportsATruncatedJob() throws Exception {
     JournalEntry entry = sealed(open(), 40);
     Path file = directory.resolve("jobs/night-1");
     Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) entry.bytes() + 20));
@@ -131,7 +131,7 @@ final class JournalTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"jobs/night-1", "uploads/night-1@0123", "coming/job-1"})
-  void aJobOfANewerReleaseIsSetAsideNamedAndTakenInOnceItCanBeRead(String made) throws Exception {
+  void setsAsideAJobOfANewerReleaseAndRestoresItOnceReadable(String made) throws Exception {
     JournalEntry entry = sealed(open(), 40);
     Path file = directory.resolve("jobs/night-1");
     byte[] bytes = Files.readAllBytes(file);
@@ -157,7 +157,7 @@ final class JournalTest {
   }
 
   @Test
-  void uploadsCountAsTheyGrow() throws Exception {
+  void uploadsInProgressCountAgainstTheSizeLimit() throws Exception {
     int room = 1 << 20;
     Journal small =
         Journal.open(directory, JournalRoom.JOB_BYTES + room, System::nanoTime, warnings::add);
@@ -220,7 +220,7 @@ final class JournalTest {
   }
 
   @Test
-  void anItemThatLooksLikeTheEndOfAJobIsNone() throws Exception {
+  void doesNotMistakeAnItemForAJobTrailer() throws Exception {
     int endBytes = JobFile.trailer(forged(new byte[1])).remaining();
     byte[] began = ByteBuffer.allocate(5).putInt(1 + endBytes).array();
     try (ItemsFile file = open().uploads().open(ID, "lab")) {
@@ -242,7 +242,7 @@ final class JournalTest {
   }
 
   @Test
-  void aCopyWithOtherBytesIsNotKept() throws Exception {
+  void rejectsACorruptReplica() throws Exception {
     Journal journal = open();
     JournalEntry entry = sealed(journal, 40);
     ByteBuffer all = ByteBuffer.allocate((int) entry.bytes());
@@ -265,7 +265,7 @@ final class JournalTest {
   }
 
   @Test
-  void refusesMoreThanItMayKeep() throws Exception {
+  void enforcesTheSizeLimit() throws Exception {
     long one = JournalRoom.JOB_BYTES + 9 * JournalRoom.ITEM_BYTES + 100;
     Journal small = Journal.open(directory, 2 * one, System::nanoTime, warnings::add);
     small.room().require(9, one);
@@ -281,7 +281,7 @@ final class JournalTest {
   }
 
   @Test
-  void aJobWithoutBytesTakesRoomToo() throws Exception {
+  void anEmptyJobStillCountsAgainstTheSizeLimit() throws Exception {
     Journal small = Journal.open(directory, JournalRoom.JOB_BYTES, System::nanoTime, warnings::add);
     assertThatThrownBy(() -> small.room().require(1, 0))
         .isInstanceOf(JobException.class)

@@ -25,7 +25,7 @@ final class LeasesTest {
   }
 
   @Test
-  void aClaimIsVoidOnceItShowedNoSignOfLifeForALease() {
+  void aClaimExpiresIfItIsNotRenewedWithinTheLease() {
     assertThat(leases.isFree(0, SLICE, claimed("a", 1), ALL)).isFalse();
     assertThat(leases.isFree(99, SLICE, claimed("a", 1), ALL)).isFalse();
     assertThat(leases.isFree(99, SLICE, claimed("a", 2), ALL)).isFalse();
@@ -34,7 +34,7 @@ final class LeasesTest {
   }
 
   @Test
-  void theClaimOfANodeThatIsGoneIsVoidAtOnce() {
+  void theClaimOfADepartedNodeExpiresAtOnce() {
     assertThat(leases.isFree(0, SLICE, claimed("a", 1), List.of("b"))).isTrue();
   }
 

@@ -56,7 +56,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void noSiteIsGivenMoreThanSoMuchAtATime() {
+  void limitsEachSiteToOneBoundedPartAtATime() {
     OffloadPlan plan = plan(Objective.LATENCY, 10_000, offer("", 1), offer("south", 1));
     assertThat(plan.shares()).containsOnly(entry("south", 64));
     assertThat(
@@ -78,7 +78,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void theLastSlicesGoElsewhereTooHoweverManySitesThereAre() {
+  void offloadsTheLastSliceEvenIfSitesOutnumberSlices() {
     OffloadPlan plan = plan(Objective.LATENCY, 1, offer("south", 1), offer("west", 2));
     assertThat(plan.shares()).containsOnly(entry("south", 1), entry("west", 1));
     assertThat(plan(Objective.LATENCY, 0, offer("south", 1), offer("west", 2)).shares()).isEmpty();
@@ -92,7 +92,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void costKeepsToLinksWithoutAPrice() {
+  void theCostObjectiveUsesOnlyTheCheapestLinks() {
     Offer dear = new Offer("south", 8, 0.5, NO_WEIGHT);
     assertThat(plan(Objective.COST, 10_000, offer("", 1), dear).shares()).isEmpty();
     assertThat(plan(Objective.LATENCY, 10_000, offer("", 1), dear).shares()).isNotEmpty();
@@ -103,7 +103,7 @@ class OffloadPlanTest {
   }
 
   @Test
-  void energyKeepsToTheSiteWhoseRunsWeighLeast() {
+  void theEnergyObjectiveUsesOnlyTheSiteWithTheLowestWeight() {
     Offer here = new Offer("", 3, 0, 2);
     Offer windy = new Offer("south", 1, 0, 1);
     OffloadPlan away = plan(Objective.ENERGY, 10, here, windy, offer("west", 9));
@@ -142,14 +142,14 @@ class OffloadPlanTest {
   }
 
   @Test
-  void aSiteIsGivenTheLastSlicesThatNobodyWorksOn() {
+  void offloadsUnclaimedSlicesFromTheEndOfAJob() {
     assertThat(next(2, 10, 10, 10, 10)).isEqualTo(new OffloadPlan.Run(1, 3));
     assertThat(next(9, 10, 10, 10, 10)).isEqualTo(new OffloadPlan.Run(0, 3));
     assertThat(next(9, 10)).isEqualTo(new OffloadPlan.Run(0, 0));
   }
 
   @Test
-  void aSiteIsGivenNoMoreBytesThanASlowLinkTakesInMinutesButASliceAtLeast() {
+  void limitsThePartSizeInBytesButSendsAtLeastOneSlice() {
     assertThat(next(9, 3 * MIB, 3 * MIB, 3 * MIB, 3 * MIB, 1)).isEqualTo(new OffloadPlan.Run(2, 4));
     assertThat(next(9, MIB, 20 * MIB, 1)).isEqualTo(new OffloadPlan.Run(1, 2));
   }

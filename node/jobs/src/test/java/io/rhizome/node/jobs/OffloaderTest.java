@@ -232,7 +232,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void aSiteThatIsCutOffWorksOnWhatItWasGiven() throws Exception {
+  void aDisconnectedSiteKeepsWorkingOnItsPart() throws Exception {
     submit();
     offloader.once();
     others.cut = true;
@@ -250,7 +250,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void anotherNodeOfTheSiteGoesOnWithWhatOneHandedOver() throws Exception {
+  void anotherNodeOfTheSiteTakesOverAnOffloadedPart() throws Exception {
     submit();
     offloader.once();
     awaitSouthDone();
@@ -281,7 +281,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void aPartIsRenewedOnlyWhileSomethingOfItIsDone() throws Exception {
+  void renewsAPartOnlyWhileItMakesProgress() throws Exception {
     submit();
     offloader.once();
     offloader.once();
@@ -327,7 +327,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void aJobThatIsGivenUpIsGivenUpThereToo() throws Exception {
+  void cancellingAJobCancelsItsRemotePart() throws Exception {
     submit();
     offloader.once();
     var unused = north.jobs.cancel(SPEC.id());
@@ -339,7 +339,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void aLargeJobIsSharedAndTheNextPartGoesOnceTheLastIsDone() throws Exception {
+  void sharesALargeJobAndSendsOnePartAtATime() throws Exception {
     offers.add(0, new OtherSites.Offer("", 1, 0, 1));
     try (Jobs.Upload upload = north.jobs.upload(SPEC, 0)) {
       for (int i = 0; i < 800; i++) {
@@ -367,7 +367,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void resultsThatComeAFewAtATimeAreAskedForUntilAllAreHere() throws Exception {
+  void fetchesAllPagesOfResults() throws Exception {
     submit();
     offloader.once();
     awaitSouthDone();
@@ -424,7 +424,7 @@ final class OffloaderTest {
   }
 
   @Test
-  void aPartThatWasDoneHereMeanwhileIsGivenUpThereOnceTheLinkIsBack() throws Exception {
+  void cancelsARemotePartReclaimedLocallyOnceTheLinkIsBack() throws Exception {
     submit();
     offloader.once();
     offloader.once();

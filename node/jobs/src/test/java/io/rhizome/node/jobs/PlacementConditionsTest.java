@@ -27,7 +27,7 @@ final class PlacementConditionsTest {
   }
 
   @Test
-  void aJobThatWantsNothingRunsAtAnyHourAndOnAnyPower() {
+  void aJobWithoutConditionsMayAlwaysRun() {
     assertThat(conditions.whyNot(job(JobPlacement.ANY))).isEmpty();
   }
 

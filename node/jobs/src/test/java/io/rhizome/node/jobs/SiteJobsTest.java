@@ -95,7 +95,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void allJobsAreListedWithWhatIsDoneOfEach() throws Exception {
+  void listsAllJobsWithTheirProgress() throws Exception {
     MemoryJobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
     int jobs = 3;
@@ -125,7 +125,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void isNotAcceptedWhereTooFewKeepItAndIsTheSameJobWhenSentAgain() throws Exception {
+  void rejectsAJobWithoutAMajorityAndAcceptsItsResubmissionOnce() throws Exception {
     JobStore store = new MemoryJobStore("a", "b", "c");
     TestNode one = node("a", store, SiteJobsTest::echo);
     node("b", store, SiteJobsTest::echo);
@@ -165,7 +165,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void aBrokenSubmissionGoesOnWhereItWas() throws Exception {
+  void resumesAnInterruptedUpload() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
     try (Jobs.Upload upload = one.jobs.upload(SPEC, 0)) {
@@ -216,7 +216,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void saysWhyItemsWaitAndGoesOnOnceTheyMay() throws Exception {
+  void reportsWhyItemsWaitAndResumesThemLater() throws Exception {
     JobStore store = new MemoryJobStore("a");
     AtomicInteger refusals = new AtomicInteger(70);
     TestNode one =
@@ -236,7 +236,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void itemsBeginOnlyWhileTheirWindowIsOpenAndWhatHasBegunGoesOn() throws Exception {
+  void startsItemsOnlyInTheirWindowButFinishesClaimedOnes() throws Exception {
     Instant night = Instant.parse("2026-07-01T23:00:00Z");
     AtomicReference<Instant> now = new AtomicReference<>(night);
     JobStore store = new MemoryJobStore("a");
@@ -272,7 +272,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void sentAgainFromAnotherRegionItIsTheSameJob() throws Exception {
+  void resubmissionFromAnotherRegionIsIdempotent() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
     JobSpec first = spec(new JobSource("eu", ""), JobPlacement.ANY);
@@ -332,7 +332,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void aNodeThatWasAwayFetchesWhatWasAcceptedAndTheStoreIsMadeAnewFromJournals() throws Exception {
+  void aReturningNodeFetchesMissedJobsAndJournalsRebuildTheStore() throws Exception {
     JobStore store = new MemoryJobStore("a", "b", "c");
     TestNode one = node("a", store, SiteJobsTest::echo);
     node("b", store, SiteJobsTest::echo);
@@ -414,7 +414,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void submissionsAtTheSameTimeFindTheRoomThatOthersHaveTaken() throws Exception {
+  void concurrentUploadsShareTheSizeLimit() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     List<Jobs.Upload> uploads = new ArrayList<>();
     try {
@@ -436,7 +436,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void aSubmissionThatADiskRefusedIsTakenOnceThereIsRoom() throws Exception {
+  void acceptsAResubmissionAfterAWriteFailure() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     one.open = false;
     assertThatThrownBy(() -> submit(one, SPEC, 20)).hasMessageContaining("cannot be written");
@@ -445,7 +445,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void tenantsDoNotTakeNamesFromEachOther() throws Exception {
+  void jobNamesAreScopedPerTenant() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     JobId lab = one.jobs.resolveId("lab", SPEC.id());
     JobId acme = one.jobs.resolveId("acme", SPEC.id());
@@ -456,7 +456,7 @@ final class SiteJobsTest {
   }
 
   @Test
-  void aJobFromBeforeTenantsHadNamesOfTheirOwnStaysReachableByItsId() throws Exception {
+  void aJobWithALegacyUnscopedIdStaysReachable() throws Exception {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     submit(one, SPEC, 2);
     assertThat(one.jobs.resolveId("lab", SPEC.id())).isEqualTo(SPEC.id());
@@ -464,14 +464,14 @@ final class SiteJobsTest {
   }
 
   @Test
-  void namesAreTheSitesAsLongAsANodeOfTheFirstReleaseIsThere() {
+  void jobNamesStayUnscopedWhileAFirstReleaseNodeIsPresent() {
     TestNode one = node("a", new MemoryJobStore("a"), SiteJobsTest::echo);
     site.old = true;
     assertThat(one.jobs.resolveId("lab", SPEC.id())).isEqualTo(SPEC.id());
   }
 
   @Test
-  void refusesWhatIsTooLargeOrHasNoRoomAndNamesTheBound() throws Exception {
+  void rejectsOversizedItemsAndJobsAndNamesTheLimit() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SiteJobsTest::echo);
     try (Jobs.Upload upload = one.jobs.upload(SPEC, 0)) {

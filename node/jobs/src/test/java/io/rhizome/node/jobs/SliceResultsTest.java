@@ -14,7 +14,7 @@ final class SliceResultsTest {
   }
 
   @Test
-  void anItemsFirstResultStands() {
+  void mergingKeepsTheFirstResultOfEachItem() {
     List<ItemResult> merged =
         SliceResults.merge(
             List.of(answer(1, 1), ItemResult.error(2, "first")),
@@ -24,7 +24,7 @@ final class SliceResultsTest {
   }
 
   @Test
-  void areStoredAsTheyAre() {
+  void resultsRoundTripAndTruncatedEncodingsAreRejected() {
     List<ItemResult> results = List.of(answer(7, 1), ItemResult.error(900_000, "größer"));
     byte[] stored = SliceResults.encode(results);
     assertThat(SliceResults.decode(stored)).isEqualTo(results);

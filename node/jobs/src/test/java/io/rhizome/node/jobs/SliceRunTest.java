@@ -107,7 +107,7 @@ final class SliceRunTest {
   }
 
   @Test
-  void anItemThatNodesEndAtAgainAndAgainFails() throws Exception {
+  void failsAnItemThatRepeatedlyCrashesItsNode() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one = node("a", store, SliceRunTest::echo);
     Slice slice = submit(one, 3).slice(0);
@@ -126,7 +126,7 @@ final class SliceRunTest {
   }
 
   @Test
-  void resultsOfAJobThatExpiredMeanwhileAreNotForTheNextOfItsId() throws Exception {
+  void discardsTheResultsOfAJobRemovedWhileItRan() throws Exception {
     JobStore store = new MemoryJobStore("a");
     TestNode one =
         node(

@@ -18,7 +18,7 @@ final class SliceStateTest {
   }
 
   @Test
-  void aClaimThatWasTakenOverChangesNothingMore() {
+  void aSupersededClaimCannotRenewFinishOrRelease() {
     SliceState mine = SliceState.NEW.after(SliceChange.claim("a", SliceState.NEW)).orElseThrow();
     SliceState taken = mine.after(SliceChange.claim("b", mine)).orElseThrow();
     assertThat(taken.attempts()).isEqualTo(2);
@@ -29,7 +29,7 @@ final class SliceStateTest {
   }
 
   @Test
-  void aSignOfLifeMovesTheBeatAndTheClaimGoesOnFromThere() {
+  void renewingAClaimAdvancesItsHeartbeatAndBlocksAStaleTakeover() {
     SliceState mine = SliceState.NEW.after(SliceChange.claim("a", SliceState.NEW)).orElseThrow();
     SliceState renewed = mine.after(SliceChange.renew(mine)).orElseThrow();
     assertThat(renewed.beat()).isGreaterThan(mine.beat());
@@ -49,7 +49,7 @@ final class SliceStateTest {
   }
 
   @Test
-  void isStoredAsItIs() {
+  void statesAndChangesRoundTripThroughTheirEncoding() {
     SliceState claimed = new SliceState(Phase.CLAIMED, "nöde", 1L << 40, 3, 2);
     assertThat(SliceState.decode(claimed.encode())).isEqualTo(claimed);
     SliceChange change = SliceChange.finish(claimed, 7);

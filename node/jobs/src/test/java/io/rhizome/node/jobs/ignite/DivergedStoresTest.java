@@ -40,7 +40,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
   }
 
   @Test
-  void aStoreThatWentAnotherWayIsSetAsideAndItsResultsAreCarriedOver() throws Exception {
+  void setsAsideADivergedStoreAndMigratesItsResults() throws Exception {
     TestSite site = site(Duration.ofSeconds(3));
     site.start("a");
     site.store("a").add(JOB);
@@ -61,7 +61,7 @@ final class DivergedStoresTest extends IgniteSiteFixture {
 
   /** After a power failure, the last cluster metadata change may be on one disk only. */
   @Test
-  void aNodeThatAloneKnowsTheClustersLastChangeComesBack() throws Exception {
+  void aNodeWithAnUnreplicatedClusterChangeRejoins() throws Exception {
     TestSite site = site(Duration.ofHours(1));
     finishSlice(startThreeNodes(site), 0, "by all");
     site.stop("b");

@@ -63,7 +63,7 @@ final class ResultMigrationTest {
   }
 
   @Test
-  void aJobThatWasMadeToGoOnSinceGoesOn() throws Exception {
+  void aJobResumedAfterItsCancellationStaysResumed() throws Exception {
     from.add(FIRST);
     from.cancel(FIRST, true);
     to.add(FIRST);
@@ -74,7 +74,7 @@ final class ResultMigrationTest {
   }
 
   @Test
-  void aJobWhoseIdAnotherHasIsLeftAndThoseBehindItAreAdded() throws Exception {
+  void skipsAJobWithAConflictingIdAndMigratesTheRest() throws Exception {
     done(FIRST);
     from.cancel(FIRST, true);
     done(SECOND);

@@ -46,12 +46,12 @@ final class SitePlanTest {
   }
 
   @Test
-  void aNodeAloneFoundsItsSiteAtOnce() {
+  void aLoneNodeStartsItsClusterAtOnce() {
     assertThat(kind(plan("a", false).next(0, List.of(), Optional.empty()))).isEqualTo(Kind.START);
   }
 
   @Test
-  void theFirstNodeByNameFoundsTheCluster() {
+  void theFirstNodeByNameStartsTheCluster() {
     assertThat(kind(plan("a", false).next(0, List.of(idle("b")), Optional.empty())))
         .isEqualTo(Kind.START);
     SitePlan second = plan("b", false);
@@ -61,7 +61,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void doesNotWaitForOneThatHasNoUseForJobs() {
+  void doesNotWaitForAPeerThatKnowsOfNoJobs() {
     SitePeer idle =
         new SitePeer("a", Optional.of(new SitePeer.Part(ANYWHERE, false, Optional.empty())));
     assertThat(kind(plan("b", false).next(0, List.of(idle), Optional.empty())))
@@ -69,7 +69,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void waitsForAFirstThatNeverBeginsOnlySoLong() {
+  void stopsWaitingForTheFirstNodeAfterATimeout() {
     SitePlan second = plan("b", false);
     assertThat(kind(second.next(SitePlan.FOUNDER_NANOS - 1, List.of(idle("a")), Optional.empty())))
         .isEqualTo(Kind.NOTHING);
@@ -78,7 +78,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void aNodeWithAStoreOnlyWaitsToHearOfTheOthers() {
+  void aNodeWithAStoreWaitsOnlyForPeerReports() {
     SitePlan plan = plan("b", true);
     assertThat(kind(plan.next(0, List.of(silent("a")), Optional.empty()))).isEqualTo(Kind.NOTHING);
     assertThat(kind(plan.next(0, List.of(idle("a")), Optional.empty()))).isEqualTo(Kind.START);
@@ -90,7 +90,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void onlyAMajorityOfThoseThatStoreJobsActivates() {
+  void activatesOnlyWithAMajorityOfTheBaseline() {
     Set<String> three = Set.of("a", "b", "c");
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, List.of(), status(false, "a", Set.of("a"), three))))
@@ -108,7 +108,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void oneOfAStoppedSiteOfTwoGoesOnAloneAfterAWhile() {
+  void oneNodeOfARestartedTwoNodeSiteActivatesAloneAfterADelay() {
     Optional<ClusterStatus> half = status(false, "a", Set.of("a"), Set.of("a", "b"));
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, List.of(), half))).isEqualTo(Kind.NOTHING);
@@ -116,7 +116,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void countsANewcomerOnceItStayed() {
+  void addsANewNodeToTheBaselineOnceItIsStable() {
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, List.of(), status(true, "a", Set.of("a"), Set.of("a")))))
         .isEqualTo(Kind.NOTHING);
@@ -128,7 +128,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void aSiteOfThreeCountsADeadNodeUntilItIsLongGone() {
+  void aSiteOfThreeDropsADeadNodeFromTheBaselineAfterADelay() {
     SitePlan plan = plan("a", true);
     Set<String> three = Set.of("a", "b", "c");
     Optional<ClusterStatus> two = status(true, "a", Set.of("a", "b"), three);
@@ -143,7 +143,7 @@ final class SitePlanTest {
   }
 
   @Test
-  void theSurvivorOfTwoCountsItselfAloneAtOnce() {
+  void theSurvivorOfTwoShrinksTheBaselineAtOnce() {
     Action counting =
         plan("b", true).next(0, List.of(), status(true, "b", Set.of("b"), Set.of("a", "b")));
     assertThat(kind(counting)).isEqualTo(Kind.COUNT);

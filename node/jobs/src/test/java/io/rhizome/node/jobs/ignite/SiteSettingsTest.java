@@ -20,7 +20,7 @@ final class SiteSettingsTest {
   }
 
   @Test
-  void writesAreForcedToDiskWhereThatIsAskedFor() {
+  void fsyncsWritesOnlyIfConfigured() {
     assertThat(settings(true).getDataStorageConfiguration().getWalMode()).isEqualTo(WALMode.FSYNC);
     assertThat(settings(false).getDataStorageConfiguration().getWalMode())
         .isEqualTo(WALMode.LOG_ONLY);

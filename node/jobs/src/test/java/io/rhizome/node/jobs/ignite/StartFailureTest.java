@@ -22,7 +22,7 @@ final class StartFailureTest {
   }
 
   @Test
-  void anotherReleaseAtOtherNodesIsNamedWithItsRemedy() {
+  void reportsAVersionMismatchWithItsRemedy() {
     IgniteException refused =
         new IgniteException(
             "Local node and remote node have different version numbers (node will not join, Ignite"

@@ -13,7 +13,7 @@ final class StoreFilesTest {
   @TempDir Path directory;
 
   @Test
-  void aDiskThatCanBeWrittenHasNoFaultAndKeepsNothingOfTheProbe() throws IOException {
+  void probingAWritableDiskSucceedsAndLeavesNoFile() throws IOException {
     assertThat(new StoreFiles(directory).probe()).isEmpty();
     try (var left = Files.list(directory)) {
       assertThat(left).isEmpty();
