@@ -13,7 +13,7 @@ final class BatchSizeSearchTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0.7, 1.4})
-  void choiceIsTheSameWheneverTheMachineChangesItsSpeed(double factor) throws Exception {
+  void theChoiceIsUnaffectedByAMachineSpeedChangeMidSearch(double factor) throws Exception {
     for (int change = 0; change < 70; change++) {
       assertThat(search(changing(BatchSizeSearchTest::textMillis, change, factor))).isEqualTo(4);
       assertThat(search(changing(rows -> 100, change, factor))).isEqualTo(1);
@@ -21,7 +21,7 @@ final class BatchSizeSearchTest {
   }
 
   @Test
-  void looksPastOneSizeWithoutAGain() throws Exception {
+  void keepsSearchingPastOneSizeWithoutAGain() throws Exception {
     assertThat(search(rows -> rows == 4 ? 12 : textMillis(rows))).isEqualTo(8);
   }
 

@@ -114,7 +114,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void takesAsManyImagesAsAModelOfAFixedBatchDoes() throws Exception {
+  void requiresExactlyTheFixedBatchSizeOfImages() throws Exception {
     load("FP32[2,1,4,4]", STEPS, "");
 
     refuses(images(png(0)), "input 'x': expected shape [2], got [1]");
@@ -123,7 +123,7 @@ class DeclaredStepsTest {
 
   @Test
   @Timeout(20)
-  void givesImageMemoryBackHoweverTheModelEnds() throws Exception {
+  void releasesImageMemoryOnEveryOutcome() throws Exception {
     Manifest manifest = manifest("FP32[-1,1,256,256]", "decode(gray) resize(256,256)", "");
     DeclaredSteps steps = DeclaredSteps.of(manifest, Path.of(""), new ImageMemory(700 << 10));
     ResidentModel echo =
@@ -262,7 +262,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  void imagesOfSeveralRequestsShareACallIfTheModelSeesOneSizeOfAll() throws Exception {
+  void batchesImageRequestsOnlyIfPreprocessingYieldsAFixedSize() throws Exception {
     assertThat(costClass("resize(4,4)", images(png(0)))).isPresent();
     assertThat(costClass("resize(4) crop(4,4)", images(png(0)))).isPresent();
     assertThat(costClass("fit(4,8)", images(png(0)))).isEmpty();

@@ -93,7 +93,7 @@ class GpuModelsTest {
   }
 
   @Test
-  void takesTheGpuUnlessToldOtherwise() throws Exception {
+  void usesTheGpuByDefault() throws Exception {
     Manifest model = model("cuda", 10);
 
     assertThat(executor.place(MODEL, model, DeviceChoice.AUTO).device()).isEqualTo(GPU);
@@ -102,7 +102,7 @@ class GpuModelsTest {
   }
 
   @Test
-  void countsWhatAModelTakesOfTheGpuAgainstTheGpu() throws Exception {
+  void chargesAModelsMemoryToItsGpu() throws Exception {
     Manifest model = model("cuda", 50);
     long free = executor.freeMemory(GPU);
 

@@ -167,7 +167,7 @@ class LocalExecutorTest {
   }
 
   @Test
-  void endsEveryRequestOnceWhateverRaces() throws Exception {
+  void completesEveryRequestExactlyOnceUnderRaces() throws Exception {
     LocalExecutor racing = start(new ExecutorConfig(4, 16));
     gate.open(1_000_000);
     SplittableRandom random = new SplittableRandom(11);
@@ -276,7 +276,7 @@ class LocalExecutorTest {
   }
 
   @Test
-  void failsTheQueuedAndFinishesTheRunningWhenClosed() throws Exception {
+  void closingFailsQueuedRequestsAndFinishesRunningOnes() throws Exception {
     RecordingListener running = running(1);
     RecordingListener queued = infer(executor, x(2));
     Thread closer = new Thread(executor::close);

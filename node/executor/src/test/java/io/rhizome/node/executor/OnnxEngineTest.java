@@ -118,7 +118,7 @@ class OnnxEngineTest {
 
   /** A detector that finds nothing answers no rows; its score is a scalar. */
   @Test
-  void triesLargerInputsAndAnswersScalarsAndNoRows() throws Exception {
+  void supportsMinimumInputSizesAndScalarOrEmptyOutputs() throws Exception {
     load("detector", "audio:FP32[-1,-1]", "found:INT64[-1,2] loudest:FP32[]");
     float[] samples = new float[500];
     samples[450] = 2;
@@ -202,7 +202,7 @@ class OnnxEngineTest {
   }
 
   @Test
-  void saysWhatDiffersFromTheFile() {
+  void reportsMismatchesBetweenManifestAndFile() {
     assertUnloadable("x:FP32[-1,512]", "z:FP32[-1,512]", "the file has no output 'z'; it has [y]");
     assertUnloadable("x:INT64[-1,512]", "y:FP32[-1,512]", "'x' is declared as INT64");
     assertUnloadable("x:FP32[-1,512]", "y:FP32[-1,7]", "expected shape [-1, 7], got [1, 512]");

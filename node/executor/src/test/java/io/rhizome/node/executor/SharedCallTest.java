@@ -172,7 +172,7 @@ class SharedCallTest {
   }
 
   @Test
-  void theTrialFindsWhetherLargerCallsPay() throws Exception {
+  void theTrialRunEnablesBatchingOnlyIfItIsFaster() throws Exception {
     load(4 * MILLI, MILLI / 10, "x:FP32[-1,1]");
     assertThat(executor.batch(rows(1)).orElseThrow().mostRows()).isGreaterThanOrEqualTo(8);
 
@@ -181,7 +181,7 @@ class SharedCallTest {
   }
 
   @Test
-  void onlyRequestsOfEqualShapeAreOfOneKind() throws Exception {
+  void onlyRequestsWithEqualRowShapesCanShareABatch() throws Exception {
     load(4 * MILLI, 0, "x:FP32[-1,-1]");
 
     Object kind = executor.batch(rows(1)).orElseThrow().kind();

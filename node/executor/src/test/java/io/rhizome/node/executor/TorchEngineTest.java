@@ -178,7 +178,7 @@ class TorchEngineTest {
   }
 
   @Test
-  void doesNotGrowWhenTheModelFails() throws Exception {
+  void doesNotLeakMemoryWhenTheModelFails() throws Exception {
     int size = 64 * 1024;
     float[] negative = new float[size];
     negative[0] = -1;
@@ -291,7 +291,7 @@ class TorchEngineTest {
   }
 
   @Test
-  void saysSoWhenMemoryIsShort() {
+  void reportsOutOfMemoryOnLoad() {
     Manifest manifest = manifest("pytorch", "huge.pt", "x:FP32[1]", "y:FP32[1]");
     assertThatThrownBy(
             () -> await(executor.load(id("huge"), manifest, ModelFixtures.RESOURCES, Device.CPU)))

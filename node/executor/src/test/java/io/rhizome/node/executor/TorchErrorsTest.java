@@ -23,7 +23,7 @@ class TorchErrorsTest {
   }
 
   @Test
-  void showsTheFirstLineOfAnythingElseAndBoundsIt() {
+  void showsTheTruncatedFirstLineOfOtherErrors() {
     assertThat(TorchErrors.brief(new IOException("not a ZIP archive\nException raised from")))
         .isEqualTo("not a ZIP archive");
     assertThat(TorchErrors.brief(new IOException("x".repeat(5000)))).hasSize(303);
@@ -49,7 +49,7 @@ class TorchErrorsTest {
   }
 
   @Test
-  void knowsWhenMemoryWasShort() {
+  void recognisesOutOfMemoryErrors() {
     var e =
         new IllegalStateException("[enforce fail] DefaultCPUAllocator: can't allocate memory: 4");
     assertThat(TorchErrors.code(e, Code.MODEL_FAILED)).isEqualTo(Code.OUT_OF_MEMORY);

@@ -45,7 +45,7 @@ class DeviceChoiceTest {
   }
 
   @Test
-  void keepsToAChosenDeviceWhateverIsFree() {
+  void usesAnExplicitDeviceRegardlessOfFreeMemory() {
     assertThat(DeviceChoice.parse("gpu:0").place(GPUS, "", 9 * GIB).device())
         .isEqualTo(new Device(0));
     assertThat(DeviceChoice.parse("cpu").place(GPUS, "", 1).device()).isEqualTo(Device.CPU);
@@ -63,7 +63,7 @@ class DeviceChoiceTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "cpu", "gpu:0", "gpu:12"})
-  void writesAChoiceAsItWasRead(String text) {
+  void aChoiceRoundTripsThroughItsText(String text) {
     assertThat(DeviceChoice.parse(text)).hasToString(text);
   }
 

@@ -70,7 +70,7 @@ class GoldenImagesTest {
   }
 
   @Test
-  void keepsTheMiddleOfAnImageThatIsScaledByItsShortestSide() throws Exception {
+  void centerCropsAnImageScaledByItsShortestSide() throws Exception {
     Preprocess steps =
         Preprocess.compile(
             ProcessingStep.parseAll("decode(rgb) resize(12,bicubic) crop(10,10) layout(HWC)"),
@@ -89,7 +89,7 @@ class GoldenImagesTest {
   }
 
   @Test
-  void coversEveryImageThatIsTaken() throws IOException {
+  void everySupportedTestImageHasAGolden() throws IOException {
     List<String> covered = goldens().map(Golden::file).distinct().sorted().toList();
     try (Stream<Path> files = Files.list(Images.RESOURCES)) {
       assertThat(
@@ -104,7 +104,7 @@ class GoldenImagesTest {
 
   /** Cameras write EXIF in place of JFIF, and that is left out before decoding. */
   @Test
-  void readsColoursOfAJpegThatDoesNotSayHowTheyAreCoded() throws Exception {
+  void decodesTheColoursOfAJpegWithoutAJfifHeader() throws Exception {
     byte[] jfif = Images.file("progressive.jpg");
     int segment = 2 + (jfif[4] & 0xff) * 256 + (jfif[5] & 0xff);
     assertThat(jfif[3] & 0xff).as("APP0").isEqualTo(0xe0);

@@ -40,7 +40,7 @@ class MalformedImagesTest {
   }
 
   @Test
-  void refusesAJpegWhoseScansWouldCostMoreThanItsPixels() throws Exception {
+  void rejectsAJpegWithTooManyScans() throws Exception {
     byte[] good = Images.file("gray.jpg");
     int scan = indexOf(good, 0xff, 0xda);
     ByteArrayOutputStream bomb = new ByteArrayOutputStream();
@@ -108,7 +108,7 @@ class MalformedImagesTest {
   }
 
   @Test
-  void saysWhatToDoWithAnImageOfAnotherKind() throws Exception {
+  void rejectsUnsupportedImageFormatsWithARemedy() throws Exception {
     refuses(Images.file("cmyk.jpg"), "CMYK", "convert it to RGB");
     refuses("GIF89a".getBytes(StandardCharsets.US_ASCII), "a GIF image; send it as PNG or JPEG");
     refuses("RIFF....WAVEfmt ".getBytes(StandardCharsets.US_ASCII), "neither PNG nor JPEG");
@@ -121,7 +121,7 @@ class MalformedImagesTest {
   }
 
   @Test
-  void noDecoderSeesTextsProfilesOrWhatFollowsTheEnd() throws Exception {
+  void stripsMetadataAndTrailingBytesBeforeDecoding() throws Exception {
     byte[] text = Images.chunk("zTXt", new byte[100]);
     byte[] alpha = Images.chunk("tRNS", new byte[2]);
     ByteArrayOutputStream png = new ByteArrayOutputStream();
@@ -150,7 +150,7 @@ class MalformedImagesTest {
   }
 
   @Test
-  void boundsWhatTheImagesOfARequestTakeTogether() {
+  void limitsTheImageCountAndDecodedBytesPerRequest() {
     assertThatThrownBy(() -> Images.decode(Collections.nCopies(257, new byte[0]), "gray", 8, 8))
         .hasMessage("257 images; at most 256 per request are allowed");
     byte[] large = Images.png(Images.ihdr(6_000, 6_000, 8, 0), Images.idat(1), Images.iend());

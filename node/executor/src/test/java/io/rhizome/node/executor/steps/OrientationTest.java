@@ -22,7 +22,7 @@ class OrientationTest {
     "7, FCEBDA",
     "8, DAEBFC"
   })
-  void turnsAnImageAsItsTagSays(int value, String saved) {
+  void appliesTheOrientationTag(int value, String saved) {
     StringBuilder upright = new StringBuilder();
     for (int pixel = 0; pixel < saved.length(); pixel++) {
       upright.append(saved.charAt(new Orientation(value).savedPixel(pixel, 2, 3)));

@@ -103,7 +103,7 @@ class MediaTasksTest {
   }
 
   @Test
-  void refusesARecordingThatIsTooLongOrNoneAtAll() throws Exception {
+  void rejectsOverlongRecordingsAndNonAudioInput() throws Exception {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
     write("vocab.json", "{\"<pad>\":0,\"A\":1}");
     ModelTask task =

@@ -31,7 +31,7 @@ class RecordingTest {
   }
 
   @Test
-  void refusesHeadersThatCannotBeTrue() {
+  void rejectsInvalidHeadersAndEmptyRecordings() {
     for (ByteBuffer file :
         new ByteBuffer[] {
           wav(PCM, 1, 0, 16, 80),
@@ -66,7 +66,7 @@ class RecordingTest {
   }
 
   @Test
-  void readsOrRefusesWhateverAHeaderSays() {
+  void readsOrCleanlyRejectsMutatedHeaders() {
     Random random = new Random(1);
     for (int i = 0; i < 5_000; i++) {
       ByteBuffer file = wav(random.nextBoolean() ? PCM : FLOAT, 1, 8_000, 32, 400);
