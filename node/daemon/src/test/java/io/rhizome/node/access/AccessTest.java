@@ -72,14 +72,14 @@ class AccessTest {
   }
 
   @Test
-  void offLoopbackAKeyIsNeededAndOnLoopbackNot() throws Exception {
+  void requiresAKeyExceptOnLoopback() throws Exception {
     refused(Reason.NO_KEY, "rhizome key create", () -> infer(null));
     assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
     assertThat(onLoopback.require(Permission.OBSERVE, HERE, null, null).role()).isNull();
   }
 
   @Test
-  void theMeshMayAskForKeysEverywhereOrNowhere() throws Exception {
+  void theMeshResourceCanRequireOrWaiveKeysEverywhere() throws Exception {
     policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
     refused(Reason.NO_KEY, "API key", () -> onLoopback.require(Permission.INFER, HERE, null, null));
     policy.put("Mesh", "mesh", "{\"clients\":\"open\"}");
@@ -156,7 +156,7 @@ class AccessTest {
   }
 
   @Test
-  void aDeletedKeyAndOneOfADeletedTenantOpenNothing() throws Exception {
+  void rejectsADeletedKeyAndAKeyOfADeletedTenant() throws Exception {
     String key = policy.key("acme", Role.CLIENT);
     String other = policy.key("other", Role.CLIENT);
     policy.delete(ApiKey.KIND, key.substring(5, 21));
@@ -166,7 +166,7 @@ class AccessTest {
   }
 
   @Test
-  void aKeyExpiresByTheClockAndByPolicysStampWhereTheClockWasNeverSet() throws Exception {
+  void aKeyExpiresByWallClockOrByPolicyTimestampIfTheClockIsUnset() throws Exception {
     policy.put("Tenant", "acme", "{}");
     String key = policy.key("acme", Role.CLIENT, "", STAMP_MILLIS + 1000);
     wallMillis = 0;
@@ -214,7 +214,7 @@ class AccessTest {
   }
 
   @Test
-  void tenThousandWrongKeysAreHeldBackAndTheRightOneFromTheSameAddressIsNot() throws Exception {
+  void throttlesInvalidKeysButAcceptsAValidKeyFromTheSameAddress() throws Exception {
     String good = policy.key("acme", Role.CLIENT);
     Random random = new Random(3);
     int waits = 0;
@@ -232,7 +232,7 @@ class AccessTest {
   }
 
   @Test
-  void wrongKeysAreRememberedOfABoundedNumberOfAddresses() throws Exception {
+  void tracksAuthFailuresForABoundedNumberOfAddresses() throws Exception {
     AuthFailureLimiter wrong = new AuthFailureLimiter();
     for (int i = 0; i < 3 * AuthFailureLimiter.MAX_ADDRESSES; i++) {
       wrong.add(
@@ -251,7 +251,7 @@ class AccessTest {
   }
 
   @Test
-  void aCertificateStandsForTheKeyThatNamesItAndForNoOther() throws Exception {
+  void aClientCertificateAuthenticatesOnlyAsItsRegisteredKey() throws Exception {
     Bytes certificate = ApiKey.sha256(Bytes.of(new byte[] {1}));
     Bytes stranger = ApiKey.sha256(Bytes.of(new byte[] {2}));
     policy.put("Tenant", "acme", "{}");
@@ -300,7 +300,7 @@ class AccessTest {
   }
 
   @Test
-  void theAgeOfPolicyIsBoundedUnderEitherName() throws Exception {
+  void theMaximumPolicyAgeAlsoAppliesThroughAnAlias() throws Exception {
     policy.put("Route", "strict", "{\"maxPolicyAge\":\"30s\",\"models\":\"prod\"}");
     policy.age(31 * SECOND);
 
@@ -310,7 +310,7 @@ class AccessTest {
   }
 
   @Test
-  void aTenantWaitsForTheTokensThatItsLastAnswerTookTooMany() throws Exception {
+  void aTenantOverItsTokenBudgetWaitsUntilItRefills() throws Exception {
     Caller caller = infer(policy.key("acme", Role.CLIENT));
     access.requireTokens(caller.tenant());
     policy.put("Tenant", "acme", "{\"tokensPerMinute\":600}");
@@ -326,7 +326,7 @@ class AccessTest {
   }
 
   @Test
-  void aTenantHasItsRateAndGetsItBackWithTime() throws Exception {
+  void enforcesATenantsRateLimitAndRefillsItOverTime() throws Exception {
     String key = policy.key("acme", Role.CLIENT);
     policy.put("Tenant", "acme", "{\"rate\":2}");
     Caller caller = infer(key);
@@ -345,7 +345,7 @@ class AccessTest {
   }
 
   @Test
-  void aTenantHasSoManyRequestsAtOnceAndNoMore() throws Exception {
+  void enforcesATenantsConcurrencyLimit() throws Exception {
     String key = policy.key("acme", Role.CLIENT);
     policy.put("Tenant", "acme", "{\"concurrency\":2}");
     Caller caller = infer(key);
@@ -380,7 +380,7 @@ class AccessTest {
   }
 
   @Test
-  void policyThatWasNeverConfirmedIsTooOldForAnyRuleAndYoungPolicyIsNotMentioned()
+  void unconfirmedPolicyHasAnUnknownAgeAndExceedsAnyMaxAge()
       throws Exception {
     assertThat(access.policyAge()).isEmpty();
     nanos += SECOND;
@@ -395,7 +395,7 @@ class AccessTest {
   }
 
   @Test
-  void aKeyIsShownInEitherHeaderAndOtherCredentialsAreNoKeys() {
+  void readsAKeyFromEitherHeaderAndIgnoresOtherCredentials() {
     assertThat(KeyText.fromHeaders("Bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
     assertThat(KeyText.fromHeaders("bearer rzk1.a.b", null)).isEqualTo("rzk1.a.b");
     assertThat(KeyText.fromHeaders(null, "rzk1.a.b")).isEqualTo("rzk1.a.b");

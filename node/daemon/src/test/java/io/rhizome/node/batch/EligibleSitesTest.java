@@ -69,7 +69,7 @@ class EligibleSitesTest {
   }
 
   @Test
-  void itemsAreNotKeptWhereTheirModelsRequestsMayNotPass() {
+  void doesNotStoreItemsOutsideTheirModelsResidencyZones() {
     assertThat(objection("us", EUROPEAN)).contains("residencyZones [eu] exclude zone 'us'");
     assertThat(objection("us", RouteRules.NONE)).isEmpty();
     assertThat(objection("eu", EUROPEAN)).describedAs("they may run elsewhere").isEmpty();
@@ -135,7 +135,7 @@ class EligibleSitesTest {
   }
 
   @Test
-  void itemsRunOnlyWhereTheObjectiveOfTheirJobIsMetBest() {
+  void avoidsNodesThatAreWorseForTheJobsObjective() {
     assertThat(avoided(JobPlacement.Objective.LATENCY)).isEmpty();
     assertThat(avoided(JobPlacement.Objective.COST)).containsExactly(node(2));
     assertThat(avoided(JobPlacement.Objective.ENERGY))
@@ -143,14 +143,14 @@ class EligibleSitesTest {
   }
 
   @Test
-  void itemsRunAtTheNextBestWhereTheBestIsNotReached() {
+  void usesTheNextBestNodesIfTheBestIsUnreachable() {
     assertThat(avoided(JobPlacement.Objective.ENERGY, node(2)))
         .as("those at north weigh less still")
         .containsExactly(node(3));
   }
 
   @Test
-  void offersASiteBehindASpentLinkOnlyIfThereIsNoOther() {
+  void offersASiteOverItsLinkCapOnlyIfThereIsNoOther() {
     SortedMap<NodeId, Place> places = new TreeMap<>();
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     EligibleSites sites =
@@ -163,7 +163,7 @@ class EligibleSitesTest {
   }
 
   @Test
-  void itemsThatMayRunAtOtherHoursWaitHere() {
+  void aClosedTimeWindowDoesNotPreventStoringItems() {
     assertThat(objection("eu", EUROPEAN.closedFor("not now"))).isEmpty();
     assertThat(objection("us", EUROPEAN.closedFor("not now"))).isPresent();
   }

@@ -138,7 +138,7 @@ class InferenceItemRunnerTest {
   }
 
   @Test
-  void anItemIsABatchRequestOfItsTenantFromWhereItsJobComesFrom() {
+  void anItemIsABatchPriorityRequestWithItsJobsTenantAndOrigin() {
     Request request = request("abroad");
 
     assertThat(request.client()).isEqualTo(new Request.Client("acme", "abroad", ""));
@@ -148,12 +148,12 @@ class InferenceItemRunnerTest {
   }
 
   @Test
-  void anItemWhoseJobDoesNotKnowComesFromHere() {
+  void anItemWithoutAnOriginUsesTheLocalOrigin() {
     assertThat(request("").client().origin()).isEqualTo("here");
   }
 
   @Test
-  void anItemIsNotSentWhereTheObjectiveOfItsJobDoesNotLetItRun() {
+  void anItemAvoidsNodesThatItsJobsObjectiveExcludes() {
     NodeId costly = NodeId.ofPublicKey(new byte[] {1});
     avoided.add(costly);
 
@@ -181,7 +181,7 @@ class InferenceItemRunnerTest {
   }
 
   @Test
-  void anItemThatNoEngineCanTakeFailsAndOneThatNoneHasRoomForWaits() {
+  void anUnsuitableItemFailsAndAnOverloadedOneIsRetriedLater() {
     ServingError tooLong = new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
     ServingError noRoom = new ServingError(ErrorCode.OVERLOADED, "no room");
 

@@ -182,7 +182,7 @@ class JobExchangeTest {
 
   /** Waiting for flow control must not block the sending thread. */
   @Test
-  void moreResultsThanTheConnectionTakesAtOnceAreRead() throws Exception {
+  void readsResultsThatExceedTheConnectionsBuffer() throws Exception {
     OtherSites sites = from(northern);
     handOver(sites, JOB);
     ByteString large = ByteString.copyFrom(new byte[200_000]);
@@ -211,7 +211,7 @@ class JobExchangeTest {
   }
 
   @Test
-  void aSiteThatTakesNothingSaysWhy() {
+  void reportsTheReasonIfASiteRejectsOrIsUnreachable() {
     jobs.fail(JobException.Code.UNAVAILABLE);
     others.fail(JobException.Code.FORBIDDEN);
     assertThatThrownBy(() -> handOver(from(northern), JOB))
@@ -225,7 +225,7 @@ class JobExchangeTest {
   }
 
   @Test
-  void aNodeThatHasJustJoinedItsSiteIsNotBelievedThatThereIsNoPart() throws Exception {
+  void doesNotTrustASingleNodeThatReportsAPartMissing() throws Exception {
     others.add(JOB.spec(), JOB.items());
     assertThat(from(northern).progress("south", JOB.id()))
         .contains(new OtherSites.Progress(0, false));
@@ -253,7 +253,7 @@ class JobExchangeTest {
   }
 
   @Test
-  void moreResultsThanASlowLinkTakesInMinutesComeInPages() throws Exception {
+  void paginatesLargeResults() throws Exception {
     OtherSites sites = from(northern);
     handOver(sites, JOB);
     ModelInferResponse answer =

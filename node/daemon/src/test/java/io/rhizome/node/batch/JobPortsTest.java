@@ -23,7 +23,7 @@ class JobPortsTest {
   @TempDir Path directory;
 
   @Test
-  void onlyNodesOfTheSiteAreLetIn() throws Exception {
+  void acceptsOnlyNodesOfTheSameSite() throws Exception {
     ExecutorService thread = Executors.newSingleThreadExecutor();
     try (GossipMembers nodes = new GossipMembers(directory, 3)) {
       NodeId neighbour = nodes.id(1);

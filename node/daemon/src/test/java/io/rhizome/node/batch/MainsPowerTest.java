@@ -48,7 +48,7 @@ class MainsPowerTest {
   }
 
   @Test
-  void aPlugMayBeOneOfUsb() throws Exception {
+  void aUsbSupplyCountsAsMains() throws Exception {
     supply("BAT0", "Battery");
     supply("ucsi-source-psy-1", "USB");
     online("ucsi-source-psy-1", "0");
@@ -60,7 +60,7 @@ class MainsPowerTest {
   }
 
   @Test
-  void theBatteryOfAMouseSaysNothingOfTheMachine() throws Exception {
+  void ignoresTheBatteriesOfPeripherals() throws Exception {
     supply("hidpp_battery_0", "Battery");
     Files.writeString(supplies.resolve("hidpp_battery_0").resolve("scope"), "Device\n");
     assertThat(onMains()).isTrue();
@@ -81,7 +81,7 @@ class MainsPowerTest {
   }
 
   @Test
-  void looksAgainAfterAFewSeconds() throws Exception {
+  void cachesThePowerStateForAFewSeconds() throws Exception {
     MainsPower power = new MainsPower(supplies, () -> nanos);
     assertThat(power.getAsBoolean()).isTrue();
     supply("BAT0", "Battery");

@@ -126,7 +126,7 @@ class SiteJobServiceTest {
   }
 
   @Test
-  void keepsAndTellsOfLargeAnswersWhileSubmissionsHoldAllOtherThreads() throws Exception {
+  void storesAndListsLargeResultsWhileTheBlockingPoolIsBusy() throws Exception {
     occupy(blocking);
     peers.keepAnswer(other, JOB, DIGEST, ANSWER);
     List<JobId> jobs = new ArrayList<>();
@@ -147,7 +147,7 @@ class SiteJobServiceTest {
   }
 
   @Test
-  void isReachedWhileAllItsThreadsWait() {
+  void staysReachableWhileAllItsThreadsAreBusy() {
     occupy(blocking);
     occupy(siteThreads);
     Awaitility.await()

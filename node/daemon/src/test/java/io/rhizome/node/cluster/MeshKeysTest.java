@@ -81,7 +81,7 @@ class MeshKeysTest {
   }
 
   @Test
-  void aNodeThatSleptThroughAChangeTakesTheNewerKeyOfAnotherNode() {
+  void aNodeThatMissedARotationAdoptsAPeersNewerKey() {
     seek(Long.MAX_VALUE);
     assertThat(asked).containsExactly(Set.of(SEED));
     keys.offer(9, SECOND);

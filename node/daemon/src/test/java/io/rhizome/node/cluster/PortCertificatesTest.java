@@ -20,7 +20,7 @@ class PortCertificatesTest {
   @TempDir Path dir;
 
   @Test
-  void anAddressNamesTheNodesKeyOnlyIfThePortShowsIt() throws IOException {
+  void anAddressPinsTheNodeKeyOnlyIfThePortPresentsIt() throws IOException {
     assertThat(address("")).isEqualTo("a.example:8001");
     assertThat(address("api: {plaintext: false}")).isEqualTo("tls://a.example:8001#" + ID);
     assertThat(address("api: {certificate: a.pem}")).isEqualTo("tls://a.example:8001");

@@ -23,7 +23,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void theVariableIsNamedAsThePlace() throws Exception {
+  void namesTheEnvironmentVariableAsTheSourceOfAValue() throws Exception {
     environment.put("RHIZOME_MESH_PORT", "7720");
     environment.put("RHIZOME_LABELS_GPU", "a100");
 
@@ -44,7 +44,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void everyProblemIsFoundAndTheConfigurationRefusedWithAll() throws Exception {
+  void rejectsAConfigurationWithAllOfItsProblemsListed() throws Exception {
     ConfigReport report = read("api: {port: x}\nexecutor: {queue: 0}\nsedes: []\n");
 
     assertThat(report.problems()).hasSize(3);
@@ -54,7 +54,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void aRequestThatTheHeapCannotCarryNeedsALargerOne() throws Exception {
+  void rejectsARequestLimitThatIsTooLargeForTheHeap() throws Exception {
     String large = "request: {maxBytes: 64MiB}\n";
     assertThat(read(large).problems())
         .singleElement()
@@ -68,7 +68,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void aSmallHeapHasASmallerDefault() throws Exception {
+  void aSmallHeapLowersTheDefaultRequestLimit() throws Exception {
     environment.put("RHIZOME_HEAP", "128m");
     assertThat(read("").read().request().maxBytes()).isEqualTo(16 << 20);
     environment.put("RHIZOME_HEAP", "64m");
@@ -76,7 +76,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void aVariableThatIsNearlyAKeysIsAWarning() throws Exception {
+  void warnsOfAMisspeltEnvironmentVariable() throws Exception {
     environment.put("RHIZOME_MESH_PROT", "1");
     environment.put("RHIZOME_HEAP", "1g");
     environment.put("RHIZOME_COMPLETELY_ELSE", "x");
@@ -89,7 +89,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void offLoopbackPlainTextMustBeAskedForAndIsWarnedOf() throws Exception {
+  void plaintextOffLoopbackIsOptInAndCausesAWarning() throws Exception {
     ConfigReport quiet = read("api: {bind: 0.0.0.0, advertise: a}\nhttp: {bind: \"::\"}\n");
     assertThat(quiet.config().apiPlaintext()).isFalse();
     assertThat(quiet.config().http().plaintext()).isFalse();
@@ -104,7 +104,7 @@ class ConfigReportTest {
   }
 
   @Test
-  void aTlsPortBesideOneThatSpeaksTlsIsAProblem() throws Exception {
+  void rejectsATlsPortIfTheMainPortAlreadyUsesTls() throws Exception {
     assertThat(read("api: {plaintext: false, tlsPort: 8002}\n").problems())
         .singleElement()
         .asString()

@@ -192,7 +192,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void aClientsApiKeyInTheEnvironmentIsNoKeyFileOfThisNode() throws Exception {
+  void doesNotMistakeAClientsApiKeyVariableForTheTlsKeyFile() throws Exception {
     NodeConfig config =
         NodeConfig.load(
             write("api: {certificate: api.pem}"), Map.of("RHIZOME_API_KEY", "rzk1.x.y"), NO_FLAGS);
@@ -218,7 +218,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void anUnknownFlagIsRefusedLikewise() {
+  void rejectsAnUnknownFlagAndSuggestsTheNearestKey() {
     SortedMap<String, String> flags = new TreeMap<>();
     flags.put("api.prt", "1");
 
@@ -267,7 +267,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void namesThatOthersReadOnATerminalHaveNoControlCharacters() throws Exception {
+  void rejectsControlCharactersInNamesAndLabels() throws Exception {
     refused(
         "node:\n  name: \"a\\nready: b\"\n", ":2: 'node.name' must be a name without line ends");
     refused("mesh:\n  cell: \"a\\e[31m\"\n", ":2: 'mesh.cell' must be a name without line ends");
@@ -291,7 +291,7 @@ class NodeConfigTest {
   }
 
   @Test
-  void labelsThatComeWithAdmissionAreRefused() {
+  void rejectsLabelsThatAdmissionAssigns() {
     refused("labels:\n  site: berlin\n", ":2: label 'site' comes from the roster");
   }
 

@@ -28,7 +28,7 @@ class LanDiscoveryTest {
   }
 
   @Test
-  void anotherMeshAndThisNodeItselfAreNone() {
+  void ignoresOtherMeshesItselfAndInvalidAnnouncements() {
     heard("m2", "a", "10.0.0.1");
     heard("m1", "self", "10.0.0.9");
     seeds.onAnnouncement("m1", "b", List.of(), 7700);

@@ -38,7 +38,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void withoutOneAPrivateAddressComesFirst() {
+  void prefersAPrivateAddressWithoutADefaultRoute() {
     machine.all =
         List.of(
             address("127.0.0.1"),
@@ -80,7 +80,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void theSystemNamesNoAddressThatOthersCannotUse() {
+  void theSystemsRoutedAddressIsNeverLoopback() {
     InetAddress routed = new SystemInterfaces().routed(false);
     assertThat(routed == null || !routed.isLoopbackAddress()).isTrue();
     assertThat(new SystemInterfaces().all()).isNotEmpty();

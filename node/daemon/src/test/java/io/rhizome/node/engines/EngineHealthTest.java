@@ -21,7 +21,7 @@ class EngineHealthTest {
   }
 
   @Test
-  void looksEveryTwoSecondsAndNeverTwiceAtOnce() {
+  void probesEveryTwoSecondsAndNeverConcurrently() {
     assertThat(health.startProbe(0)).isTrue();
     assertThat(health.startProbe(5 * SECOND)).isFalse();
 
@@ -34,7 +34,7 @@ class EngineHealthTest {
   }
 
   @Test
-  void looksAtOnceAfterARequestFailed() {
+  void probesImmediatelyAfterAFailedRequest() {
     health.startProbe(0);
     health.onReport(0, READY, 0);
 
@@ -44,7 +44,7 @@ class EngineHealthTest {
   }
 
   @Test
-  void looksOftenForAMinuteAfterAnEngineVanished() {
+  void probesOftenForAMinuteAfterAnEngineBecomesUnreachable() {
     EngineReport gone = EngineReport.notReady(EngineState.UNREACHABLE, "nothing listens there");
     health.startProbe(0);
     health.onReport(0, READY, 0);
@@ -59,7 +59,7 @@ class EngineHealthTest {
   }
 
   @Test
-  void takesAnIdleEngineThatDoesNotAnswerForHung() {
+  void treatsAnUnresponsiveIdleEngineAsHung() {
     stateAfter(0, READY, 0);
 
     assertThat(stateAfter(SECOND, SILENT, 0)).isEqualTo(EngineState.SILENT);
@@ -67,7 +67,7 @@ class EngineHealthTest {
   }
 
   @Test
-  void leavesABusyEngineTimeToCompute() {
+  void givesAnUnresponsiveBusyEngineAGracePeriod() {
     stateAfter(0, READY, 0);
     health.onBytes(20 * SECOND);
 

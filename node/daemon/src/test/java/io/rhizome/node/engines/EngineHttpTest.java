@@ -42,7 +42,7 @@ class EngineHttpTest {
   }
 
   @Test
-  void passesAStreamAsItIsAllowed() throws Exception {
+  void deliversChunksOnlyOnDemand() throws Exception {
     try (ScriptedServer server =
         new ScriptedServer(
             (out, self) -> {
@@ -110,7 +110,7 @@ class EngineHttpTest {
   }
 
   @Test
-  void leavesAnotherEngineToAnswerUntilTheFirstByteOfTheBody() throws Exception {
+  void withholdsTheHeadIfTheStreamBreaksBeforeTheFirstBodyByte() throws Exception {
     try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, STREAM_HEAD))) {
       send(server).request(10);
 
@@ -119,7 +119,7 @@ class EngineHttpTest {
   }
 
   @Test
-  void tellsOfAStreamThatBreaksOff() throws Exception {
+  void reportsABrokenStream() throws Exception {
     try (ScriptedServer server =
         new ScriptedServer((out, self) -> write(out, STREAM_HEAD + chunk("one")))) {
       send(server).request(10);
@@ -152,7 +152,7 @@ class EngineHttpTest {
     "501 Not Implemented, not_supported_error, UNSUITABLE",
     "500 Error, out of memory, BROKEN"
   })
-  void takesErrorsThatOtherEnginesMaySpareForFailures(String status, String body, String kind)
+  void mapsErrorsThatAnotherEngineMightAvoidToFailureKinds(String status, String body, String kind)
       throws Exception {
     try (ScriptedServer server =
         new ScriptedServer((out, self) -> write(out, answer(status, body)))) {
@@ -177,7 +177,7 @@ class EngineHttpTest {
   }
 
   @Test
-  void readsNoMoreThanIsAllowed() throws Exception {
+  void appliesBackpressureToTheEngine() throws Exception {
     Semaphore written = new Semaphore(0);
     String large = "x".repeat(100_000);
     try (ScriptedServer server =

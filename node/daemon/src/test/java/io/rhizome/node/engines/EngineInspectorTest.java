@@ -35,7 +35,7 @@ class EngineInspectorTest {
   }
 
   @Test
-  void knowsOllamaAndWhichOfItsModelsAreLoaded() {
+  void detectsOllamaAndItsLoadedModels() {
     page(
         "/v1/models",
         """
@@ -60,7 +60,7 @@ class EngineInspectorTest {
   }
 
   @Test
-  void knowsWhatLlamaCppWasStartedWith() {
+  void readsTheStartupSettingsOfLlamaCpp() {
     page("/v1/models", "{\"data\":[{\"id\":\"tiny.gguf\",\"owned_by\":\"llamacpp\"}]}");
     page(
         "/props",
@@ -84,7 +84,7 @@ class EngineInspectorTest {
   }
 
   @Test
-  void knowsTheModelsThatLmStudioLoads() {
+  void listsTheModelsOfLmStudioWithTheirLoadState() {
     page(
         "/v1/models",
         "{\"data\":[{\"id\":\"a\",\"owned_by\":\"organization_owner\"},{\"id\":\"b\"}]}");
@@ -102,14 +102,14 @@ class EngineInspectorTest {
   }
 
   @Test
-  void knowsTheContextOfVllm() {
+  void readsTheContextLengthOfVllm() {
     page("/v1/models", "{\"data\":[{\"id\":\"m\",\"owned_by\":\"vllm\",\"max_model_len\":512}]}");
 
     assertThat(inspect().models()).containsExactly(new EngineModel("m", true, 512, true, true));
   }
 
   @Test
-  void takesAnyOtherServerWithAListOfModels() {
+  void treatsAnyOtherServerWithAModelListAsOpenAiCompatible() {
     page("/v1/models", "{\"data\":[{\"id\":\"gpt\",\"owned_by\":\"us\"},{\"no\":\"id\"}]}");
 
     assertThat(inspect().kind()).isEqualTo(EngineKind.OPENAI);
@@ -117,7 +117,7 @@ class EngineInspectorTest {
   }
 
   @Test
-  void knowsTheModelsOfTriton() {
+  void listsTheReadyModelsOfTriton() {
     page(
         "/v2/repository/index {\"ready\":true}",
         "[{\"name\":\"digits\",\"version\":\"1\",\"state\":\"READY\"},{\"name\":\"x\",\"state\":\"UNAVAILABLE\"}]");
@@ -127,7 +127,7 @@ class EngineInspectorTest {
   }
 
   @Test
-  void tellsWhyAServerIsNoReadyEngine() {
+  void reportsWhyAServerIsNotAReadyEngine() {
     assertThat(inspect().state()).isEqualTo(EngineState.UNSUPPORTED);
 
     page("/v1/models", "{\"data\":[{\"id\":\"a\",\"owned_by\":\"rhizome\"}]}");

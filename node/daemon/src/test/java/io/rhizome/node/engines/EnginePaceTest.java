@@ -24,12 +24,12 @@ class EnginePaceTest {
   }
 
   @Test
-  void takesAnUnknownEngineForAFastOne() {
+  void assumesThatAnUnmeasuredEngineIsFast() {
     assertThat(pace.load(0, 0, 0)).isEqualTo(new Load(0, 1, 0, 0));
   }
 
   @Test
-  void assumesThatAnEngineAnswersOneAfterTheOtherUntilItShowsMore() {
+  void assumesAConcurrencyOfOneUntilItObservesMore() {
     answer(1);
 
     assertThat(pace.load(0, 0, 0)).isEqualTo(new Load(0, 1, 0, SECOND));
@@ -37,7 +37,7 @@ class EnginePaceTest {
   }
 
   @Test
-  void learnsHowManyAnswersAnEngineGivesAtOnce() {
+  void learnsAnEnginesConcurrency() {
     answer(16);
 
     assertThat(pace.load(0, 15, 0)).isEqualTo(new Load(15, 16, 0, SECOND));
@@ -45,7 +45,7 @@ class EnginePaceTest {
   }
 
   @Test
-  void doesNotTakeTheTimeInWhichARequestWaitsForOthersForTheEnginesOwn() {
+  void excludesQueueTimeFromTheServiceTime() {
     answer(2);
     for (int i = 0; i < 50; i++) {
       pace.onBegin(9, 0, 30 * SECOND);
@@ -56,7 +56,7 @@ class EnginePaceTest {
   }
 
   @Test
-  void forgetsHowFastAnEngineWas() {
+  void adaptsToAChangedServiceTime() {
     answer(1);
     for (int i = 0; i < 100; i++) {
       pace.onBegin(1, 0, 3 * SECOND);

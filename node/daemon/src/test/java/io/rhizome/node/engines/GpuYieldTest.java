@@ -26,7 +26,7 @@ class GpuYieldTest {
   }
 
   @Test
-  void leavesTheGpuToWorkOfOthersUntilThatEnds() {
+  void yieldsTheGpuToOtherProcessesUntilTheyFinish() {
     assertThat(gpu.update(9 * SECOND, 95, 0, false)).isFalse();
     assertThat(gpu.update(10 * SECOND, 95, 0, false)).isTrue();
     assertThat(gpu.update(60 * SECOND, 30, 0, false)).isTrue();
@@ -35,7 +35,7 @@ class GpuYieldTest {
   }
 
   @Test
-  void doesNotTakeItsOwnRequestsForOtherWork() {
+  void doesNotMistakeItsOwnRequestsForOtherProcesses() {
     for (int second = 0; second < 60; second++) {
       assertThat(gpu.update(second * SECOND, 100, 1, false)).isFalse();
     }

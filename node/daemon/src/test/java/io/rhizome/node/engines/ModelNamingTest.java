@@ -43,7 +43,7 @@ class ModelNamingTest {
   }
 
   @Test
-  void givesAllowedNamesThatStayAsTheyAre() {
+  void meshNamesAreValidAndTheMappingIsIdempotent() {
     Random random = new Random(7);
     String letters = "aZ0._-:/\\ @~é模";
     for (int i = 0; i < 20_000; i++) {

@@ -128,7 +128,7 @@ class HubClientTest {
   }
 
   @Test
-  void followsARedirectWithoutShowingTheTokenThere() throws Exception {
+  void followsARedirectWithoutForwardingTheToken() throws Exception {
     HubSnapshot snapshot = snapshot();
     Path file = client.fetch(snapshot, snapshot.model(""), folder, SILENT);
     assertThat(file).hasFileName("model.onnx").hasBinaryContent(CONTENT);

@@ -108,7 +108,7 @@ class AdminGuardTest {
   }
 
   @Test
-  void aKeyThatIsNoOperatorsIsDenied() {
+  void deniesANonOperatorKey() {
     OperatorProof proof = new OperatorProof(node, challenge());
 
     assertThatThrownBy(() -> admin().withInterceptors(proof).unloadModel(UNLOAD))
@@ -118,7 +118,7 @@ class AdminGuardTest {
   }
 
   @Test
-  void aNonceThatThisNodeDidNotGiveIsRefused() {
+  void rejectsANonceThatThisNodeDidNotIssue() {
     ChallengeResponse forged =
         challenge().toBuilder().setNonce(ByteString.copyFrom(new byte[40])).build();
 

@@ -44,7 +44,7 @@ class IdentityTest {
   }
 
   @Test
-  void refusesAKeyThatOthersCanReadAndSaysHowToCureIt() throws Exception {
+  void rejectsAKeyThatOthersCanReadAndGivesTheRemedy() throws Exception {
     Path file = dir.resolve("node.key");
     Identity.loadOrCreate(file);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
@@ -123,7 +123,7 @@ class IdentityTest {
   }
 
   @Test
-  void neverStartsCountingAgainOverADamagedEpoch() throws Exception {
+  void failsOnADamagedEpochFileInsteadOfResettingIt() throws Exception {
     Path file = Files.writeString(dir.resolve("epoch"), "x");
 
     assertThatThrownBy(() -> BootEpoch.next(file))
@@ -132,7 +132,7 @@ class IdentityTest {
   }
 
   @Test
-  void meshKeysAreThirtyTwoBytesThatSurviveTheFile() throws Exception {
+  void createsAnOwnerOnlyMeshKeyFileOfThirtyTwoBytes() throws Exception {
     Path file = dir.resolve("mesh.key");
     MeshKey.create(file);
 

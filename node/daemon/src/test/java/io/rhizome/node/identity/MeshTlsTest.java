@@ -76,7 +76,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void admittedPeersTalkOverTls13AndTheServerKnowsWhoCalls() throws Exception {
+  void admittedPeersUseTls13AndTheServerIdentifiesTheCaller() throws Exception {
     check(new MeshTls(calling, roster), serving.nodeId());
 
     SSLSession seen = Objects.requireNonNull(session.get());
@@ -92,7 +92,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void aStrangerProvesItsKeyToo() throws Exception {
+  void identifiesAnUnadmittedCallerByItsKey() throws Exception {
     check(new MeshTls(stranger, roster), serving.nodeId());
 
     assertThat(MeshTls.peer(Objects.requireNonNull(session.get()))).isEqualTo(stranger.nodeId());
@@ -119,7 +119,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void plainTextGetsNothing() {
+  void rejectsPlaintextConnections() {
     ManagedChannel plain =
         NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
     channel = plain;
@@ -129,7 +129,7 @@ class MeshTlsTest {
   }
 
   @Test
-  void onlyNodesThatBelongTogetherTalkOverConnectionsOfLibraries() throws Exception {
+  void aRestrictedSslContextAcceptsOnlyTheAllowedNodes() throws Exception {
     Predicate<NodeId> site = Set.of(serving.nodeId(), calling.nodeId())::contains;
     SSLContext here = new MeshTls(serving, roster).among(site);
     SSLContext other = new MeshTls(calling, roster).among(site);

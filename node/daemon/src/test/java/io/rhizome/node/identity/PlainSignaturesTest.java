@@ -15,7 +15,7 @@ class PlainSignaturesTest {
   private static final byte[] MESSAGE = "a record".getBytes(StandardCharsets.UTF_8);
 
   @Test
-  void hasSixtyFourBytesAndIsTheSameInDerAgain() throws Exception {
+  void derSignaturesRoundTripThroughTheSixtyFourByteForm() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     KeyPair keys = generator.generateKeyPair();

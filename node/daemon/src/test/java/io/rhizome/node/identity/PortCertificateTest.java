@@ -82,7 +82,7 @@ final class PortCertificateTest {
   }
 
   @Test
-  void showsChangedFilesOnceTheyStayedTheSame() throws Exception {
+  void reloadsChangedFilesOnceTheyAreStable() throws Exception {
     Identity first = node("first.key");
     Identity second = node("second.key");
     install(first, first.privateKey(), 0);

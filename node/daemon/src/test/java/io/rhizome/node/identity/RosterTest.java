@@ -55,7 +55,7 @@ class RosterTest {
   }
 
   @Test
-  void verifiesRecordsOfNodesOnlyAndKeepsKindsOfMessagesApart() {
+  void verifiesOnlyNodeSignaturesAndSeparatesSigningDomains() {
     Signing signing = new Signing(node, roster);
     byte[] signature = signing.sign(MESSAGE);
 
@@ -110,7 +110,7 @@ class RosterTest {
   }
 
   @Test
-  void refusesAKeyThatIsNotOne() throws Exception {
+  void refusesAnInvalidKey() throws Exception {
     rewrite("publicKey: M", "publicKey: N");
 
     assertThatThrownBy(() -> Roster.load(file))

@@ -43,7 +43,7 @@ class GossipStreamTest {
   }
 
   @Test
-  void whileItOpensNoMoreThan64KibWaitAndTheRestIsLost() {
+  void buffersUpTo64KibWhileOpeningAndDropsTheRest() {
     GossipStream stream = GossipStream.dialled(call, AT, PEER);
     call.ready = true;
     send(stream, 0, FIT + 20);

@@ -107,7 +107,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void packetsArriveInOrderWithWhoSentThem() {
+  void packetsArriveInOrderWithTheirSenderId() {
     IntStream.range(0, 100).forEach(i -> one.send(two, two.at(), i));
     await().until(() -> two.received().size() == 100);
     assertThat(two.received())
@@ -126,7 +126,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void aSeedIsReachedByItsAddressAndKnownFromThenOn() {
+  void aStreamToASeedAddressIsReusedForThatNode() {
     one.streams().sendToSeed(two.at(), new byte[] {1});
     one.streams().sendToSeed(two.at(), new byte[] {2});
     await().until(() -> two.received().size() == 2);
@@ -144,7 +144,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void anotherNodeThanTheOneThatIsMeantGetsNothing() {
+  void sendsNothingToAPeerWithAnUnexpectedIdentity() {
     one.send(three, two.at(), 1);
     await().until(() -> one.streams().open() == 0);
     one.send(two, two.at(), 2);
@@ -175,7 +175,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void aStreamWhoseOtherEndStoppedIsGone() {
+  void removesAStreamWhenThePeerStops() {
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
     two.streams().close();
@@ -205,7 +205,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void ofMoreThanSixtyFourTheLeastRecentlyUsedIsClosed() throws IOException {
+  void closesTheLeastRecentlyUsedStreamAtTheLimit() throws IOException {
     List<ServerSocket> mute = mute(StreamTransport.MAX_STREAMS);
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
@@ -216,7 +216,7 @@ class GossipStreamsTest {
   }
 
   @Test
-  void ofMoreThanSixtyFourTheOneInUseIsKept() throws IOException {
+  void keepsARecentlyUsedStreamAtTheLimit() throws IOException {
     List<ServerSocket> mute = mute(StreamTransport.MAX_STREAMS);
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);

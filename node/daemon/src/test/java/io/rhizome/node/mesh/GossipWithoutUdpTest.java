@@ -124,7 +124,7 @@ class GossipWithoutUdpTest {
 
   /** Control case: proves that the setup blocks datagrams. */
   @Test
-  void withoutStreamsItStaysAlone() throws Exception {
+  void aNodeWithoutUdpOrStreamsStaysIsolated() throws Exception {
     GossipLoop cutOff = startCutOff(new NoStreamTransport());
     await(() -> nodes.noticed(SwimEvent.NoSeedReachable.class).size() >= 2);
     assertThat(cutOff.view().members()).containsOnlyKeys(nodes.id(CUT_OFF));

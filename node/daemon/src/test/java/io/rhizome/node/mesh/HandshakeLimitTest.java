@@ -10,7 +10,7 @@ class HandshakeLimitTest {
   private final HandshakeLimit handshakes = new HandshakeLimit();
 
   @Test
-  void oneAddressCannotTakeAllPlaces() throws Exception {
+  void limitsHandshakesPerAddress() throws Exception {
     InetAddress busy = address(1);
     int begun = 0;
     while (handshakes.begin(busy)) {
@@ -24,7 +24,7 @@ class HandshakeLimitTest {
   }
 
   @Test
-  void allTogetherAreBounded() throws Exception {
+  void limitsHandshakesInTotal() throws Exception {
     int begun = 0;
     for (int i = 0; i < 250; i++) {
       for (int j = 0; j < 100; j++) {

@@ -144,7 +144,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void bringsTheRequestThereAndTheAnswerBack() throws Exception {
+  void forwardsTheRequestAndStreamsTheResponseBack() throws Exception {
     StreamCaller caller = call();
     caller.request(2);
     assertThat(requests.get(0).method()).isEqualTo("POST");
@@ -162,7 +162,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void asksForMoreBeforeThePeerHasToWait() throws Exception {
+  void grantsFlowControlCreditBeforeThePeerRunsOut() throws Exception {
     StreamCaller caller = call();
     caller.request(8);
     reply().onHead(200, Map.of());
@@ -175,7 +175,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void asksForAllThatTheClientTakesOnceThePeerCanSendNoMore() throws Exception {
+  void grantsAllPendingCreditOnceThePeerRunsOut() throws Exception {
     StreamCaller caller = call();
     caller.request(8);
     reply().onHead(200, Map.of());
@@ -188,7 +188,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void endsACallThatSendsMoreThanItWasAskedFor() throws Exception {
+  void cancelsACallThatExceedsItsFlowControlCredit() throws Exception {
     call().request(1);
     reply().onHead(200, Map.of());
 
@@ -219,7 +219,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void takesAnOlderReleaseForANodeThatRefuses() throws Exception {
+  void treatsAPeerWithoutTheStreamingServiceAsUnavailable() throws Exception {
     call(ServerServiceDefinition.builder("none").build());
 
     assertThat(result.errors.get(0).code()).isEqualTo(ErrorCode.UNAVAILABLE);
@@ -227,7 +227,7 @@ class PeerStreamTest {
   }
 
   @Test
-  void takesALostConnectionForARequestThatMayHaveRun() throws Exception {
+  void reportsThatARequestMayHaveRunAfterALostConnection() throws Exception {
     call();
 
     if (server != null) {

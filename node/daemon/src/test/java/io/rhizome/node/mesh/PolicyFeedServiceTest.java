@@ -170,7 +170,7 @@ class PolicyFeedServiceTest {
   }
 
   @Test
-  void aFollowerThatWasAwayForLongGetsAnImage() throws IOException {
+  void aFollowerBehindTheRetainedLogGetsASnapshot() throws IOException {
     write(PolicyLimits.MAX_RECORDS + 3);
     FollowerPolicyStore follower = follower();
     await().until(() -> follower.image().equals(voter.image()));
@@ -179,7 +179,7 @@ class PolicyFeedServiceTest {
   }
 
   @Test
-  void aFollowerWritesThroughItsVoterAndIsToldWhyNot() throws IOException {
+  void aFollowerWritesThroughItsVoterAndReceivesRejections() throws IOException {
     FollowerPolicyStore follower = follower();
     await().until(() -> !follower.status().voters().isEmpty());
     assertThat(follower.propose(proposal("anna")).toCompletableFuture().join()).isEqualTo(1L);
@@ -219,7 +219,7 @@ class PolicyFeedServiceTest {
   }
 
   @Test
-  void whoeverVotesInAnOlderEpochIsNotFollowed() throws IOException {
+  void aVoterOfAnOlderEpochIsNotFollowed() throws IOException {
     Epochs newer = epochs();
     newer.learnEpoch(new EpochStatement("mesh", 1, VOTER, VOTER, Bytes.EMPTY));
     Epochs older = epochs();

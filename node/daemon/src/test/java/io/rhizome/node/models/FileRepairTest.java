@@ -71,7 +71,7 @@ class FileRepairTest {
   }
 
   @Test
-  void saysWhatNoPeerCouldRepair() throws Exception {
+  void reportsAFileThatNoPeerCanRepair() throws Exception {
     done(models.load("digits", 0, progress -> {}));
     Files.writeString(blob(), "wEights");
     source.file(1, weights, "WEIGHTS");
@@ -85,7 +85,7 @@ class FileRepairTest {
   }
 
   @Test
-  void collectsGarbageAndNoModel() throws Exception {
+  void collectsGarbageButKeepsModels() throws Exception {
     done(models.load("digits", 0, progress -> {}));
     Files.writeString(blob(), "wEights");
     done(models.verify("", 0));
@@ -102,7 +102,7 @@ class FileRepairTest {
   }
 
   @Test
-  void aDiskThatFillsUpInMidFetchIsNamedLeavesNothingAndIsNoHindranceLater() throws Exception {
+  void aFullDiskFailsAFetchCleanlyAndALaterFetchSucceeds() throws Exception {
     assumeThat(FULL).exists();
     Path arriving = directory.resolve("incoming").resolve(weights.toString());
     Files.createSymbolicLink(arriving, FULL);
@@ -122,7 +122,7 @@ class FileRepairTest {
   }
 
   @Test
-  void aDiskThatFillsUpInMidPushIsNamedAndLeavesNothing() throws Exception {
+  void aFullDiskFailsAPushCleanly() throws Exception {
     assumeThat(FULL).exists();
     Files.createSymbolicLink(directory.resolve("partial").resolve(weights + ".1"), FULL);
     BlobWriter writer = models.stage(digits, digits.manifest().files().get(0));

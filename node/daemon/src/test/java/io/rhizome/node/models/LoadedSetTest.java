@@ -19,7 +19,7 @@ class LoadedSetTest {
   @TempDir private Path directory;
 
   @Test
-  void remembersWhatWasSet() throws IOException {
+  void persistsTheLoadedModelIds() throws IOException {
     Path file = directory.resolve("loaded.json");
     new LoadedSet(file).set(new TreeSet<>(Set.of(ID)));
     assertThat(new LoadedSet(file).ids()).containsExactly(ID);
@@ -28,7 +28,7 @@ class LoadedSetTest {
   }
 
   @Test
-  void setsAListAsideThatItCannotRead() throws IOException {
+  void setsAsideAnUnreadableFile() throws IOException {
     for (String unknown : new String[] {"{\"format\":2,\"models\":[]}", "[\"digits\"]", "{", ""}) {
       Path file = Files.writeString(directory.resolve("loaded.json"), unknown);
       LoadedSet set = new LoadedSet(file);

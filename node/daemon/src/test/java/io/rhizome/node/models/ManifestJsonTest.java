@@ -39,7 +39,7 @@ class ManifestJsonTest {
   }
 
   @Test
-  void readsAndWritesStepsAndLeavesThemOutWhereThereAreNone() {
+  void processingStepsRoundTripAndAreOptional() {
     String steps =
         "\"postprocess\":[{\"arguments\":[],\"op\":\"softmax\"},"
             + "{\"arguments\":[\"1\"],\"op\":\"topk\"}],"
@@ -58,7 +58,7 @@ class ManifestJsonTest {
   }
 
   @Test
-  void readsAndWritesATaskAndThenNamesTheFormat() {
+  void aManifestWithATaskRoundTripsAsFormatTwo() {
     String json =
         JSON.replace("\"inputs\"", "\"format\":2,\"inputs\"")
             .replace(
@@ -125,7 +125,7 @@ class ManifestJsonTest {
   }
 
   @Test
-  void refusesWhatIsNotUnicode() {
+  void rejectsInvalidUnicode() {
     SortedMap<String, String> parameters = new TreeMap<>();
     parameters.put("k", "\ud83d");
 
@@ -135,7 +135,7 @@ class ManifestJsonTest {
   }
 
   @Test
-  void refusesWhatIsNotJson() {
+  void rejectsInvalidJson() {
     refuses(JSON + "{}", "not JSON");
     refuses(JSON.replace("\"version\"", "\"name\":\"x\",\"version\""), "not JSON", "name");
     refuses("", "object");
@@ -143,7 +143,7 @@ class ManifestJsonTest {
   }
 
   @Test
-  void refusesMoreThanItsBound() {
+  void rejectsAnOversizedManifest() {
     refuses(" ".repeat(ManifestJson.MAX_BYTES + 1), "at most 262144 bytes");
   }
 

@@ -155,7 +155,7 @@ class ModelFetcherTest {
   }
 
   @Test
-  void failsWhenAllHoldersLieAndSaysWhoSentWhat() {
+  void failsAndNamesTheHolderIfAllHoldersSendWrongBytes() {
     membership.holder(1, digits);
     source.holder(1, digits).file(1, Digest.sha256(bytes("weights")), "WEIGHTS");
 
@@ -169,7 +169,7 @@ class ModelFetcherTest {
   }
 
   @Test
-  void aHolderThatFallsSilentIsLeftForTheNext() throws Exception {
+  void switchesFromAStalledHolderToTheNext() throws Exception {
     membership.holder(1, second).holder(2, second);
     source.holder(1, second).holder(2, second, "better");
     ModelSource silent = new SilentChunks(source, node(1));

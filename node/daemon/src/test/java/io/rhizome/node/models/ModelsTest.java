@@ -138,7 +138,7 @@ class ModelsTest {
   }
 
   @Test
-  void aManifestOfAnotherIdIsNotTaken() throws Exception {
+  void ignoresAManifestThatDoesNotMatchTheRequestedId() throws Exception {
     membership.holder(1, digits).holder(2, digits);
     source.manifest(1, digits.id(), second);
     source.holder(2, digits, "weights", "labels");
@@ -247,7 +247,7 @@ class ModelsTest {
   }
 
   @Test
-  void aPushByAStrangerIsRefusedBeforeItsBytes() {
+  void rejectsAnUntrustedPushBeforeReceivingItsBytes() {
     SignedManifest foreign = signedByAStranger("digits", 1, "weights");
 
     assertThatExceptionOfType(ModelException.class)
@@ -266,7 +266,7 @@ class ModelsTest {
   }
 
   @Test
-  void refusesMoreModelsOrLargerOnesThanItTakes() throws Exception {
+  void enforcesTheLimitsOnModelCountAndSize() throws Exception {
     models.close();
     Duration limit = Duration.ofSeconds(30);
     models =
@@ -298,7 +298,7 @@ class ModelsTest {
   }
 
   @Test
-  void removesOnlyWhatIsNotLoaded() throws Exception {
+  void removesOnlyUnloadedModels() throws Exception {
     push(digits, "weights", "labels");
     assertThat(failure(models.remove("digits", 0)).code()).isEqualTo(Code.STILL_LOADED);
 
@@ -401,7 +401,7 @@ class ModelsTest {
   }
 
   @Test
-  void loadsOnDemandWhatIsOnDiskAndFetchesNothingElse() throws Exception {
+  void loadsOnDemandOnlyFromDiskAndNeverFetches() throws Exception {
     push(digits, "weights", "labels");
     done(models.unload("digits", 0));
     membership.holder(1, digits, second);
@@ -417,7 +417,7 @@ class ModelsTest {
   }
 
   @Test
-  void aFileFoundRottenWhenAPeerAsksForItIsRepairedFromAnother() throws Exception {
+  void repairsAFileFoundCorruptWhileServingAPeer() throws Exception {
     push(digits, "weights", "labels");
     membership.holder(1, digits);
     source.holder(1, digits, "weights", "labels");
@@ -438,7 +438,7 @@ class ModelsTest {
   }
 
   @Test
-  void aRottenFileDoesNotKeepTheOthersFromLoadingAtAStart() throws Exception {
+  void aCorruptFileDoesNotStopOtherModelsFromLoadingAtStartup() throws Exception {
     push(digits, "weights", "labels");
     push(second, "better");
     Files.writeString(

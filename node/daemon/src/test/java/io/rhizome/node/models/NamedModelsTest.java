@@ -74,7 +74,7 @@ class NamedModelsTest {
   }
 
   @Test
-  void filesOfAnotherModelStayWhereSomeNodeHoldsAModelOfThatName() {
+  void doesNotRemoveAnAliasTargetIfAModelHasTheAliasName() {
     holdersOfProd = new Holders(new TreeMap<>(), new TreeMap<>(Map.of(1L, List.of(Fakes.node(2)))));
 
     assertThat(failure(named.remove("prod", 0)).code()).isEqualTo(Code.NOT_FOUND);

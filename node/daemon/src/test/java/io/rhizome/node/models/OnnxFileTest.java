@@ -34,7 +34,7 @@ class OnnxFileTest {
   }
 
   @Test
-  void takesWeightsForNoInputAndNamesTheFileThatHoldsThem() throws Exception {
+  void excludesWeightsFromTheInputsAndListsExternalFiles() throws Exception {
     OnnxFile external = OnnxFile.read(EXAMPLES.resolve("external.onnx"));
     assertThat(external.inputs()).containsExactly(TensorSpec.parse("x:FP32[-1,512]"));
     assertThat(external.externalFiles()).containsExactly("external.onnx_data");

@@ -35,14 +35,14 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void aFreshNodeFoundsOnceNobodyHasComeForAMoment() {
+  void aFreshNodeBootstrapsAfterAShortWaitWithoutPeers() {
     assertThat(FRESH.decide(0, 0, List.of())).isInstanceOf(Verdict.Wait.class);
     assertThat(FRESH.decide(LATER, 0, List.of())).isInstanceOf(Verdict.Found.class);
   }
 
   /** The founder's directory may be a copy, and the mesh cut off for now. */
   @Test
-  void aNodeThatWasMadeToHavePeersWaitsForThemFarLonger() {
+  void aNodeThatExpectsPeersWaitsMuchLongerBeforeBootstrapping() {
     BootstrapDecision copied = new BootstrapDecision(SELF, true, true);
     assertThat(copied.decide(20 * LATER, 0, List.of())).isInstanceOf(Verdict.Wait.class);
     assertThat(copied.decide(20 * LATER, 1, List.of(knows(9, 1, 2, 3))))
@@ -53,13 +53,13 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void aFreshNodeFoundsAtOnceWhereOthersKnowNoOtherVoter() {
+  void aFreshNodeBootstrapsAtOnceIfPeersKnowNoOtherVoter() {
     assertThat(FRESH.decide(0, 2, List.of(knows(0, 1), knows(0))))
         .isInstanceOf(Verdict.Found.class);
   }
 
   @Test
-  void nothingIsFoundedBeforeHalfOfTheOthersHaveAnswered() {
+  void doesNotBootstrapBeforeHalfOfThePeersHaveAnswered() {
     assertThat(FRESH.decide(LATER, 3, List.of(knows(0)))).isInstanceOf(Verdict.Wait.class);
   }
 
@@ -72,7 +72,7 @@ class BootstrapDecisionTest {
   }
 
   @Test
-  void aLostVoteIsFollowedAmongTheOthers() {
+  void aVoterWithAWipedDiskFollowsTheReportedVoters() {
     assertThat(WIPED.decide(LATER, 1, List.of(knows(9, 1, 2, 3))))
         .isEqualTo(new Verdict.Follow(nodes(1, 2, 3)));
   }

@@ -102,7 +102,7 @@ class QuorumMemberTest {
   }
 
   @Test
-  void whileItsVoterOpens() throws Exception {
+  void isFencedByANewerEpochWhileItsVoterOpens() throws Exception {
     Epochs epochs = epochs();
     try (QuorumMember policies = policies(epochs, blocking, () -> epochs.learnEpoch(NEWER))) {
       policies.start();
@@ -111,7 +111,7 @@ class QuorumMemberTest {
   }
 
   @Test
-  void justBeforeItsVoterOpens() throws Exception {
+  void isFencedByANewerEpochJustBeforeItsVoterOpens() throws Exception {
     Epochs epochs = epochs();
     AtomicInteger tasks = new AtomicInteger();
     Executor fourth =

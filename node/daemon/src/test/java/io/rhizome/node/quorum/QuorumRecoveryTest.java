@@ -72,7 +72,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void anOrderIsCarriedOutAndTheOldLogIsKept() throws IOException {
+  void executesARecoveryOrderAndKeepsTheOldLog() throws IOException {
     VirtualMember run = restart();
     CompletableFuture<Long> version = order(run, ORDER);
     run.time.pass(SOON);
@@ -82,7 +82,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void aCrashInTheMidstOfItDoesNoHarm() throws IOException {
+  void recoverySurvivesACrashAtEveryStep() throws IOException {
     atEachStep(
         VirtualScheduler::killAfter,
         (killed, step) -> {
@@ -191,7 +191,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void aDamagedFileOfTheEpochIsNamed() throws IOException {
+  void namesADamagedEpochFile() throws IOException {
     Path file = Files.writeString(directory.resolve("policy/epoch"), "damaged");
     assertThatThrownBy(this::restart)
         .isInstanceOf(IOException.class)
@@ -200,7 +200,7 @@ class QuorumRecoveryTest {
 
   /** The image of epoch 2 must not begin epoch 1 a second time: others vote in that one. */
   @Test
-  void anOrderThatWasNeverDeclaredBeginsNothing() throws IOException {
+  void anOrderInterruptedBeforeItsEpochIsDeclaredOpensNoVoter() throws IOException {
     VirtualMember first = restart();
     var unused = order(first, ORDER);
     first.time.pass(SOON);
@@ -217,7 +217,7 @@ class QuorumRecoveryTest {
   }
 
   @Test
-  void anEpochThatAnotherNodeBeginsMeanwhileTakesTheVote() throws IOException {
+  void resignsIfAnotherNodeBeginsANewerEpochDuringRecovery() throws IOException {
     VirtualMember run = restart();
     var unused = order(run, ORDER);
     run.time.execute(() -> run.epochs.learnEpoch(epoch(2, 2)));

@@ -46,7 +46,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void loadingToFollowerLetsTheFounderAskWhetherItMayFoundPolicy() {
+  void loadingToFollowerMakesTheFounderProbeBeforeBootstrapping() {
     QuorumState founder = new QuorumState(FOUNDER, FOUNDER, null);
     assertThat(founder.onLoaded(NONE, List.of())).contains(new Action.Probe());
     assertThat(founder.onFounding()).containsExactly(open(List.of()));
@@ -54,7 +54,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void loadingToOpeningNeverFoundsWhereTheOtherVotersAreNotKnown() {
+  void loadingToOpeningJoinsTheFounderIfNoOtherVotersAreKnown() {
     assertThat(state.onLoaded(FIRST, List.of())).containsExactly(open(List.of(FOUNDER)));
   }
 
@@ -68,7 +68,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void loadingToRecoveringGoesOnWithWhatAnEarlierRunBegan() {
+  void loadingToRecoveringResumesAnInterruptedRecovery() {
     state.onEpoch(epoch(1, 1));
     assertThat(state.onLoaded(new StoredVote(true, "", true), THREE))
         .containsExactly(new Action.Resume());
@@ -84,14 +84,14 @@ class QuorumStateTest {
   }
 
   @Test
-  void followerToOpeningWhereVotersCountItThoughItsDirectoryIsLost() {
+  void followerToOpeningIfStillListedAsAVoterAfterLosingItsDirectory() {
     state.onLoaded(NONE, List.of());
     assertThat(state.onTick(0, OTHERS)).isEmpty();
     assertThat(state.onTick(0, THREE)).containsExactly(open(OTHERS));
   }
 
   @Test
-  void joiningToResigningWhereItGetsNoVote() {
+  void joiningToResigningIfTheJoinIsRefused() {
     state.onLoaded(NONE, List.of());
     state.onInvited(OTHERS);
     state.onOpened("");
@@ -99,7 +99,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void openingToResigningWhereAnEpochBeganMeanwhile() {
+  void openingToResigningIfANewEpochBeganMeanwhile() {
     state.onLoaded(FIRST, THREE);
     assertThat(state.onEpoch(epoch(1, 3))).as("its voter is being opened").isEmpty();
     assertThat(state.onOpened("")).containsExactly(new Action.Resign(List.of(node(3)), true));
@@ -115,13 +115,13 @@ class QuorumStateTest {
   }
 
   @Test
-  void voterToResigningWhereOthersDecidedThatItHasNoVote() {
+  void voterToResigningIfOthersRemovedItsVote() {
     votes();
     assertThat(state.onLostVote(OTHERS)).containsExactly(new Action.Resign(OTHERS, false));
   }
 
   @Test
-  void voterToRecoveringAtAnOrder() {
+  void voterToRecoveringOnARecoveryOrder() {
     votes();
     assertThat(state.canRecover()).isTrue();
     assertThat(state.onRecoveryOrder(epoch(1, 1))).containsExactly(new Action.Recover(epoch(1, 1)));
@@ -131,7 +131,7 @@ class QuorumStateTest {
   }
 
   @Test
-  void recoveringToResigningWhereAnotherNodeBeganANewerEpoch() {
+  void recoveringToResigningIfAnotherNodeBeganANewerEpoch() {
     votes();
     state.onRecoveryOrder(epoch(1, 1));
     assertThat(state.onEpoch(epoch(2, 3))).isEmpty();
@@ -157,7 +157,7 @@ class QuorumStateTest {
 
   /** At most one disk action is in progress, for any order of events. */
   @Test
-  void onlyTheEndOfABusyStatesActionLeavesIt() {
+  void aBusyStateHasExactlyOnePendingAction() {
     for (int seed = 0; seed < 2_000; seed++) {
       Random random = new Random(seed);
       QuorumState walked = new QuorumState(SELF, random.nextBoolean() ? SELF : FOUNDER, null);

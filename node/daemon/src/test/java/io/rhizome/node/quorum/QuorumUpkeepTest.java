@@ -45,7 +45,7 @@ class QuorumUpkeepTest {
   }
 
   @Test
-  void oneExceptionDoesNotEndTheUpkeep() throws IOException {
+  void oneExceptionDoesNotStopPeriodicMaintenance() throws IOException {
     VirtualMember founder = founder();
     founder.failuresOfMembership = 3;
     founder.time.pass(SOON);
@@ -54,7 +54,7 @@ class QuorumUpkeepTest {
   }
 
   @Test
-  void oneRejectedTaskEndsNeitherTheUpkeepNorTheCopies() throws IOException {
+  void oneRejectedTaskStopsNeitherMaintenanceNorSnapshotWrites() throws IOException {
     VirtualMember founder = founder();
     founder.time.pass(SOON);
     founder.time.rejectAfter(0);
@@ -149,7 +149,7 @@ class QuorumUpkeepTest {
   }
 
   @Test
-  void aVoterThatWasAwayLearnsOfItsLostVoteFromALeaderThatIsNew() throws IOException {
+  void aReturningVoterLearnsOfItsRemovalFromANewLeader() throws IOException {
     VirtualMember away = new VirtualMember(directory, false);
     away.time.pass(SOON);
     away.member.acceptInvitation(node(2), List.of(node(2)));

@@ -100,7 +100,7 @@ class RevokedVoterTest {
   }
 
   @Test
-  void theOtherOneWritesNothingUntilAnOperatorOrdersItToRecover() throws Exception {
+  void theRemainingVoterCannotWriteUntilAnOperatorOrdersRecovery() throws Exception {
     Epochs epochs = new Epochs("mesh", any -> true, new PolicyCopyFile(directory.resolve("epoch")));
     QuorumConfig config =
         new QuorumConfig(

@@ -57,7 +57,7 @@ final class VoterPlannerTest {
   }
 
   @Test
-  void asksStableNodesUntilAsManyVoteAsPolicyWants() {
+  void invitesStableNodesUntilTheDesiredVoterCountIsReached() {
     pass(10, first(4), first(1));
     assertThat(planner.nextStep(first(1), 1)).isEmpty();
     assertThat(planner.nextStep(first(1), 3))
@@ -66,7 +66,7 @@ final class VoterPlannerTest {
   }
 
   @Test
-  void asksOneThatHasNoVoteYetEachThreeSeconds() {
+  void repeatsAnInvitationEveryThreeSeconds() {
     pass(10, first(4), first(2));
     Optional<VoterPlanner.Step> asked = planner.nextStep(first(2), 3);
     assertThat(asked)
@@ -78,7 +78,7 @@ final class VoterPlannerTest {
   }
 
   @Test
-  void aVoterThatIsGoneForLongLosesItsVoteToAnother() {
+  void removesAVoterAfterALongAbsence() {
     pass(10, first(4), first(3));
     SortedSet<NodeId> left = first(4);
     left.remove(nodes.get(2));
@@ -96,7 +96,7 @@ final class VoterPlannerTest {
   }
 
   @Test
-  void policySaysHowManyVote() {
+  void readsTheDesiredVoterCountFromPolicy() {
     assertThat(DesiredVoterCount.of(PolicySnapshot.EMPTY)).isEqualTo(3);
     ResourceKey key = new ResourceKey("Mesh", "m");
     TreeMap<ResourceKey, Resource> resources = new TreeMap<>();

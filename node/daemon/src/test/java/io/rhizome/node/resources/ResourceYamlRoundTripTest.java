@@ -30,7 +30,7 @@ class ResourceYamlRoundTripTest {
       List.of(" ", "  ", "\n", "\n\n", "\t", "\r", "\r\n", ": ", " #", "- ", "a", "b c", "é", "");
 
   @Test
-  void everyAwkwardTextComesBack() {
+  void awkwardStringsRoundTrip() {
     for (String text : AWKWARD) {
       comesBack(text);
     }
@@ -38,7 +38,7 @@ class ResourceYamlRoundTripTest {
   }
 
   @Test
-  void awkwardTextsPutTogetherComeBack() {
+  void combinationsOfAwkwardStringsRoundTrip() {
     Random random = new Random(1);
     for (int i = 0; i < 3_000; i++) {
       StringBuilder text = new StringBuilder();
@@ -51,7 +51,7 @@ class ResourceYamlRoundTripTest {
   }
 
   @Test
-  void numbersComeBackDigitByDigit() {
+  void numbersRoundTripExactly() {
     for (String number : List.of("0", "12.50", "0.0000001", "-3", "123456789012345678", "0.1")) {
       ObjectNode spec = placement();
       spec.withArray("overrides")

@@ -95,7 +95,7 @@ class ResourceYamlTest {
   }
 
   @Test
-  void durationsAreThoseOfSettings() {
+  void acceptsTheSameDurationSyntaxAsSettings() {
     for (String duration : List.of("30s", "30 s", "1d", "250ms")) {
       String text = "kind: Route\nname: r\nspec: {models: m, timeout: " + duration + "}\n";
       assertThat(ResourceYaml.parse("f", text)).hasSize(1);
@@ -126,7 +126,7 @@ class ResourceYamlTest {
   }
 
   @Test
-  void complaintsNameLineFieldAndTheNearestKey() {
+  void errorsNameTheLineTheFieldAndTheNearestKey() {
     complains(
         "kind: MODEL\nname: a\nspec: {}", "f.yaml:1: unknown kind 'MODEL'; did you mean 'Model'?");
     complains("kind: Sites\nname: a\nspec: {}", "f.yaml:1: unknown kind 'Sites'", "'Site'");
@@ -227,7 +227,7 @@ class ResourceYamlTest {
   }
 
   @Test
-  void kindsOfTheMeshsOwnFollowTheirSchemasAndOthersAreRefused() throws Exception {
+  void validatesInternalKindsAndRejectsUnknownKinds() throws Exception {
     ResourceKey key = new ResourceKey("ApiKey", "abcdefghijklmnop");
     String body =
         "{\"name\":\"ci\",\"role\":\"client\",\"sha256\":\""
@@ -249,7 +249,7 @@ class ResourceYamlTest {
   }
 
   @Test
-  void aLabelExpressionMeansTheNodesOfWhichAllTermsHold() {
+  void aLabelExpressionMatchesIfAllItsTermsHold() {
     LabelExpression expression =
         LabelExpression.parse(
             "tier in (edge, hub) && region = \"eu\" && site not in (a) && x != y");
@@ -264,7 +264,7 @@ class ResourceYamlTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "tier", "tier =", "tier in ()", "a = b c", "a = b &&", "a = $", "&&"})
-  void aLabelExpressionThatCannotBeReadSaysWhere(String text) {
+  void aLabelExpressionSyntaxErrorGivesItsPosition(String text) {
     assertThatThrownBy(() -> LabelExpression.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("at character");

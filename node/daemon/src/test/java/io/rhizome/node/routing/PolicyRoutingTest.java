@@ -88,7 +88,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void rulesOfAllRoutesHoldTogether() {
+  void combinesTheRulesOfAllMatchingRoutes() {
     policy.put("Route", "a", "{\"models\":\"*\",\"residencyZones\":[\"eu\",\"ch\"]}");
     policy.put(
         "Route",
@@ -103,7 +103,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void oneRouteThatAllowsItLetsModelsBeLoadedOnDemand() {
+  void anyMatchingRouteCanEnableLoadingOnDemand() {
     policy.put("Route", "all", "{\"models\":\"*\",\"minSecurityLevel\":1}");
     policy.put(
         "Route", "rare", "{\"models\":\"rare-*\",\"tenants\":[\"acme\"],\"loadOnDemand\":true}");
@@ -145,7 +145,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void limitsOfAllRoutesHoldTogether() {
+  void appliesTheStrictestLimitsOfAllMatchingRoutes() {
     policy.put("Route", "r", "{\"models\":\"pay-*\",\"repeatable\":false,\"timeout\":\"2s\"}");
     policy.put("Route", "s", "{\"models\":\"*\",\"retries\":{\"attempts\":0},\"timeout\":\"5s\"}");
 
@@ -156,7 +156,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void aRouteIsForAModelUnderTheNameThatWasAskedForAndUnderItsOwn() {
+  void routesMatchBothTheAliasAndTheModelName() {
     policy.put("Route", "alias", "{\"models\":\"prod\",\"residencyZones\":[\"eu\",\"ch\"]}");
     policy.put(
         "Route",
@@ -171,7 +171,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void aRouteThatCannotBeReadKeepsItsMeaningOrRefusesItsRequests() {
+  void anUnreadableRouteKeepsItsPreviousRulesOrRejectsItsRequests() {
     policy.put("Route", "r", "{\"models\":\"digits\",\"residencyZones\":[\"eu\"]}");
     policy.put("Route", "r", "{\"models\":\"digits\",\"timeout\":\"2 fortnights\"}");
     policy.put("Route", "new", "{\"models\":\"med-*\",\"maxPolicyAge\":\"soon\"}");
@@ -202,7 +202,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void theCostOfALinkIsThatOfTheSiteThatItLeavesFrom() {
+  void theSendingSiteDefinesTheLinkPrice() {
     policy.put(
         "Site",
         "plant-7",
@@ -216,7 +216,7 @@ final class PolicyRoutingTest {
   }
 
   @Test
-  void theEnergyOfARunIsWeighedByTheSiteThatItRunsAt() {
+  void theExecutingSiteDefinesTheEnergyWeight() {
     policy.put("Site", "hydro", "{\"energyWeight\":24.5}");
     policy.put("Site", "coal", "{\"energyWeight\":820,\"links\":[{\"to\":\"hydro\"}]}");
     policy.put("Route", "r", "{\"models\":\"*\",\"objective\":\"energy\"}");

@@ -13,7 +13,7 @@ class BackgroundTaskTest {
   private int runs;
 
   @Test
-  void neverWaitsTwiceForAThread() {
+  void isQueuedAtMostOnceAtATime() {
     BackgroundTask task = new BackgroundTask(waiting::add, () -> runs++);
 
     task.start();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PrivateDirectoryTest {
   @Test
-  void closesADirectoryToOthersWhetherOrNotItWasThere(@TempDir Path dir) throws Exception {
+  void makesNewAndExistingDirectoriesOwnerOnly(@TempDir Path dir) throws Exception {
     Path open = Files.createDirectory(dir.resolve("open"));
     Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
 

@@ -142,7 +142,7 @@ class CallMemoryTest {
   }
 
   @Test
-  void otherCallsOfAConnectionOutliveManyThatAreRefusedWhileTheyArrive() throws Exception {
+  void rejectingManyOversizedCallsDoesNotBreakTheirConnection() throws Exception {
     AtomicReference<ClientCall<byte[], InputStream>> open = new AtomicReference<>();
     CompletableFuture<Status> other = begin(10, null, open::set);
 
@@ -156,7 +156,7 @@ class CallMemoryTest {
   }
 
   @Test
-  void messagesThatWereRefusedLeaveNoMemoryWithOthersOfTheirConnection() throws Exception {
+  void rejectedMessagesReleaseTheirMemoryOnASharedConnection() throws Exception {
     CompletableFuture<Status> open = begin(MAX_BYTES, null, call -> {});
     List<CompletableFuture<Status>> large = new ArrayList<>();
     for (int i = 0; i < 5; i++) {

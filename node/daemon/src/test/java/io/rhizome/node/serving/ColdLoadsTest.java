@@ -73,7 +73,7 @@ class ColdLoadsTest {
   }
 
   @Test
-  void aLoadThatEndsWithADefectIsAFailureToo() {
+  void anUnexpectedLoadExceptionFailsTheWaiters() {
     mesh.storesHere(1);
     Waiter waiter = waiting();
 
@@ -121,7 +121,7 @@ class ColdLoadsTest {
   }
 
   @Test
-  void aLoadAfterAPauseIsExpectedToTakeAsLongAsThoseBefore() {
+  void keepsTheLoadTimeEstimateOverAnIdlePeriod() {
     loads.await("digits", 1, FOREVER, new Waiter());
     mesh.passTime(Duration.ofSeconds(2));
     mesh.loads.get(0).complete(null);

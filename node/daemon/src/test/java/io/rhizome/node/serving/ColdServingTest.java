@@ -34,7 +34,7 @@ class ColdServingTest {
   }
 
   @Test
-  void requestsThatEnterAndThatPeersSendWaitForOneLoad() throws Exception {
+  void clientAndForwardedRequestsShareOneLoad() throws Exception {
     mesh.storesHere(1);
     List<ServingFixture.Client> clients = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
@@ -54,7 +54,7 @@ class ColdServingTest {
   }
 
   @Test
-  void onceLoadedItRunsAtOnce() throws Exception {
+  void laterRequestsRunWithoutAnotherLoad() throws Exception {
     mesh.storesHere(1);
     mesh.request(List.of());
     mesh.endsLoad();
@@ -137,7 +137,7 @@ class ColdServingTest {
   }
 
   @Test
-  void aClientThatGoesAwayLeavesNothingBehind() {
+  void aRequestCancelledDuringALoadLeavesNoRunOrTimer() {
     mesh.storesHere(1);
     ServingFixture.Client client = mesh.request(List.of());
 
@@ -150,7 +150,7 @@ class ColdServingTest {
   }
 
   @Test
-  void aRequestThatRunsAfterTheLoadIsCancelledThere() {
+  void cancellationReachesARunThatStartedAfterTheLoad() {
     mesh.storesHere(1);
     ServingFixture.Client client = mesh.request(List.of());
     mesh.endsLoad();
@@ -174,7 +174,7 @@ class ColdServingTest {
   }
 
   @Test
-  void nothingIsLoadedWhereAPeerHasItLoaded() {
+  void doesNotLoadLocallyIfAPeerHasTheModelLoaded() {
     mesh.storesHere(1);
     mesh.holds(B, Status.ALIVE, 1);
     mesh.request(List.of());

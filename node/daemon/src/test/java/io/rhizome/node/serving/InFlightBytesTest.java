@@ -26,7 +26,7 @@ class InFlightBytesTest {
   }
 
   @Test
-  void refusesWhatDoesNotFitUnlessItIsAlone() {
+  void rejectsARequestOverBudgetUnlessItIsTheOnlyOne() {
     InFlightBytes.Hold first = memory.hold();
     assertThat(first.grow(2000 * KIB)).isTrue();
     assertThat(memory.hold().grow(100 * KIB)).isFalse();
@@ -51,7 +51,7 @@ class InFlightBytesTest {
   }
 
   @Test
-  void smallRequestsHaveRoomOfTheirOwn() {
+  void smallRequestsHaveReservedMemory() {
     assertThat(memory.hold().grow(999 * KIB)).isTrue();
 
     assertThat(memory.hold().grow(65 * KIB)).isFalse();
@@ -123,7 +123,7 @@ class InFlightBytesTest {
   }
 
   @Test
-  void aClientThatIsGoneKeepsNobodyWaiting() {
+  void aClosedReservationDoesNotBlockLaterOnes() {
     InFlightBytes.Hold busy = memory.hold();
     assertThat(busy.grow(900 * KIB)).isTrue();
     InFlightBytes.Hold gone = memory.sending(() -> {});

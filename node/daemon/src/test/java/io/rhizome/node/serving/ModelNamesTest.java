@@ -56,13 +56,13 @@ final class ModelNamesTest {
   }
 
   @Test
-  void whatPolicyDoesNotNameStandsForItself() {
+  void aNameWithoutAnAliasResolvesToItself() {
     assertThat(names.resolve("digits", 0, random)).contains(new Target("digits", 0));
     assertThat(names.resolve("digits", 7, random)).contains(new Target("digits", 7));
   }
 
   @Test
-  void anAliasStandsForTheNewestOfItsVersions() {
+  void anAliasResolvesToItsNewestVersionByDefault() {
     put("prod", "{\"model\":\"digits\",\"versions\":[2,3]}");
     assertThat(names.resolve("prod", 0, random)).contains(new Target("digits", 3, "prod"));
     assertThat(names.resolve("prod", 2, random)).contains(new Target("digits", 2, "prod"));

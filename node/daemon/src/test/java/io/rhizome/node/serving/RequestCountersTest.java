@@ -76,7 +76,7 @@ class RequestCountersTest {
   }
 
   @Test
-  void countsHopsRetriesAndWhoRejected() {
+  void countsHopsRetriesAndLocalAndRemoteRejections() {
     mesh.holdsHere(1);
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
@@ -101,7 +101,7 @@ class RequestCountersTest {
   }
 
   @Test
-  void whatAClientAsksForNeverMakesALabel() {
+  void anUnknownModelNameIsNotUsedAsALabel() {
     mesh.request(List.of());
 
     assertThat(counters.failed(ErrorCode.UNKNOWN_MODEL)).isEqualTo(1);

@@ -35,7 +35,7 @@ class ServingTest {
   }
 
   @Test
-  void runsHereWhatThisNodeHoldsAndSaysWhoServedIt() throws Exception {
+  void runsALocalModelAndReportsTheServingNodeAndPath() throws Exception {
     mesh.holdsHere(1);
     ServingFixture.Client client = mesh.request(List.of(A));
 
@@ -55,7 +55,7 @@ class ServingTest {
 
   /** The fixture runs eight requests concurrently. */
   @Test
-  void requestsShareACallOnlyIfTheyWaitAnywayAndEachIsAnswered() throws Exception {
+  void batchesOnlyQueuedRequestsAndAnswersEachSeparately() throws Exception {
     mesh.mostRows = 4;
     mesh.holdsHere(1);
     for (int i = 0; i < 8; i++) {
@@ -91,7 +91,7 @@ class ServingTest {
   }
 
   @Test
-  void forwardsWhatOnlyAPeerHoldsWithBudgetPathHopLimitAndForWhom() throws Exception {
+  void forwardsWithTimeBudgetPathHopLimitTenantAndOrigin() throws Exception {
     mesh.holds(A, Status.ALIVE, 3);
     ServingFixture.Client client = mesh.request(List.of(), Duration.ofSeconds(2));
 
@@ -170,7 +170,7 @@ class ServingTest {
   }
 
   @Test
-  void saysOverloadedWithWhereItWentWhenAllAreFull() {
+  void reportsOverloadWithEveryAttemptIfAllHoldersAreFull() {
     mesh.holdsHere(1);
     mesh.holds(A, Status.ALIVE, 1);
     ServingFixture.Client client = mesh.request(List.of());
@@ -187,7 +187,7 @@ class ServingTest {
   }
 
   @Test
-  void passesOnAFinalAnswerWithoutTryingElsewhere() {
+  void returnsANonRetryableErrorWithoutRetrying() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
     ServingFixture.Client client = mesh.request(List.of());
@@ -202,7 +202,7 @@ class ServingTest {
   }
 
   @Test
-  void endsAtTheDeadlineThoughThePeerNeverAnswersAndTellsThePeer() {
+  void failsAtTheDeadlineAndCancelsTheAttemptAtASilentPeer() {
     mesh.holds(A, Status.ALIVE, 1);
     ServingFixture.Client client = mesh.request(List.of(), Duration.ofMillis(300));
 
@@ -227,7 +227,7 @@ class ServingTest {
   }
 
   @Test
-  void doesNotHoldAnAttemptThatWasGivenUpAgainstThePeer() {
+  void aCancelledAttemptDoesNotCountAsAPeerFailure() {
     mesh.holds(A, Status.ALIVE, 1);
     ServingFixture.Client client = mesh.request(List.of());
     client.goesAway();
@@ -239,7 +239,7 @@ class ServingTest {
   }
 
   @Test
-  void leavesOutAPeerWhoseConnectionBrokeUntilItAnswersWhenAsked() {
+  void ejectsAPeerWithABrokenConnectionUntilItAnswersAProbe() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
     mesh.request(List.of());
@@ -308,7 +308,7 @@ class ServingTest {
   }
 
   @Test
-  void refusesRequestsBeyondTheMemoryItGivesThemAndTakesThemAgainLater() throws Exception {
+  void rejectsRequestsOverTheMemoryBudgetUntilMemoryIsReleased() throws Exception {
     mesh.holdsHere(1);
     mesh.request(
         List.of(),
@@ -339,7 +339,7 @@ class ServingTest {
   }
 
   @Test
-  void tellsAnUnknownModelFromOneOutOfReach() {
+  void distinguishesAnUnknownModelFromAnUnreachableOne() {
     assertThat(mesh.request(List.of()).error().code()).isEqualTo(ErrorCode.UNKNOWN_MODEL);
 
     mesh.holds(A, Status.DEAD, 1);
@@ -348,7 +348,7 @@ class ServingTest {
   }
 
   @Test
-  void refusesARequestThatIsNoProtobufOnlyWhereItRuns() {
+  void rejectsAnInvalidProtobufAtTheExecutingNode() {
     mesh.holdsHere(1);
     ServingFixture.Client client =
         mesh.request(List.of(), Duration.ofSeconds(1), new byte[] {0x0a, 9});
@@ -374,7 +374,7 @@ class ServingTest {
   }
 
   @Test
-  void aNodeWithManyRequestsThatIsFarBehindWithItsWorkTakesNoMoreFromClients() {
+  void aBusyLaggingNodeShedsClientRequestsButAcceptsForwardedOnes() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.lag(Duration.ofMillis(251));
     for (int i = 0; i < 64; i++) {
@@ -392,7 +392,7 @@ class ServingTest {
   }
 
   @Test
-  void aNodeThatPassesARequestOnTellsWhenItMayHaveRun() {
+  void aForwardingNodeReportsWhetherAFailedRequestMayHaveRun() {
     mesh.holds(A, Status.ALIVE, 1);
     ServingFixture.Client passed = mesh.request(List.of(B));
     mesh.sent.get(0).result().onBroken("reset", true);
@@ -434,7 +434,7 @@ class ServingTest {
   }
 
   @Test
-  void asksAPeerAgainWhoseFirstRequestPaidForTheHandshake() {
+  void aRoundTripSampleInflatedByTheHandshakeExpires() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.reports(A, mesh.now() - 400_000_000, report(Outcome.ANSWERED));
     mesh.passTime(Duration.ofMillis(10));
@@ -465,7 +465,7 @@ class ServingTest {
   }
 
   @Test
-  void forgetsAnOldReportOfLoadAndBelievesItsServiceTimeLessAndLess() {
+  void expiresAnOldLoadReportAndDecaysItsServiceTime() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.reports(A, mesh.now(), new HopReport(Outcome.OVERLOADED, 9, 8, 9_000_000, 800, 0, 0));
     mesh.passTime(Duration.ofMillis(2_500));

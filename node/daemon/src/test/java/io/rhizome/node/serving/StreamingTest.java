@@ -100,7 +100,7 @@ class StreamingTest {
   }
 
   @Test
-  void lastsAsLongAsTheEngineSendsSomethingInTime() {
+  void timesOutOnlyIfTheEngineIsIdleForTooLong() {
     StreamClient client = mesh.stream();
     client.call.request(100);
     FakeEngines.Call engine = mesh.engines.calls.get(0);
@@ -212,7 +212,7 @@ class StreamingTest {
   }
 
   @Test
-  void letsAThousandRequestsWaitForEnginesAtMost() {
+  void limitsTheRequestsWaitingForEnginesTo1024() {
     ServingFixture roomy = new ServingFixture(null, 1 << 30);
     roomy.attaches(A);
     StreamClient first = roomy.stream();

@@ -32,7 +32,7 @@ class TracedServingTest {
   private final ServingFixture mesh = new ServingFixture(new Recording());
 
   @Test
-  void aRunHereIsASpanBelowTheArrivalWithItsTimes() {
+  void aLocalRunIsAChildSpanWithQueueAndComputeTimes() {
     mesh.holdsHere(1);
     mesh.caller = new TraceContext("parent", "");
     mesh.request(List.of());
@@ -52,7 +52,7 @@ class TracedServingTest {
   }
 
   @Test
-  void eachAttemptIsASpanOfItsOwnWhoseContextThePeerIsGiven() {
+  void eachAttemptHasItsOwnSpanAndPropagatesItsContext() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.holds(B, Status.ALIVE, 1);
     mesh.request(List.of());
@@ -93,7 +93,7 @@ class TracedServingTest {
   }
 
   @Test
-  void whatIsLoggedOfATracedRequestCarriesItsTrace() {
+  void logLinesOfATracedRequestCarryTheTraceId() {
     Logger logger = (Logger) LoggerFactory.getLogger(RequestExecution.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();

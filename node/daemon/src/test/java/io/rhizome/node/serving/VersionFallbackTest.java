@@ -81,7 +81,7 @@ class VersionFallbackTest {
   }
 
   @Test
-  void noOtherVersionRunsWhatMayNotRunTwice() {
+  void aNonIdempotentRequestDoesNotFallBackToAnotherVersion() {
     mesh.others = names.others("digits", 0, new Target("digits", 0));
     ServingFixture.Client client = mesh.request(new Target("digits", 0).entering(10).once());
     refuse(BROKEN);

@@ -46,7 +46,7 @@ class JsonLayoutTest {
   }
 
   @Test
-  void anErrorComesWithItsStackAndWithoutATraceThereIsNone() throws Exception {
+  void logsTheStackOfAnErrorAndOmitsAnAbsentTraceId() throws Exception {
     logger.error("it broke", new IllegalStateException("deep"));
 
     JsonNode json = new ObjectMapper().readTree(line());

@@ -56,7 +56,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void aClientsTraceGoesOnThroughTheHopToTheRun() {
+  void propagatesAClientsTraceThroughTheHopToTheRun() {
     Span arriving =
         entry.arrived(REQUEST, new TraceContext("00-" + TRACE + "-" + CLIENT + "-01", "v=1"));
     Span forwarding = arriving.forward("holder");
@@ -90,7 +90,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void aRequestWithoutATraceOrWithNonsenseBeginsOne() {
+  void startsANewTraceIfTheContextIsMissingOrInvalid() {
     entry.arrived(REQUEST, null).end();
     entry.arrived(REQUEST, new TraceContext("00-" + TRACE + "-nonsense", "")).end();
 
@@ -104,7 +104,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void aTraceThatItsCallerDoesNotSampleIsPassedOnButNotSent() {
+  void anUnsampledTraceIsPropagatedButNotExported() {
     Span arrived =
         entry.arrived(REQUEST, new TraceContext("00-" + TRACE + "-" + CLIENT + "-00", ""));
     assertThat(arrived.forward("b").context().traceparent())
@@ -164,7 +164,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void refusesHeadersThatTheCollectorWouldNotGetAndKeepsThemSecret() {
+  void rejectsMalformedCollectorHeadersWithoutEchoingThem() {
     for (String headers : List.of("Authorization=100%secret", "Authorization: secret")) {
       assertThatThrownBy(
               () -> OtlpTracing.to(URI.create("http://127.0.0.1:9"), headers, "id", "entry"))
@@ -177,7 +177,7 @@ class OtlpTracingTest {
   }
 
   @Test
-  void aCollectorThatHangsCostsItsSpansAndNothingElse() throws IOException {
+  void dropsSpansWithoutBlockingIfTheCollectorHangs() throws IOException {
     int sent = 5_000;
     try (Collector collector = new Collector(new ConcurrentLinkedQueue<>(), collectorMayAnswer);
         OtlpTracing tracing = OtlpTracing.to(collector.url(), null, "id", "entry")) {

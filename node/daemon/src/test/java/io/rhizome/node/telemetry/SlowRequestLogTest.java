@@ -24,7 +24,7 @@ class SlowRequestLogTest {
       new SlowRequestLog(Duration.ofMillis(500), new TraceIds(), () -> nowNanos, lines::add);
 
   @Test
-  void tellsHowLongARequestWaitedAndRanHere() {
+  void logsTheLocalQueueAndRunTimes() {
     Span request = log.arrived(Request.entering("digits", 0, 100), CALLER);
     Span run = request.run();
     passMillis(600);
@@ -40,7 +40,7 @@ class SlowRequestLogTest {
   }
 
   @Test
-  void tellsWhichNodeMadeItSlowAndWhy() {
+  void logsTheTimeSpentAtEachPeer() {
     Span request = log.arrived(Request.entering("digits", 0, 100), CALLER);
     Span silent = request.forward("node-2");
     passMillis(400);

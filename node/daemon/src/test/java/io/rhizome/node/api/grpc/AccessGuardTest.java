@@ -178,7 +178,7 @@ class AccessGuardTest {
   }
 
   @Test
-  void aViewersKeyLooksAndChangesNothing() {
+  void aViewerKeyIsReadOnly() {
     String key = policy.key("acme", Role.VIEWER);
 
     assertThat(admin(key).status(StatusRequest.getDefaultInstance())).isNotNull();
@@ -200,7 +200,7 @@ class AccessGuardTest {
   }
 
   @Test
-  void aClaimToBeAnOperatorOpensNoInferenceAndIsCheckedElsewhere() {
+  void anUnprovenOperatorHeaderGrantsNeitherInferenceNorAdminAccess() {
     Metadata claim = new Metadata();
     claim.put(OPERATOR, new byte[32]);
     var attached = MetadataUtils.newAttachHeadersInterceptor(claim);

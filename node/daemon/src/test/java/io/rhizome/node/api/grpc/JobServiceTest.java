@@ -209,7 +209,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aSubmissionInWhichNothingComesIsCutOffAndKept() throws Exception {
+  void closesAnIdleUploadAndKeepsItsItems() throws Exception {
     BlockingClientCall<SubmitJobRequest, JobInfo> call = as(acme).submitJob();
     assertThat(call.write(SubmitJobRequest.newBuilder().setSpec(spec("a")).build())).isTrue();
     assertThat(call.write(item(0))).isTrue();
@@ -272,7 +272,7 @@ class JobServiceTest {
   }
 
   @Test
-  void sentAgainItIsTheSameJobAndAnotherOfItsIdIsRefused() throws Exception {
+  void resubmissionIsIdempotentAndRejectsAConflictingJob() throws Exception {
     JobInfo first = submit(acme, spec("a"), 0, 2);
 
     assertThat(submit(acme, spec("a"), 0, 2)).isEqualTo(first);
@@ -345,7 +345,7 @@ class JobServiceTest {
   }
 
   @Test
-  void keysAndTheirModelsCountWhenAJobIsSubmittedAndWhenItIsRetried() throws Exception {
+  void checksKeyAndModelAccessOnSubmitAndRetry() throws Exception {
     String viewer = policy.key("acme", Role.VIEWER);
     refused(Status.Code.UNAUTHENTICATED, "API key", () -> submit(null, spec("a"), 0, 1));
     refused(Status.Code.PERMISSION_DENIED, "viewer", () -> submit(viewer, spec("a"), 0, 1));
@@ -359,7 +359,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aNameThatPolicyGivesToAModelIsCheckedAsThatModel() throws Exception {
+  void anAliasIsAuthorizedAsItsTargetModel() throws Exception {
     policy.put("Tenant", "acme", "{\"models\":[\"echo\"]}");
     policy.put("Model", "live", "{\"model\":\"echo\",\"versions\":[3]}");
 
@@ -392,7 +392,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aTenantHasNoMoreJobsOnTheirWayThanItMay() throws Exception {
+  void enforcesATenantsLimitOfActiveJobs() throws Exception {
     policy.put("Tenant", "acme", "{\"jobs\":1}");
     JobInfo first = submit(acme, spec("a"), 0, 1);
 
@@ -406,7 +406,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aJobThatComesInTakesAPlaceFromItsFirstItemOn() throws Exception {
+  void anUploadInProgressCountsTowardsTheJobLimit() throws Exception {
     policy.put("Tenant", "acme", "{\"jobs\":1}");
     BlockingClientCall<SubmitJobRequest, JobInfo> open = as(acme).submitJob();
     open.write(SubmitJobRequest.newBuilder().setSpec(spec("open")).build());
@@ -423,7 +423,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aJobForWhichAnotherNodeLeftNoPlaceIsNotAccepted() throws Exception {
+  void rechecksTheJobLimitWhenAnUploadCompletes() throws Exception {
     policy.put("Tenant", "acme", "{\"jobs\":1}");
     BlockingClientCall<SubmitJobRequest, JobInfo> open = as(acme).submitJob();
     open.write(SubmitJobRequest.newBuilder().setSpec(spec("open")).build());
@@ -440,7 +440,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aTenantsJobsAreNoMoreUrgentThanTheyMay() throws Exception {
+  void enforcesATenantsMaximumJobPriority() throws Exception {
     policy.put("Tenant", "acme", "{\"jobPriority\":3}");
 
     submit(acme, spec("a").toBuilder().setPriority(3).build(), 0, 1);
@@ -449,7 +449,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aWatchTellsOfEachChangeUntilTheEnd() throws Exception {
+  void aWatchReportsEachChangeUntilTheJobEnds() throws Exception {
     submit(acme, spec("a"), 0, 2);
     BlockingClientCall<?, JobInfo> watch = as(acme).watchJob(named("a"));
 
@@ -494,7 +494,7 @@ class JobServiceTest {
   }
 
   @Test
-  void aNodeHasNoMoreWatchesThanItMay() throws Exception {
+  void limitsTheNumberOfWatchesPerNode() throws Exception {
     submit(acme, spec("a"), 0, 1);
     List<BlockingClientCall<?, JobInfo>> open = new ArrayList<>();
     for (int i = 0; i < JobWatches.MAX; i++) {
@@ -512,7 +512,7 @@ class JobServiceTest {
   }
 
   @Test
-  void resultsComeInOrderAndFailedOnesCanBeHadAlone() throws Exception {
+  void returnsResultsInOrderAndCanFilterForFailures() throws Exception {
     submit(acme, spec("a"), 0, 50);
     ModelInferResponse answer = ModelInferResponse.newBuilder().setModelName("echo").build();
     for (int i = 0; i < 40; i++) {

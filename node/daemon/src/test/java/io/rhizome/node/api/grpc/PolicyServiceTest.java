@@ -149,7 +149,7 @@ class PolicyServiceTest {
   }
 
   @Test
-  void anOrderToRecoverIsHandedOnAndAnswered() {
+  void passesOnARecoveryOrderAndReturnsItsOutcome() {
     assertThat(recover(new EpochStatement("mesh", 1, SELF, SELF, Bytes.EMPTY)))
         .isEqualTo(1_000_000);
     byte[] other = new byte[NodeId.BYTES];

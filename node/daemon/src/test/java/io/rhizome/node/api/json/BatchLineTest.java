@@ -55,7 +55,7 @@ class BatchLineTest {
   }
 
   @Test
-  void tellsOtherRequestsApart() {
+  void doesNotMistakeOtherRequestsForBatchLines() {
     assertThat(BatchLine.is(bytes("{\"id\":\"1\",\"inputs\":[],\"body\":{}}"))).isFalse();
     assertThat(BatchLine.is(bytes("nothing"))).isFalse();
   }

@@ -45,7 +45,7 @@ class InferBodyTest {
   }
 
   @Test
-  void readsEveryDatatypeWithAJsonFormAtItsEnds() throws Exception {
+  void readsTheBoundaryValuesOfJsonDatatypes() throws Exception {
     assertThat(raw("BOOL", "true")).containsExactly(1);
     assertThat(raw("INT8", "-128")).containsExactly(-128);
     assertThat(raw("UINT8", "255")).containsExactly(-1);
@@ -60,7 +60,7 @@ class InferBodyTest {
   }
 
   @Test
-  void namesTheFieldOfEveryComplaint() {
+  void everyErrorNamesTheInvalidField() {
     assertComplaint("", "the request is empty");
     assertComplaint("[]", "neither a JSON object nor an image or recording");
     assertComplaint("{\"inputs\":[}", "malformed");
@@ -98,7 +98,7 @@ class InferBodyTest {
   }
 
   @Test
-  void nestedListsMayLeaveOutOrJoinDimensionsButNotCutThemElsewhere() throws Exception {
+  void nestedListsMayMergeDimensionsButMustFitTheShape() throws Exception {
     for (String lists :
         List.of("[1,2,3,4]", "[[1,2],[3,4]]", "[[1,2,3,4]]", "[[[1],[2]],[[3],[4]]]")) {
       assertThat(read(input("UINT8", "[2,1,2]", lists)).request().getRawInputContents(0))

@@ -33,7 +33,7 @@ class JsonFormTest {
   }
 
   @Test
-  void refusesTextThatIsNotUtf8AndNamesTheWayToGetIt() {
+  void rejectsNonUtf8TextAndSuggestsBinaryOutput() {
     assertThatThrownBy(() -> JsonForm.check(answer(element((byte) 0xff)), ALL_JSON))
         .isInstanceOf(MalformedException.class)
         .hasMessageContaining("element 0 is not UTF-8")

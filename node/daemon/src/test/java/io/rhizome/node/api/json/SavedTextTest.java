@@ -25,7 +25,7 @@ class SavedTextTest {
   private final InFlightBytes memory = new InFlightBytes(MAX_BYTES, System::nanoTime);
 
   @Test
-  void readsARequestInUtf8AndUtf16WithAndWithoutAMark() throws Exception {
+  void readsUtf8AndUtf16WithAndWithoutAByteOrderMark() throws Exception {
     ModelInferRequest expected = read(REQUEST.getBytes(StandardCharsets.UTF_8));
     assertThat(expected.getRawInputContents(0).toStringUtf8()).endsWith("Größe 😀 Ċ");
     for (Charset charset : CHARSETS) {
@@ -48,7 +48,7 @@ class SavedTextTest {
   }
 
   @Test
-  void cutsLinesInEveryEncodingWhereverTheirPartsEnd() throws Exception {
+  void splitsLinesInEveryEncodingAcrossChunkBoundaries() throws Exception {
     String text = "{\"a\":\"Ċ\"}\r\n\r\n \t\n[ਊ]\n\n{}";
     for (Charset charset : CHARSETS) {
       for (String mark : List.of("", "\ufeff")) {
@@ -80,7 +80,7 @@ class SavedTextTest {
   }
 
   @Test
-  void complaintsAboutJsonNameNoPartOfTheParser() {
+  void jsonErrorsDoNotExposeParserInternals() {
     String key = "k".repeat(60_000);
     for (String json :
         List.of(

@@ -67,7 +67,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void takesNanAndInfinitiesBareAndAsAnswersHaveThem() throws Exception {
+  void acceptsNanAndInfinitiesBareOrQuoted() throws Exception {
     for (Datatype type : REAL) {
       JsonNode bare = echo(type, "[NaN, Infinity, -Infinity, 0.5]");
 
@@ -106,7 +106,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void everyNumberOf16BitsComesBackAsItWas() {
+  void every16BitFloatRoundTrips() {
     for (SmallFloat format : SmallFloat.values()) {
       for (int bits = 0; bits <= 0xffff; bits++) {
         float value = format.decode((short) bits);
@@ -121,7 +121,7 @@ class TensorValuesTest {
   }
 
   @Test
-  void takesTheEvenOneOfTwoThatAreEquallyNear() {
+  void roundsTiesToEven() {
     assertThat(SmallFloat.FP16.encode(1 + 0x1p-11)).isEqualTo((short) 0x3c00);
     assertThat(SmallFloat.FP16.encode(1 + 3 * 0x1p-11)).isEqualTo((short) 0x3c02);
     assertThat(SmallFloat.FP16.encode(1 + 0x1p-11 + 0x1p-40)).isEqualTo((short) 0x3c01);

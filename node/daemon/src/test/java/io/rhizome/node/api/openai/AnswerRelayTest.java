@@ -67,7 +67,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void tellsOfAnEngineThatDiesInTheMiddleOfAnEvent() {
+  void sendsAnErrorEventIfTheEngineDiesMidEvent() {
     AnswerRelay relay = relay("/v1/chat/completions");
     relay.begin(200, STREAM);
     add(relay, "data: {\"a\":1}\n\ndata: {\"b");
@@ -77,7 +77,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void tellsOfAStreamThatEndsTooEarly() {
+  void sendsAnErrorEventIfTheStreamEndsEarly() {
     for (String path : new String[] {"/v1/chat/completions", "/v1/messages", "/api/chat"}) {
       AnswerRelay relay = relay(path);
       relay.begin(200, Map.of("content-type", ApiRoute.of(path).style().streamType()));
@@ -99,7 +99,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void answersWithAnErrorWhileTheClientHasNoStatus() {
+  void usesAnHttpErrorStatusIfNoHeadersWereSent() {
     relay("/v1/completions").fail(new ServingError(ErrorCode.UNKNOWN_MODEL, "no model 'm'"));
     assertThat(client.answer)
         .hasToString(
@@ -109,7 +109,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void keepsAWaitingClientAndTellsOfErrorsAsEventsThen() {
+  void sendsKeepAlivesAndThenReportsErrorsAsEvents() {
     AnswerRelay relay = relay("/v1/chat/completions");
     relay.keepAlive();
     relay.keepAlive();
@@ -120,7 +120,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void turnsTheRefusalOfAnEngineIntoAnEventOfThePromisedStream() {
+  void turnsAnEngineRejectionIntoAnEventAfterAKeepAlive() {
     AnswerRelay relay = relay("/v1/messages");
     relay.keepAlive();
     relay.begin(400, JSON);
@@ -143,7 +143,7 @@ class AnswerRelayTest {
   }
 
   @Test
-  void saysWhenToTryAgain() {
+  void setsRetryAfterOnOverload() {
     ServingError full = new ServingError(ErrorCode.OVERLOADED, "full", 2_100_000_000L);
     assertThat(ApiStyle.OPENAI.errorHeaders(full)).containsEntry("retry-after", "3");
     assertThat(ApiStyle.OPENAI.errorHeaders(LOST)).doesNotContainKey("retry-after");

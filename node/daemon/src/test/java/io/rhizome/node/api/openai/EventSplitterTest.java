@@ -25,7 +25,7 @@ class EventSplitterTest {
   }
 
   @Test
-  void leavesOutNothingButTheUsageHoweverTheStreamIsCut() {
+  void stripsOnlyTheUsageEventForAnyChunking() {
     byte[] stream = bytes(TEXT + TEXT + USAGE + DONE);
     for (int seed = 0; seed < 500; seed++) {
       Random random = new Random(seed);
@@ -53,7 +53,7 @@ class EventSplitterTest {
   }
 
   @Test
-  void cutsLinesWhereEachIsAnEvent() {
+  void splitsNewlineDelimitedEvents() {
     EventSplitter lines = new EventSplitter(true, false);
     assertThat(text(lines.split(bytes("{\"a\":1}\n{\"b")))).isEqualTo("{\"a\":1}\n");
     assertThat(text(lines.split(bytes("\":2}\n")))).isEqualTo("{\"b\":2}\n");
@@ -61,7 +61,7 @@ class EventSplitterTest {
   }
 
   @Test
-  void holdsBackNoMoreThanItsLimit() {
+  void passesOnAnEventThatExceedsTheBufferLimit() {
     EventSplitter splitter = new EventSplitter(false, true);
     String start = "data: " + "x".repeat(EventSplitter.MAX_HELD_BYTES);
     String passed = text(splitter.split(bytes(start)));
@@ -73,7 +73,7 @@ class EventSplitterTest {
   }
 
   @Test
-  void readsTheTokensOfEachApi() {
+  void readsTheTokenCountsOfEachApi() {
     for (String answer :
         new String[] {
           "{\"usage\":{\"prompt_tokens\": 5,\"total_tokens\":12,\n\"completion_tokens\" : 7}}",

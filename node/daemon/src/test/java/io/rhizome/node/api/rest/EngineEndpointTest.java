@@ -64,7 +64,7 @@ class EngineEndpointTest {
   }
 
   @Test
-  void asksForUsageAndTakesItOutAgain() throws Exception {
+  void requestsUsageFromTheEngineAndStripsItUnlessTheClientAsked() throws Exception {
     var without = post(CHAT, "{\"model\":\"llama3.2-3b\",\"stream\":true}");
     ScriptedEngines.Call call = node.engines.next();
     assertThat(call.body()).contains("\"stream_options\":{\"include_usage\":true}");
@@ -132,7 +132,7 @@ class EngineEndpointTest {
   }
 
   @Test
-  void letsTheNextInferenceRequestOfATenantInAfterOneFailed() throws Exception {
+  void releasesATenantsConcurrencySlotAfterAFailedInference() throws Exception {
     String key = node.policy.key("acme", Role.CLIENT);
     node.policy.put("Tenant", "acme", "{\"concurrency\":1}");
     for (int i = 0; i < 2; i++) {

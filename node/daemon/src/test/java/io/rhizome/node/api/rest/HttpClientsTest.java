@@ -54,7 +54,7 @@ class HttpClientsTest {
   }
 
   @Test
-  void aClientThatWaitsForPermissionIsNotUpgradedToHttp2() throws Exception {
+  void aClientThatExpects100ContinueIsNotUpgradedToHttp2() throws Exception {
     String request = post(INFER, "1.1", H2C + "Expect: 100-continue\r\n", numbers(2));
     int body = request.indexOf("\r\n\r\n") + 4;
     try (Socket socket = connect()) {

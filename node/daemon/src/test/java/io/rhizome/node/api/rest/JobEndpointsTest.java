@@ -47,7 +47,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aJobMayNameItsModelAsTheEngineDoes() throws Exception {
+  void aJobMayUseTheEnginesOwnModelName() throws Exception {
     assertThat(submit("model=llama3.2:3b&id=a", ITEM).statusCode()).isEqualTo(200);
     assertThat(node.jobs.spec("a").model()).isEqualTo("llama3.2-3b");
   }
@@ -100,7 +100,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aPackedBodyIsReadInSmallSteps() throws Exception {
+  void decompressesABodyIncrementally() throws Exception {
     String lines = ITEM + (" ".repeat(1_000) + "\n").repeat(32 << 10) + ITEM;
     assertThat(RestFixture.json(submitPacked("a", lines)).path("items").asInt()).isEqualTo(2);
 
@@ -134,7 +134,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void parametersThatMakeNoSenseAreNamed() throws Exception {
+  void namesInvalidQueryParameters() throws Exception {
     refused(submit("model=echo", ITEM), 400, "id is missing");
     refused(submit("id=a", ITEM), 400, "model");
     refused(submit("model=echo&id=a&priority=x", ITEM), 400, "priority");
@@ -184,7 +184,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void resultsAreLinesAndFailedOnesCanBeHadAlone() throws Exception {
+  void returnsResultsAsJsonLinesAndCanFilterForFailures() throws Exception {
     submit("model=echo&id=a", ITEM.repeat(40));
     for (int i = 0; i < 39; i++) {
       node.jobs.answer("a", i, answer("FP32", 0, 0, 0xc0, 0x3f));
@@ -211,7 +211,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void linesAreReadAsWindowsSavesThem() throws Exception {
+  void readsLinesSavedOnWindows() throws Exception {
     byte[] lines = ("\ufeff" + ITEM + "\r\n" + ITEM + "\r\n").getBytes(StandardCharsets.UTF_16LE);
 
     HttpResponse<byte[]> answer = node.post("/v1/jobs?model=echo&id=a", lines);
@@ -251,7 +251,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aJobIsGivenUpAndTakenUpAgain() throws Exception {
+  void cancelsAndRetriesAJob() throws Exception {
     submit("model=echo&id=a", ITEM);
 
     HttpResponse<byte[]> cancelled = node.post("/v1/jobs/a/cancel", new byte[0]);
@@ -301,7 +301,7 @@ class JobEndpointsTest {
   }
 
   @Test
-  void aClientThatGoesAwayLeavesItsItemsForAnotherTry() throws Exception {
+  void aJobCanBeResubmittedAfterTheClientDisconnects() throws Exception {
     HttpRequest broken =
         node.to("/v1/jobs?model=echo&id=a")
             .POST(

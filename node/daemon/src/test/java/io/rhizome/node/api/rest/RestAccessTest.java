@@ -100,7 +100,7 @@ class RestAccessTest {
   }
 
   @Test
-  void guessingIsSlowedDown() throws Exception {
+  void throttlesRepeatedInvalidKeys() throws Exception {
     int guesses = 0;
     while (infer("rzk1.aaaaaaaaaaaaaaaa." + "A".repeat(43)).statusCode() == 401) {
       guesses++;

@@ -95,7 +95,7 @@ class RestServerTest {
   }
 
   @Test
-  void aNodeThatIsNotReadySaysSoAndWhenToComeBack() throws Exception {
+  void anUnreadyNodeAnswers503WithRetryAfter() throws Exception {
     node.ready(false);
     try {
       HttpResponse<byte[]> answer = node.get("/v2/health/ready");
@@ -138,7 +138,7 @@ class RestServerTest {
   }
 
   @Test
-  void theTimeLimitOfARequestIsKept() throws Exception {
+  void enforcesARequestsTimeout() throws Exception {
     node.executor.hangs = true;
     String body =
         new String(GOOD, UTF_8).replaceFirst("\\{", "{\"parameters\":{\"timeout\":50000},");
@@ -147,7 +147,7 @@ class RestServerTest {
   }
 
   @Test
-  void aMalformedAnswerIsTheModelsFault() throws Exception {
+  void aMalformedModelOutputYields500() throws Exception {
     node.executor.brokenAnswers = true;
 
     assertError(node.post(INFER, GOOD), 500, "output 'x'");
@@ -163,7 +163,7 @@ class RestServerTest {
   }
 
   @Test
-  void byteStringsThatAreNotUtf8AreTheClientsToAskForInBinary() throws Exception {
+  void nonUtf8ByteOutputsRequireABinaryResponse() throws Exception {
     node.executor.answers = Datatype.BYTES;
     byte[] jpeg = {(byte) 0xff, (byte) 0xd8, (byte) 0xff, 'x'};
     assertError(node.post("/v2/models/eye/infer", jpeg), 400, "binary_data_output");
@@ -213,7 +213,7 @@ class RestServerTest {
   }
 
   @Test
-  void aBodyWithoutJsonIsTheOnlyInput() throws Exception {
+  void treatsABodyWithoutJsonAsTheRawInputTensor() throws Exception {
     byte[] floats = {0, 0, (byte) 0x80, 63, 0, 0, 0, 64};
     HttpResponse<byte[]> answer = node.post(INFER, floats, JSON_BYTES, "0");
     int json = Integer.parseInt(answer.headers().firstValue(JSON_BYTES).orElseThrow());
@@ -228,7 +228,7 @@ class RestServerTest {
   }
 
   @Test
-  void classesInPlaceOfScoresAreRefusedByName() throws Exception {
+  void rejectsTheClassificationParameter() throws Exception {
     String wanted =
         new String(GOOD, UTF_8)
             .replaceFirst(
@@ -259,7 +259,7 @@ class RestServerTest {
   }
 
   @Test
-  void pagesOfTheOriginsNamedAndOfThisMachineMayCallIt() throws Exception {
+  void allowsCorsOnlyForConfiguredOriginsAndLocalhost() throws Exception {
     for (String origin : List.of("https://app.example", "http://localhost:3000")) {
       HttpResponse<byte[]> preflight = preflight(origin);
       assertThat(preflight.statusCode()).isEqualTo(200);
@@ -287,7 +287,7 @@ class RestServerTest {
   }
 
   @Test
-  void pagesOfOtherSitesCannotUseAPortOnLoopback() throws Exception {
+  void rejectsForeignOriginsAndHostsOnALoopbackPort() throws Exception {
     assertError(node.post(INFER, GOOD, "Origin", "https://elsewhere.example"), 403, "corsOrigins");
     assertError(node.post("/v1/jobs?id=a", GOOD, "Origin", "null"), 403, "pages of 'null'");
     assertThat(node.post(INFER, GOOD, "Origin", "https://app.example").statusCode()).isEqualTo(200);
@@ -364,7 +364,7 @@ class RestServerTest {
   }
 
   @Test
-  void metricsComeInPrometheussTextFormat() throws Exception {
+  void servesMetricsInThePrometheusTextFormat() throws Exception {
     HttpResponse<byte[]> answer = node.get("/metrics");
 
     assertThat(answer.statusCode()).isEqualTo(200);
@@ -413,7 +413,7 @@ class RestServerTest {
   }
 
   @Test
-  void bodiesOnTheirWayCountAgainstTheMemoryForRequestsInFlight() throws Exception {
+  void partialBodiesCountAgainstTheInFlightMemoryBudget() throws Exception {
     int half = RestFixture.MAX_BYTES / 2;
     List<Socket> slow = new ArrayList<>();
     try {

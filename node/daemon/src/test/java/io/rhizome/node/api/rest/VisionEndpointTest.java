@@ -40,7 +40,7 @@ class VisionEndpointTest {
   }
 
   @Test
-  void givesLessSureThingsOnDemand() throws Exception {
+  void minConfidenceAdmitsLessCertainDetections() throws Exception {
     JsonNode answer =
         RestFixture.json(
             post("/v1/vision/custom/eye", "image", THINGS, "min_confidence", "0.3", "api_key", ""));
@@ -49,7 +49,7 @@ class VisionEndpointTest {
   }
 
   @Test
-  void saysWhatIsWrongInDeepStacksForm() throws Exception {
+  void reportsErrorsInDeepStacksFormat() throws Exception {
     assertRefused(post("/v1/vision/detection", "image", THINGS), 404, "detection");
     assertRefused(post("/v1/vision/custom/eye", "picture", THINGS), 400, "'image'");
     assertRefused(post("/v1/vision/custom/eye", "image", "no JSON"), 400, "object-detection");
@@ -62,7 +62,7 @@ class VisionEndpointTest {
   }
 
   @Test
-  void refusesAModelThatFindsNoThings() throws Exception {
+  void rejectsAModelThatIsNotAnObjectDetector() throws Exception {
     String tooLong = "[" + "\"\",".repeat(60_000) + "0]";
     for (String answer : List.of("0.5", tooLong)) {
       assertRefused(post("/v1/vision/custom/eye", "image", answer), 400, "object-detection");
@@ -71,7 +71,7 @@ class VisionEndpointTest {
   }
 
   @Test
-  void keepsNoMemoryOfABodyThatIsNoForm() throws Exception {
+  void rejectsANonFormBodyAndReleasesItsMemory() throws Exception {
     assertRefused(node.post("/v1/vision/custom/eye", new byte[1_000]), 400, "form");
     Awaitility.await().until(() -> node.memory.held() == 0);
   }

@@ -86,7 +86,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aStatementServesOnceAtTheNodeItIsForWithinAMinute() throws Exception {
+  void aJoinStatementIsValidOnceAtOneNodeForOneMinute() throws Exception {
     TokenKey token = mesh.token(3);
     JoinRequest request =
         mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.joinHandler.challenge());
@@ -176,7 +176,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aVoterWhoseClockWasNeverSetTakesNoExpiredToken() {
+  void aVoterWithAnUnsetClockStillRejectsAnExpiredToken() {
     TokenKey token = mesh.token(1);
     mesh.wallMillis.addAndGet(61_000);
     mesh.token(1); // Stamped after the first one expired.
@@ -186,7 +186,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aStatementIsGoodForNoOtherKey() throws Exception {
+  void aJoinStatementIsBoundToTheJoinersKey() throws Exception {
     TokenKey token = mesh.token(1);
     JoinRequest overheard =
         mesh.request(token, joiner, "node-3", new TreeMap<>(), mesh.joinHandler.challenge());
@@ -266,7 +266,7 @@ final class JoinHandlerTest {
   }
 
   @Test
-  void aTokensTextCarriesAllButIsNotRepeatedInComplaints() {
+  void rejectsAMalformedTokenWithoutEchoingIt() {
     assertThatThrownBy(() -> JoinText.parse("rzt1.c2VjcmV0"))
         .hasMessageContaining("the join token is damaged")
         .hasMessageNotContaining("c2VjcmV0");

@@ -36,7 +36,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void theFirstNodesFoundTheMeshAsTheirFilesSay() {
+  void bootstrapAdmitsTheConfiguredNodesAndOperator() {
     mesh.found();
 
     Admissions now = mesh.admissions();
@@ -56,7 +56,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void anotherFoundingIsRefusedAndTheSameOneMakesNothingTwice() throws Exception {
+  void rejectsAForeignBootstrapAndCommitsARepeatedOneOnce() throws Exception {
     Identity strange = mesh.identity("strange");
     MeshKey.create(dir.resolve("strange.mesh.key"));
     Founding other =
@@ -129,7 +129,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void theLastOperatorAndTheMeshKeyStay() {
+  void theLastOperatorAndTheMeshKeyCannotBeDeleted() {
     mesh.found();
     ResourceKey operator = AdmissionKind.OPERATOR.key(mesh.operator.nodeId());
     assertThatThrownBy(
@@ -201,7 +201,7 @@ final class MeshRulesTest {
   }
 
   @Test
-  void namesAreGivenOnce() {
+  void rejectsAJoinWithATakenName() {
     mesh.found();
     TokenKey token = mesh.token(1);
     assertThatThrownBy(() -> mesh.join(token, mesh.identity("joiner"), "node-1"))
