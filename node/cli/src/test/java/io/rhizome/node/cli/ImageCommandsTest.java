@@ -68,7 +68,7 @@ class ImageCommandsTest {
   }
 
   @Test
-  void anImageForAModelOfTensorsSaysWhatToDo() throws Exception {
+  void rejectsAnImageForATensorModelWithARemedy() throws Exception {
     assertThat(infer("digits", image("a.png", PNG)).err())
         .isEqualTo(
             "rhizome: model 'digits' does not accept encoded files: pass a request as FILE.json, or"

@@ -18,7 +18,7 @@ class InitCommandTest {
   @TempDir Path parent;
 
   @Test
-  void foundsAMeshWhoseFilesFitTogether() throws Exception {
+  void createsAMeshWithConsistentKeysRosterAndConfigs() throws Exception {
     Path dir = parent.resolve("mesh");
 
     CliRun run =
@@ -97,7 +97,7 @@ class InitCommandTest {
   }
 
   @Test
-  void refusesADirectoryWithSomethingInIt() throws Exception {
+  void refusesANonEmptyDirectory() throws Exception {
     Files.writeString(parent.resolve("precious"), "");
 
     CliRun run = CliRun.of("init", "--nodes", "1", parent.toString());

@@ -102,7 +102,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void submitSaysWhereAndWhenItemsRun() throws Exception {
+  void submitAcceptsPlacementOptions() throws Exception {
     String input = file(ITEM);
 
     CliRun run =
@@ -144,7 +144,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void aWindowIsNotReadInATimeZoneWhoseSummerTimeJavaDoesNotKnow() {
+  void aWindowNeedsAnExplicitZoneIfTheLocalZoneIsAFixedOffset() {
     ZoneId made = ZoneId.of("GMT+01:00");
 
     assertThat(JobSubmitCommand.zoned("22:00-06:00", ZoneId.of("Europe/Rome")))
@@ -155,7 +155,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void statusTellsWhichSiteHandedAJobIn() {
+  void statusShowsTheOriginSiteOfAJob() {
     node.jobs.add(
         new JobSpec(
             new JobId("a"),
@@ -181,7 +181,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void submitAgainIsTheSameJob() throws Exception {
+  void resubmissionIsIdempotentAndRejectsAConflictingJob() throws Exception {
     String input = file(ITEM + ITEM);
 
     assertThat(job("submit", "digits", input, "--id", "a").status()).isZero();
@@ -381,7 +381,7 @@ class JobCommandsTest {
   }
 
   @Test
-  void resultsAreLinesOrFilesWithFailedOnesApart() throws Exception {
+  void resultsAreLinesOrFilesWithFailuresInASeparateDirectory() throws Exception {
     existing("a", 3);
     node.jobs.answer("a", 0, answer());
     node.jobs.failItem("a", 2, "too dark");

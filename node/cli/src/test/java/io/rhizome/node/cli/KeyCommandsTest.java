@@ -72,7 +72,7 @@ class KeyCommandsTest {
   }
 
   @Test
-  void aViewerAppliesNoPolicy() throws Exception {
+  void aViewerCannotApplyPolicy() throws Exception {
     String viewer = create("--role", "viewer");
     Path file = write("t.yaml", "kind: Tenant\nname: mine\nspec: {}\n");
     Path strange = dir.resolve("strange.key");

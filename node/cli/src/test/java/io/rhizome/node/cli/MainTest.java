@@ -26,7 +26,7 @@ class MainTest {
   }
 
   @Test
-  void helpAndVersionAreFoundAsPeopleTypeThem() {
+  void helpAndVersionWorkAsFlagsAndAsCommands() {
     assertThat(CliRun.of("--version")).isEqualTo(CliRun.of("version"));
     assertThat(CliRun.of("help")).isEqualTo(CliRun.of("--help"));
     assertThat(CliRun.of("help", "model", "push")).isEqualTo(CliRun.of("model", "push", "--help"));

@@ -100,7 +100,7 @@ class ModelCommandsTest {
   }
 
   @Test
-  void unloadAndRemoveSayHowManyVersions() {
+  void unloadAndRemovePrintTheVersionCount() {
     assertThat(proven("model", "unload", "digits").out())
         .isEqualTo("unloaded 1 version(s) of digits on " + node.address + "\n");
     assertThat(proven("model", "rm", "digits").out())

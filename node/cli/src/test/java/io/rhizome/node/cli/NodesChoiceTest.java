@@ -17,7 +17,7 @@ class NodesChoiceTest {
           node("dddd", "left, top", "berlin", "DEAD"));
 
   @Test
-  void takesNamesIdsAndLabelsAndEachNodeOnce() {
+  void selectsNodesByNameIdOrLabelWithoutDuplicates() {
     assertThat(chosen("node-1")).containsExactly("aaaa");
     assertThat(chosen("node-1,bb,node-1")).containsExactly("aaaa", "bbbb");
     assertThat(chosen("site=rome,node-3")).containsExactly("bbbb", "cccc");

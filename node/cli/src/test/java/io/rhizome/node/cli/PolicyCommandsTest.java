@@ -44,7 +44,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void applyCommitsAllDocumentsAtOnceAndSaysWhatBecameOfEach() throws Exception {
+  void applyCommitsAllDocumentsAtOnceAndReportsEachOutcome() throws Exception {
     Path both = write("both.yaml", TENANT + "---\nkind: Mesh\nname: mesh\nspec: {voters: 3}\n");
 
     assertThat(proven("apply", "-f", both.toString(), "--dry-run").out())
@@ -83,7 +83,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void applyTakesADirectoryAndRefusesADocumentThatIsThereTwice() throws Exception {
+  void applyAcceptsADirectoryAndRejectsDuplicateDocuments() throws Exception {
     Path files = Files.createDirectory(dir.resolve("policy"));
     Files.writeString(files.resolve("a.yaml"), TENANT);
     Files.writeString(files.resolve("notes.txt"), "not: [yaml");
@@ -123,7 +123,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void namesStandForTheIdsOfNodesAndOperators() throws Exception {
+  void showsAndAcceptsNamesInsteadOfNodeAndOperatorIds() throws Exception {
     admit("box-7", "node.key", AdmissionKind.NODE);
     admit("alice", "operator.key", AdmissionKind.OPERATOR);
 
@@ -138,7 +138,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void aNodeIsRevokedByTheNameThatNodesShowsAndAuditTellsWhy() throws Exception {
+  void revokesANodeByNameAndAuditsTheReason() throws Exception {
     admit("box-7", "node.key", AdmissionKind.NODE);
     String reason = "stolen from the van while it stood in front of the warehouse".repeat(2);
 
@@ -205,7 +205,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void tooMuchForOneCommitNamesTheLimit() throws Exception {
+  void anOversizedCommitIsRejectedWithTheLimit() throws Exception {
     StringBuilder many = new StringBuilder();
     for (int i = 0; i < 65; i++) {
       many.append("---\n").append(TENANT.replace("acme", "t" + i));
@@ -332,7 +332,7 @@ class PolicyCommandsTest {
   }
 
   @Test
-  void schemaPrintsWhatIsCheckedAndNamesTheNearestKind() {
+  void schemaPrintsAKindsSchemaOrSuggestsTheNearestKind() {
     assertThat(CliRun.of("schema", "Site").out()).contains("powerBudgetWatts");
     assertThat(CliRun.of("schema", "site").err()).contains("did you mean 'Site'");
   }

@@ -11,7 +11,7 @@ class ProgressBarTest {
   private final StringWriter err = new StringWriter();
 
   @Test
-  void growsOnOneLineAndEndsIt() {
+  void redrawsOneLineAndEndsItOnCompletion() {
     ProgressBar bar = new ProgressBar(new PrintWriter(err), true);
     bar.show(2048, 8192, " from 3 peers");
     bar.show(8192, 8192, "");

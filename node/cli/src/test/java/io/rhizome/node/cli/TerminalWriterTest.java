@@ -15,7 +15,7 @@ class TerminalWriterTest {
   private final PrintWriter out = new TerminalWriter(written);
 
   @Test
-  void textFromUsersStaysOneLineOfText() {
+  void escapesControlCharactersInUserText() {
     out.println(FORGED);
     out.printf("%s has %d%n", FORGED, 2);
 
@@ -37,7 +37,7 @@ class TerminalWriterTest {
   }
 
   @Test
-  void jsonKeepsItsLinesAndIsStillTheSameText() throws Exception {
+  void escapedJsonKeepsItsLayoutAndValue() throws Exception {
     var json = Json.MAPPER.createObjectNode().put("name", FORGED + "\u009b\u2028");
     out.println(Json.document(json));
 
