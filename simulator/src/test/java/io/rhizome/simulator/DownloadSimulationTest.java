@@ -53,7 +53,7 @@ class DownloadSimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @ValueSource(longs = {1, 2, 3})
-  void neverAsksMoreThanItsBounds(long seed) {
+  void neverExceedsItsRequestLimits(long seed) {
     Run run = new Run(seed);
     run.toTheEnd();
 

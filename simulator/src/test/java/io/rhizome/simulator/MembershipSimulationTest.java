@@ -49,7 +49,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {6, 7})
-  void labelsAndModelsReachEveryoneInspiteOfLoss(long seed) {
+  void labelsAndModelsReachAllNodesDespiteLoss(long seed) {
     Simulation mesh = joined(seed, NODES);
     mesh.network().loss(0.10);
     SimNode holder = mesh.nodes().get(17);
@@ -71,7 +71,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {38, 39, 40})
-  void aSmallMeshKnowsAtOnceWhatAMemberHolds(long seed) {
+  void aSmallMeshLearnsOfALoadedModelWithin250Milliseconds(long seed) {
     Simulation mesh = joined(seed, 4);
     // Let the gossip caused by joining subside.
     mesh.run(Duration.ofMinutes(1));
@@ -97,7 +97,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {9, 10})
-  void survivorsSeeTheKilledDeadAndNobodyElse(long seed) {
+  void survivorsDeclareOnlyTheCrashedNodesDead(long seed) {
     Simulation mesh = joined(seed, NODES);
     List<SimNode> killed = mesh.nodes().subList(20, 25);
     killed.forEach(mesh::crash);
@@ -118,7 +118,7 @@ class MembershipSimulationTest {
 
   @ParameterizedTest
   @ValueSource(longs = {12, 13})
-  void fivePercentLossKillsNobodyInTenMinutes(long seed) {
+  void fivePercentLossCausesNoFalseDeathInTenMinutes(long seed) {
     Simulation mesh = joined(seed, NODES);
     mesh.network().loss(0.05);
     mesh.run(Duration.ofMinutes(10));
@@ -244,7 +244,7 @@ class MembershipSimulationTest {
     "GONE, 1",
     "GONE, 5"
   })
-  void aNodeThatLostItsBootEpochComesBackWithNoGhost(Absence absence, int epochAfter) {
+  void aNodeThatLostItsBootEpochRejoinsWithoutStaleState(Absence absence, int epochAfter) {
     long seed = 31;
     Simulation mesh = joined(seed, 8);
     String host = "lost";

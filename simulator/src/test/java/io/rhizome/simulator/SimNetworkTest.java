@@ -18,7 +18,7 @@ class SimNetworkTest {
   private final SimNetwork network = new SimNetwork(time, new Random(7));
 
   @Test
-  void latenciesOfALocalNetworkAreBetweenATenthAndOneMillisecondAndTheSameBothWays() {
+  void lanLatenciesAreSymmetricAndBetweenATenthAndOneMillisecond() {
     network.topology(Topology.lan(3));
     network.jitter(0);
     for (int i = 0; i < 50; i++) {
@@ -30,7 +30,7 @@ class SimNetworkTest {
   }
 
   @Test
-  void aMatrixGivesTheLatencyByNumber() {
+  void aLatencyMatrixIsIndexedByHostNumber() {
     network.topology(Topology.matrix(new long[][] {{0, 5}, {5, 0}}));
     network.jitter(0);
     assertThat(network.number("a")).isZero();
@@ -49,7 +49,7 @@ class SimNetworkTest {
   }
 
   @Test
-  void lossOfAHostInAndOutAndOfALinkAddUp() {
+  void combinesInboundOutboundAndLinkLoss() {
     network.lossIn("a", 0.8);
     assertThat(lost("b", "a")).isBetween(0.75, 0.85);
     assertThat(lost("a", "b")).isZero();
@@ -63,7 +63,7 @@ class SimNetworkTest {
   }
 
   @Test
-  void aHostIsDeafInItsPeriodsOnly() {
+  void aDeafHostDropsInboundPacketsOnlyDuringItsPeriods() {
     network.deaf("a", 20 * SECOND, 40 * SECOND);
     List<Boolean> heard = new ArrayList<>();
     for (int second = 5; second < 80; second += 20) {
@@ -75,7 +75,7 @@ class SimNetworkTest {
   }
 
   @Test
-  void aMuteHostHearsAndIsNotHeard() {
+  void aMuteHostReceivesButCannotSend() {
     network.mute("a", true);
     assertThat(network.delayNanos("a", "b")).isEmpty();
     assertThat(network.delayNanos("b", "a")).isPresent();
@@ -100,7 +100,7 @@ class SimNetworkTest {
   }
 
   @Test
-  void aNatLetsAnswersInForHalfAMinute() {
+  void aNatAdmitsRepliesForThirtySeconds() {
     SimHost home = network.host("home");
     SimHost peer = network.host("peer");
     SimHost stranger = network.host("stranger");
@@ -124,12 +124,12 @@ class SimNetworkTest {
   }
 
   @Test
-  void aShareIsZeroToOne() {
+  void rejectsALossShareAboveOne() {
     assertThatThrownBy(() -> network.loss(30)).hasMessage("a share must be 0 to 1, not 30.0");
   }
 
   @Test
-  void aClockThatDriftsShowsEachMomentOnce() {
+  void aDriftingClockConvertsBothWaysAndCannotStepBack() {
     SimClock clock = new SimClock();
     clock.set(0, 7 * SECOND, 200);
     assertThat(clock.local(1_000 * SECOND)).isEqualTo(1_007 * SECOND + SECOND / 5);

@@ -80,7 +80,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aLostSynCostsASecondThenTwo() {
+  void retransmitsALostSynAfterOneSecondAndThenTwo() {
     mesh.network().cutOneWay("a", "b");
     say(a, b, 1);
     mesh.run(Duration.ofMillis(1_500));
@@ -90,7 +90,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aLostSynAckCostsTheSame() {
+  void aLostSynAckDelaysTheConnectionByOneSecond() {
     mesh.network().cutOneWay("b", "a");
     say(a, b, 1);
     mesh.run(Duration.ofMillis(500));
@@ -100,7 +100,7 @@ class SimStreamTest {
   }
 
   @Test
-  void fiveSynsAndNoMore() {
+  void givesUpAfterFiveSyns() {
     mesh.network().cutOneWay("a", "b");
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(32));
@@ -111,7 +111,7 @@ class SimStreamTest {
   }
 
   @Test
-  void aLostSegmentCostsAnRtoAndWhatFollowsWaits() {
+  void aLostSegmentDelaysItselfAndLaterSegmentsByAnRto() {
     say(a, b, 1);
     mesh.run(Duration.ofSeconds(1));
     mesh.network().cutOneWay("a", "b");

@@ -22,7 +22,7 @@ class ShippedScenariosTest {
   /** Per-process differences, such as hash salts, must not affect a run. */
   @ParameterizedTest
   @MethodSource("names")
-  void passesAndRunsAlikeInTwoProcesses(String name) throws Exception {
+  void passesAndGivesIdenticalOutputInTwoProcesses(String name) throws Exception {
     String[] args = {"run", name, "--seeds", "1..2", "--json"};
     StringWriter out = new StringWriter();
 
@@ -48,7 +48,7 @@ class ShippedScenariosTest {
   }
 
   @Test
-  void aNameWithASlashIsNoPath() throws Exception {
+  void sanitizesAScenarioNameForTheCsvFile() throws Exception {
     Path file = dir.resolve("mine.yaml");
     Files.writeString(file, "name: ../50/50 split\nnodes: 3\nduration: 1s\n");
     Path csv = dir.resolve("csv");

@@ -49,7 +49,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void rapidSeesTheFaultyChangeTheirState() {
+  void rapidCountsStatusFlapsOfFaultyNodes() {
     Map<String, Double> found =
         readings(
             new RapidExperiment(CONFIG, new RapidExperiment.Plan(14, 2, Duration.ofMinutes(2))));
@@ -78,7 +78,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void joinEndsWhenAllSeeAll() {
+  void joinEndsWhenTheMeshHasConverged() {
     Map<String, Double> found =
         readings(new JoinExperiment(CONFIG, new JoinExperiment.Plan(20, Duration.ofMinutes(1))));
     assertThat(found).containsEntry("join_share", 1.0);
@@ -86,7 +86,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void joinIsGivenUpAtItsLimit() {
+  void joinStopsAtItsTimeLimit() {
     Map<String, Double> found =
         readings(new JoinExperiment(CONFIG, new JoinExperiment.Plan(20, Duration.ofMillis(100))));
     assertThat(found.get("join_share")).isLessThan(1);
@@ -127,7 +127,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void linksCountNoRelayAsTheWholeTimeThatTheLinkIsBroken() {
+  void linksReportsABoundedRelayTimeAndNoDeaths() {
     Map<String, Double> found =
         readings(new LinksExperiment(CONFIG, new LinksExperiment.Plan(8, 1)));
     assertThat(found.get("relay_s")).isPositive().isLessThanOrEqualTo(300);
@@ -162,7 +162,7 @@ class ExperimentsTest {
   }
 
   @Test
-  void restartPlaysAllAndHalf() {
+  void restartReportsAllItsReadings() {
     RestartExperiment.Plan plan =
         new RestartExperiment.Plan(10, List.of(Duration.ofMillis(500), Duration.ofSeconds(5)));
     Map<String, Double> found = readings(new RestartExperiment(CONFIG, plan));
@@ -181,7 +181,7 @@ class ExperimentsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void theCatalogueHasAllThatItNames(boolean quick) {
+  void theCatalogueCreatesEveryListedExperiment(boolean quick) {
     for (String name : GossipCatalogue.NAMES) {
       assertThat(GossipCatalogue.experiment(name, quick, new RisingMeter())).as(name).isNotNull();
     }

@@ -22,7 +22,7 @@ final class PlainBaselineTest {
   }
 
   @Test
-  void countsNothingWhereNobodyIsStalledForLongerThanAProbe() {
+  void stallsShorterThanAProbeCauseNoFalseDeaths() {
     StarvedExperiment.Cell cell =
         new StarvedExperiment.Cell(1, Duration.ofMillis(128), Duration.ofSeconds(1));
 
@@ -30,7 +30,7 @@ final class PlainBaselineTest {
   }
 
   @Test
-  void countsNoDeathsThatOnlyTheStalledSee() {
+  void ignoresDeathsThatOnlyStalledMembersDeclare() {
     StarvedExperiment.Cell cell =
         new StarvedExperiment.Cell(1, Duration.ofSeconds(16), Duration.ofSeconds(16));
     List<Integer> all = List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15);

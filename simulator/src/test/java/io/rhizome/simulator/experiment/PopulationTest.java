@@ -65,7 +65,7 @@ class PopulationTest {
   }
 
   @Test
-  void aCrashIsAvoidedBeforeItIsDeadAndByOneBeforeAll() {
+  void aCrashedNodeIsAvoidedBeforeItIsDeclaredDead() {
     Population population = joined(14, 10);
     CrashWatch crash = new CrashWatch(population, 4);
     assertThat(crash.avoidFirstSeconds()).isNaN();

@@ -18,7 +18,7 @@ class VivaldiExperimentTest {
   }
 
   @Test
-  void nodesThatHardlyProbedEstimateBadlyAndThoseThatDidWell() {
+  void estimatesBecomeAccurateAfterEnoughProbes() {
     assertThat(median(run(Duration.ofSeconds(2)))).isGreaterThan(0.5);
     List<Reading> learned = run(Duration.ofMinutes(5));
     assertThat(median(learned)).isLessThanOrEqualTo(0.13);

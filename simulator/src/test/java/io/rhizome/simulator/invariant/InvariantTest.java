@@ -24,7 +24,7 @@ class InvariantTest {
   private final SimNode b = mesh.start("b", Simulation.stateOf("b"), SEEDS);
 
   @Test
-  void aFailureNamesMomentSeedCommitAndTheCommandThatShowsItAgain() {
+  void aViolationNamesTheTimeSeedCommitAndReplayCommand() {
     mesh.run(Duration.ofMillis(1_500));
     InvariantChecker.watch(mesh, List.of(new Fails()), ORIGIN);
     assertThatThrownBy(() -> mesh.run(Duration.ofSeconds(3)))
@@ -35,7 +35,7 @@ class InvariantTest {
   }
 
   @Test
-  void anEventIsLookedAtWhenItHappens() {
+  void checksEachEventAsItHappens() {
     InvariantChecker.watch(mesh, List.of(new NobodyJoins()), ORIGIN);
     assertThatThrownBy(() -> mesh.run(Duration.ofMillis(900)))
         .hasMessageContaining("joined (seed 4");

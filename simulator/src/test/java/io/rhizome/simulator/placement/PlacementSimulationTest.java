@@ -24,14 +24,14 @@ class PlacementSimulationTest {
   }
 
   @Test
-  void independentOwnersFormNoHerdAndASeedRepeats() {
+  void independentOwnersAvoidHerdingAndRunsAreReproducible() {
     List<Reading> readings = DemandExperiments.herd(1);
     assertThat(value(readings, "herd_ratio")).isLessThanOrEqualTo(1.5);
     assertThat(DemandExperiments.herd(1)).isEqualTo(readings);
   }
 
   @Test
-  void cachedModelsLeaveTheNodeThatTheyWerePushedToAndComeToRest() {
+  void cachedModelsSpreadFromTheirFirstNodeAndThenStopMoving() {
     SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
     for (String model : SimPlacementMesh.modelNames(100)) {
       mesh.nodes().get(0).models.change(model, Residency.State.READY, () -> true, error -> {});
@@ -106,7 +106,7 @@ class PlacementSimulationTest {
   }
 
   @Test
-  void aModelThatKillsItsNodesStopsAtThreeUntilALoadSucceeds() {
+  void stopsPlacingAModelAfterItCrashesThreeNodesUntilALoadSucceeds() {
     SimPlacementMesh mesh = new SimPlacementMesh(1, 20, "eu");
     mesh.nodes().get(0).models.change("m", Residency.State.READY, () -> true, error -> {});
     mesh.simulation.run(Duration.ofSeconds(1));

@@ -177,7 +177,7 @@ class ColdStartTest {
   }
 
   @Test
-  void aNodeThatRestartsHasItOnDiskOnly() {
+  void aRestartedNodeMustLoadTheModelAgain() {
     RoutingMesh mesh = mesh("hot_cold", 0);
     int first = order().get(0);
     enter(mesh, 0, REQUEST, 10 * SECOND);

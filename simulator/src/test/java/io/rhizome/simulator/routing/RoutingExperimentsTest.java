@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class RoutingExperimentsTest {
   @Test
-  void queuesTakeAsLongAsTheFormulasSay() {
+  void latenciesMatchQueueingTheory() {
     Map<String, Double> found =
         run(new QueueingExperiment(new QueueingExperiment.Plan(50, 300, 2_000, 1)));
 
@@ -49,7 +49,7 @@ class RoutingExperimentsTest {
   }
 
   @Test
-  void aMeanOverSeedsHasItsInterval() {
+  void computesTheConfidenceIntervalOfAMean() {
     Interval interval = Interval.of(List.of(1.0, 2.0, 3.0));
 
     assertThat(interval.mean()).isEqualTo(2);
@@ -59,7 +59,7 @@ class RoutingExperimentsTest {
   }
 
   @Test
-  void anIntervalOverThirtySeedsIsStudents() {
+  void usesStudentsTForThirtySeeds() {
     List<Double> values = new ArrayList<>(Collections.nCopies(15, 1.0));
     values.addAll(Collections.nCopies(15, 3.0));
 

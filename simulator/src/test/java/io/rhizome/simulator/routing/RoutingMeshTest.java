@@ -40,7 +40,7 @@ class RoutingMeshTest {
   }
 
   @Test
-  void routersThatAreComparedMeetTheSameRequests() {
+  void comparedRoutersGetTheSameRequests() {
     Trial trial = trial(1, 0.5);
 
     RequestStatistics one = trial.run(1, RoutingPolicy.of("random"));

@@ -35,7 +35,7 @@ class RoutingPoliciesTest {
   }
 
   @Test
-  void aPolicyIsARouterByNameWithItsParametersOrByClass() {
+  void findsARouterByNameWithParametersOrByClass() {
     assertThat(router("round_robin")).isInstanceOf(RoundRobin.class);
     assertThat(router("prequal:probes=5,quantile=0.9")).isInstanceOf(Prequal.class);
     assertThat(router("omniscient")).isInstanceOf(Omniscient.class);
@@ -61,7 +61,7 @@ class RoutingPoliciesTest {
         "java.lang.String|'java.lang.String' does not implement io.rhizome.scheduler.Router",
         "io.rhizome.simulator.routing.Omniscient|needs a public constructor without arguments",
       })
-  void whatCannotBeFoundIsSaidWithTheCure(String text, String complaint) {
+  void rejectsAnUnknownOrInvalidPolicyWithARemedy(String text, String complaint) {
     assertThatThrownBy(() -> policies.find(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(complaint);

@@ -25,7 +25,7 @@ class CoreRulesTest {
 
   @ParameterizedTest
   @MethodSource("rules")
-  void theCoreKeepsTheRule(ArchRule rule) {
+  void theCoreSatisfiesEachArchitectureRule(ArchRule rule) {
     rule.check(SHIPPED);
   }
 
@@ -52,7 +52,7 @@ class CoreRulesTest {
         "Collectors.groupingBy(",
         "parallelStream()"
       })
-  void aCallThatDiffersFromRunToRunIsCaught(String call) {
+  void detectsANondeterministicCall(String call) {
     assertThat(violations(CoreRules.CORE_IS_DETERMINISTIC)).anyMatch(line -> line.contains(call));
   }
 
@@ -67,19 +67,19 @@ class CoreRulesTest {
         "java.util.concurrent.ThreadLocalRandom",
         "java.security.SecureRandom"
       })
-  void aThreadOrAHashOrderIsCaught(String type) {
+  void detectsThreadsAndHashOrderedCollections(String type) {
     assertThat(violations(CoreRules.CORE_HAS_NO_THREADS_NOR_HASH_ORDER))
         .anyMatch(line -> line.contains(type));
   }
 
   @Test
-  void aFileIsCaught() {
+  void detectsFileAccess() {
     assertThat(violations(CoreRules.CORE_HAS_NO_IO))
         .anyMatch(line -> line.contains("java.nio.file.Path"));
   }
 
   @Test
-  void anotherLibraryIsCaught() {
+  void detectsAForbiddenLibrary() {
     assertThat(violations(CoreRules.SIMULATOR_SEES_THE_CORE))
         .anyMatch(line -> line.contains("org.slf4j.Logger"));
   }

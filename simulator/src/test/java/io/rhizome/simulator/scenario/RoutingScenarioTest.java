@@ -80,7 +80,7 @@ class RoutingScenarioTest {
   }
 
   @Test
-  void regionsHaveServersAndLoadOfTheirOwnAndStandApart() throws Exception {
+  void regionsHaveTheirOwnServersLoadAndRoundTrips() throws Exception {
     Trial trial =
         read("""
             kind: routing
@@ -147,7 +147,7 @@ class RoutingScenarioTest {
         "regions: [{name: a, servers: 1, load: 1}, {name: b, servers: 1, load: 1}]; service:"
             + " 1s|f.yaml:1: apart is missing; write for example apart: 120ms"
       })
-  void badInputNamesFieldLineAndCure(String yaml, String complaint) {
+  void errorsNameTheFieldLineAndRemedy(String yaml, String complaint) {
     assertThatThrownBy(() -> read("kind: routing\n" + yaml.replace("; ", "\n")))
         .isInstanceOf(InputException.class)
         .hasMessageStartingWith(complaint);

@@ -25,7 +25,7 @@ class ScenarioReaderTest {
   }
 
   @Test
-  void numbersAndFlagsAreReadInEverySpellingThatIsClear() {
+  void acceptsEveryUnambiguousSpellingOfNumbersAndBooleans() {
     for (String nodes : List.of("20", "20.0", "2e1", "2_0", "'20'", "' 20 '", "+20")) {
       assertThat(read("nodes: " + nodes + "\nduration: 1 m\n").nodes()).as(nodes).isEqualTo(20);
     }
@@ -126,7 +126,7 @@ class ScenarioReaderTest {
         "nodes: 5; kind: rooting|f.yaml:2: kind: unknown kind 'rooting'; write routing or"
             + " gossip"
       })
-  void badInputNamesFieldLineAndCure(String yaml, String complaint) {
+  void errorsNameTheFieldLineAndRemedy(String yaml, String complaint) {
     assertThatThrownBy(() -> read(yaml.replace("; ", "\n")))
         .isInstanceOf(InputException.class)
         .hasMessageStartingWith("f.yaml")

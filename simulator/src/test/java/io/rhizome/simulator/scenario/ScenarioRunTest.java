@@ -52,7 +52,7 @@ class ScenarioRunTest {
   }
 
   @Test
-  void rowsSayWhatIsSeenEachSecond() throws Exception {
+  void recordsStatisticsForEachSecond() throws Exception {
     Outcome outcome =
         run(
             """

@@ -50,7 +50,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void keepASuspectThatAnswersInTime() {
+  void aSuspectThatRefutesInTimeStaysAlive() {
     mesh.starve(3, Duration.ofSeconds(4));
     simulation.run(Duration.ofSeconds(30));
 
@@ -72,7 +72,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void believeTheFalseVerdictOfAStalledMemberUntilItIsRefuted() {
+  void aStalledMemberCausesFalseDeathsThatAreLaterRefuted() {
     mesh.stall(3, Duration.ofSeconds(20));
     simulation.run(Duration.ofSeconds(30));
 
@@ -95,7 +95,7 @@ final class PlainMeshTest {
   }
 
   @Test
-  void keepByStreamsAMemberThatDatagramsDoNotReach() {
+  void streamProbesKeepAMemberAliveUnderHeavyPacketLoss() {
     simulation.network().lossIn(PlainMesh.host(3), 0.5);
     simulation.run(Duration.ofMinutes(2));
 

@@ -11,7 +11,7 @@ final class PlainQueueTest {
   private final PlainQueue queue = new PlainQueue(4);
 
   @Test
-  void passesOnWhatIsNewestAndDropsWhatWasSentOftenEnough() {
+  void sendsTheNewestUpdateFirstAndDropsUpdatesAtTheLimit() {
     Update old = new Update(Status.SUSPECT, 1, 1);
     Update newer = new Update(Status.SUSPECT, 2, 1);
     queue.add(old);
