@@ -205,7 +205,7 @@ final class AccessIT {
   }
 
   @Test
-  void operatorsNeedNoKeyForWhatTheySign() throws IOException, InterruptedException {
+  void signedOperatorCommandsNeedNoApiKey() throws IOException, InterruptedException {
     mesh.pushBuiltIn(HOLDER, "timer", "service_millis=1");
     mesh.load(HOLDER, "timer");
     assertThat(mesh.operate(HOLDER, "key", "list").out()).contains("TENANT");

@@ -245,7 +245,7 @@ final class AdminRestIT {
     "Python, python3, python3 -c, 4",
     "JavaScript, node, node --input-type=module -e, 5"
   })
-  void theExamplesRunAsTheyStand(String language, String program, String interpreter, int count)
+  void theExamplesRunUnchanged(String language, String program, String interpreter, int count)
       throws Exception {
     Path root = Checkout.find().root();
     Assumptions.assumeTrue(

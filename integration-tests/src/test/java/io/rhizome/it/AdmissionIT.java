@@ -172,7 +172,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void aNodeDoesNotTakeAnotherMeshsPolicyForItsOwn() throws IOException, InterruptedException {
+  void refusesToStartWithTheAdmissionsOfAnotherMesh() throws IOException, InterruptedException {
     Path other = mesh.directory().resolve("other");
     mesh.command("init", "--nodes", "1", other.toString()).orThrow();
     Path policy = Files.createDirectories(other.resolve("node-1/policy"));
@@ -249,7 +249,7 @@ final class AdmissionIT {
   }
 
   @Test
-  void aTokenGivesNoOtherRegion() throws IOException, InterruptedException {
+  void rejectsAJoinWithARegionThatTheTokenDoesNotAllow() throws IOException, InterruptedException {
     String token = mesh.token(2, "--label", "region=eu");
     Command refused =
         mesh.rhizome(

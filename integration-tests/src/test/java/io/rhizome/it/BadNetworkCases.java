@@ -87,7 +87,7 @@ abstract class BadNetworkCases {
   }
 
   @Test
-  void whileAllDatagramsAreDroppedMembersGoOnOverStreams() throws Exception {
+  void membershipFallsBackToStreamsWhileUdpIsBlocked() throws Exception {
     onlyTheVictimDiesWhile(
         "iptables -I INPUT -p udp --dport 7700 -j DROP",
         "iptables -D INPUT -p udp --dport 7700 -j DROP",

@@ -66,7 +66,7 @@ final class CliIT {
   }
 
   @Test
-  void saysThatNobodyAnswersAtAnAddress(LocalMesh mesh) throws Exception {
+  void namesAnUnreachableAddress(LocalMesh mesh) throws Exception {
     int port = PortPlan.freeTcpPort();
     assertFailed(mesh.rhizome("nodes", "--node", "127.0.0.1:" + port), String.valueOf(port));
   }

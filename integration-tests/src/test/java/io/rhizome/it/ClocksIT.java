@@ -82,7 +82,7 @@ final class ClocksIT {
   }
 
   @Test
-  void noStepOfAClockChangesAnything() throws IOException, InterruptedException {
+  void policyKeepsWorkingAcrossWallClockJumps() throws IOException, InterruptedException {
     int leader = policy.leader();
     long term = policy.term(1);
     for (long seconds : List.of(HOUR_SECONDS, -HOUR_SECONDS, secondsTo1970())) {

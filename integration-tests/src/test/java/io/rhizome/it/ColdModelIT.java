@@ -97,7 +97,7 @@ final class ColdModelIT {
   }
 
   @Test
-  void requestsThatEnterEverywhereAtOnceAreAnsweredByOneLoad() throws Exception {
+  void concurrentRequestsAtAllNodesShareOneLoad() throws Exception {
     unloadAndAllowLoading();
     long before = loads();
     ExecutorService clients = Executors.newFixedThreadPool(REQUESTS);

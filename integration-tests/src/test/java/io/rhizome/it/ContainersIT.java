@@ -57,7 +57,7 @@ final class ContainersIT {
   }
 
   @Test
-  void aNodeRunsAsNobodyOnAReadOnlyRootAndReportsItsHealth() throws Exception {
+  void aNodeRunsUnprivilegedOnAReadOnlyRootAndReportsItsHealth() throws Exception {
     assertThat(mesh().inside(BYSTANDER, "id", "-u").strip()).isNotEqualTo("0");
     assertThat(mesh().inside(BYSTANDER, "sh", "-c", "touch /opt/x 2>&1 || true"))
         .contains("Read-only file system");

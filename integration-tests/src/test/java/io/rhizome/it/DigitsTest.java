@@ -62,7 +62,7 @@ final class DigitsTest {
   }
 
   @Test
-  void missingValuesAndNansAreInfinitelyFar(@TempDir Path directory) throws IOException {
+  void missingValuesAndNansGiveAnInfiniteDifference(@TempDir Path directory) throws IOException {
     Digits digits = read(directory, PIXELS, "0,1,2,3,4,5,6,7,8,9.5");
     assertThat(digits.difference(0, raw(1, 2))).isInfinite();
     assertThat(digits.difference(0, raw(Float.NaN, 1, 2, 3, 4, 5, 6, 7, 8, 9.5f))).isInfinite();
@@ -70,7 +70,7 @@ final class DigitsTest {
   }
 
   @Test
-  void readsWhoServedAndByWhichPath() {
+  void readsTheServingNodeAndThePath() {
     ModelInferResponse answer =
         ModelInferResponse.newBuilder()
             .putParameters("rhizome_served_by", text("node-4"))

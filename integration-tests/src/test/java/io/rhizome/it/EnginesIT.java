@@ -175,7 +175,7 @@ final class EnginesIT {
   }
 
   @Test
-  void stockClientForPython() throws IOException, InterruptedException {
+  void theOpenAiPythonClientWorks() throws IOException, InterruptedException {
     String python = variable("RHIZOME_OPENAI_PYTHON");
     String script = "integration-tests/src/test/python/openai_client.py";
     String certificate = "SSL_CERT_FILE=" + mesh.directory().resolve("ca.pem");
@@ -183,7 +183,7 @@ final class EnginesIT {
   }
 
   @Test
-  void stockClientForJavaScript() throws IOException, InterruptedException {
+  void theOpenAiJavaScriptClientWorks() throws IOException, InterruptedException {
     String packages = "NODE_PATH=" + variable("RHIZOME_OPENAI_NODE_PATH");
     String script = "integration-tests/src/test/javascript/openai_client.cjs";
     String certificate = "NODE_EXTRA_CA_CERTS=" + mesh.directory().resolve("ca.pem");
@@ -209,7 +209,7 @@ final class EnginesIT {
   }
 
   @Test
-  void allButTheModelsNamePassesByteForByte() throws IOException, InterruptedException {
+  void requestsPassByteForByteExceptForTheModelName() throws IOException, InterruptedException {
     String body = "{ \"input\" : [1.50e2,\"Z\\u00fcrich\"],\"input\":null , \"model\":\"%s\"\t}";
     HttpResponse<String> echoed =
         send("/v1/responses?x=%20y", body.formatted(MODEL), BodyHandlers.ofString());

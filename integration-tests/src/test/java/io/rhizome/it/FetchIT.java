@@ -98,7 +98,7 @@ final class FetchIT {
 
   @Test
   @Order(2)
-  void bytesFlippedOnAHoldersDiskNeverLeaveItAndComeFromAnother() throws Exception {
+  void aHolderRepairsCorruptChunksWhileTheFetchUsesAnother() throws Exception {
     flipAByteInEachChunk(blob(2));
 
     load(4);

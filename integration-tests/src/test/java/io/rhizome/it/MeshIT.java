@@ -45,7 +45,7 @@ final class MeshIT {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   @Test
-  void everyNodeAnswersAsPyTorchDoesAndSaysWhoServedByWhichPath(LocalMesh mesh, Digits digits) {
+  void everyNodeMatchesPyTorchAndReportsTheServingNodeAndPath(LocalMesh mesh, Digits digits) {
     List<String> holders = List.of(mesh.node(PUSHED_TO).name(), mesh.node(LOADED_ON).name());
     for (int i = 1; i <= NODES; i++) {
       String entry = mesh.node(i).name();

@@ -191,7 +191,7 @@ final class MetricsIT {
   }
 
   @Test
-  void aNameThatAClientMadeUpIsCountedButIsNoLabel() throws Exception {
+  void anUnknownModelNameIsCountedButNotUsedAsALabel() throws Exception {
     List<Scrape> before = scrapeAll();
     ModelInferRequest request = digits.rawRequest(0).toBuilder().setModelName("made-up").build();
     Failures.statusOf(() -> mesh.client(BYSTANDER).infer(request, LIMIT));

@@ -28,7 +28,7 @@ final class PlacementIT {
       """;
 
   @Test
-  void copiesFollowLoadAndOutliveNodesUnnoticed() throws Exception {
+  void replicasFollowLoadAndSurviveNodeLossUnnoticedByClients() throws Exception {
     Checkout checkout = Checkout.find();
     try (LocalMesh mesh =
         LocalMesh.create(

@@ -72,7 +72,7 @@ final class PolicyIT {
   }
 
   @Test
-  void whatIsAppliedAtOneNodeIsSeenAtAll() throws IOException, InterruptedException {
+  void policyAppliedAtOneNodeReachesAllNodes() throws IOException, InterruptedException {
     for (int i = 1; i <= NODES; i++) {
       policy.apply(i, "seen-" + i).orThrow();
       for (int j = 1; j <= NODES; j++) {
@@ -96,7 +96,7 @@ final class PolicyIT {
   }
 
   @Test
-  void aStrangersKeyWritesNothing() throws IOException, InterruptedException {
+  void anUnknownOperatorKeyCannotWritePolicy() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");
     mesh.command("init", "--nodes", "1", strange.toString()).orThrow();
     Command refused =
@@ -146,7 +146,7 @@ final class PolicyIT {
   }
 
   @Test
-  void theNodeInvitedToVoteDiesAndThenAllNodesDo() throws IOException, InterruptedException {
+  void policySurvivesALostInviteeAndAFullRestart() throws IOException, InterruptedException {
     policy.apply(1, "before-invitation").orThrow();
     int leader = policy.leader();
     int dead = otherVoter(leader);

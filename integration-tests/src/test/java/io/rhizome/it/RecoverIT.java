@@ -43,7 +43,7 @@ final class RecoverIT {
   }
 
   @Test
-  void theSurvivorGoesOnAndAnOldVoterThatComesBackIsFenced()
+  void theSurvivorRecoversPolicyAndAReturningOldVoterIsFenced()
       throws IOException, InterruptedException {
     policy.apply(1, "before").orThrow();
     for (int i = 1; i <= NODES; i++) {

@@ -80,7 +80,7 @@ final class RestIT {
   }
 
   @Test
-  void errorsHaveTheTablesStatusesAndNameTheField(LocalMesh mesh) throws Exception {
+  void errorsHaveTheDocumentedStatusesAndNameTheField(LocalMesh mesh) throws Exception {
     assertError(post(mesh, INFER, bytes("{"), ""), 400, "JSON");
     assertError(post(mesh, INFER, bytes("{\"inputs\":[]}"), ""), 400, "inputs");
     assertError(

@@ -32,7 +32,7 @@ final class MockEngineTest {
   }
 
   @Test
-  void streamsATokenAnEventAndStopsWhenTheClientLeaves() throws Exception {
+  void streamsOneTokenPerEventAndStopsWhenTheClientLeaves() throws Exception {
     try (MockEngine engine = MockEngine.start("models=qwen3")) {
       List<String> lines = http.send(chat(engine, 3, true), BodyHandlers.ofLines()).body().toList();
       assertThat(lines).filteredOn(line -> line.contains("\"content\"")).hasSize(3);
