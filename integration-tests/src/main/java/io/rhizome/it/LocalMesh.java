@@ -306,7 +306,7 @@ public final class LocalMesh implements AutoCloseable {
     operate(i, words.toArray(String[]::new));
   }
 
-  /** Has node i fetch and load a model that others hold. */
+  /** Makes node i fetch and load a model that other nodes hold. */
   public void load(int i, String model) throws IOException, InterruptedException {
     operate(i, "model", "load", model, "--on", node(i).name());
   }

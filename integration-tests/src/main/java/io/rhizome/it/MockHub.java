@@ -34,7 +34,7 @@ public final class MockHub implements AutoCloseable {
     this.server = server;
   }
 
-  /** Starts a hub with the repositories in that directory. */
+  /** Starts a hub that serves the repositories in the given directory. */
   public static MockHub start(Path repositories) throws IOException {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     MockHub hub = new MockHub(repositories, HttpServer.create(anyPort, 0));
@@ -83,7 +83,7 @@ public final class MockHub implements AutoCloseable {
     return JSON.writeValueAsBytes(entries);
   }
 
-  /** The id that Git gives a file. */
+  /** Returns the Git blob id of a file. */
   private static String blobId(byte[] content) {
     try {
       MessageDigest sha1 = MessageDigest.getInstance("SHA-1");

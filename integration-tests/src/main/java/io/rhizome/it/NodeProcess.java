@@ -179,7 +179,10 @@ public final class NodeProcess {
     return current != null && current.isAlive();
   }
 
-  /** The process id of its JVM; {@link IllegalStateException} if it never ran. */
+  /**
+   * Returns the process id of the node's JVM. Throws {@link IllegalStateException} if the node
+   * never started.
+   */
   public long pid() {
     return current().pid();
   }

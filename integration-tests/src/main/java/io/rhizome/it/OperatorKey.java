@@ -43,7 +43,7 @@ public final class OperatorKey {
     return NodeId.ofPublicKey(keys.getPublic().getEncoded());
   }
 
-  /** Signs these bytes, SHA256withECDSA. */
+  /** Signs the bytes with SHA256withECDSA. */
   public byte[] sign(byte[] bytes) {
     try {
       Signature signature = Signature.getInstance("SHA256withECDSA");

@@ -26,7 +26,7 @@ public final class PublicPortClient implements AutoCloseable {
     this("127.0.0.1", port);
   }
 
-  /** Connects when first used. */
+  /** Creates a client that connects on first use. */
   public PublicPortClient(String host, int port) {
     this.channel =
         NettyChannelBuilder.forAddress(host, port)

@@ -12,12 +12,14 @@ public final class ReportTable {
 
   private final List<List<String>> rows = new ArrayList<>();
 
-  /** A table under these headings. */
+  /** Creates a table with the given column headings. */
   public ReportTable(String... headings) {
     rows.add(List.of(headings));
   }
 
-  /** Adds a row; {@link IllegalArgumentException} unless it has a cell for each heading. */
+  /**
+   * Adds a row. Throws {@link IllegalArgumentException} unless the row has one cell per heading.
+   */
   public ReportTable row(Object... cells) {
     if (cells.length != rows.get(0).size()) {
       throw new IllegalArgumentException(

@@ -35,7 +35,7 @@ public final class SteadyLoad implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopping;
 
-  /** A load without clients yet. */
+  /** Creates a load with no clients. */
   public SteadyLoad(Digits digits) {
     this.digits = digits;
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The part of the demo in which one document brings the digits model to every site. */
+/** The demo scene in which one policy document places the digits model at every site. */
 final class PlacementScene {
   private static final int COPIES = 4;
   private static final String POLICY =

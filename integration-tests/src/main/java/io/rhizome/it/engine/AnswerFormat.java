@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.engine;
 
-/** The form in which an API answers. */
+/** The response format of an engine API. */
 interface AnswerFormat {
   /**
-   * The tokens of a request.
+   * The token counts of a request.
    *
-   * @param prompt those of its prompt
-   * @param cached those of the prompt that were not processed again
-   * @param answer those of its answer
+   * @param prompt the tokens in the prompt
+   * @param cached the prompt tokens that came from the prefix cache
+   * @param answer the generated tokens
    */
   record Usage(int prompt, int cached, int answer) {}
 
   /** The content type of a stream. */
   String streamType();
 
-  /** The event with one token of a stream. */
+  /** Returns the stream event that carries one token. */
   String event(MockAnswer answer, int i);
 
-  /** The end of a stream, after its last token. */
+  /** Returns the data that ends a stream after its last token. */
   String end(MockAnswer answer, Usage usage);
 
-  /** An answer that is no stream. */
+  /** Returns the body of a non-streaming response. */
   String whole(MockAnswer answer, Usage usage);
 }

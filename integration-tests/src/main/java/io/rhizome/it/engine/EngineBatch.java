@@ -7,8 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Continuous batching: in each step, all sequences of the batch get one token. Sequences that join
- * make the step longer by the prefill of what is not cached of their prompts. Time is the caller's.
+ * Models continuous batching. In each step, every sequence in the batch gets one token. A joining
+ * sequence lengthens the step by the prefill time of its uncached prompt tokens. The caller keeps
+ * the clock.
  */
 final class EngineBatch {
   private final EngineProfile profile;
@@ -25,12 +26,12 @@ final class EngineBatch {
     waiting.add(generation);
   }
 
-  /** Removes a sequence, and returns whether it was there. */
+  /** Removes a sequence. Returns false if it was neither running nor waiting. */
   boolean remove(Generation generation) {
     return running.remove(generation) || waiting.remove(generation);
   }
 
-  /** Admits sequences while there are slots, and returns how long the next step takes. */
+  /** Admits waiting sequences into free slots and returns the duration of the next step. */
   long beginStepNanos() {
     double millis = profile.stepMillis();
     while (running.size() < profile.slots() && !waiting.isEmpty()) {
@@ -43,7 +44,7 @@ final class EngineBatch {
     return (long) ((millis + profile.stepMillisEach() * running.size()) * 1e6);
   }
 
-  /** The sequences of the batch, as a copy. */
+  /** Returns a copy of the list of running sequences. */
   List<Generation> running() {
     return List.copyOf(running);
   }

@@ -19,7 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The models, the batch and the faults of a {@link MockEngine}. For the thread of its timer. */
+/** The models, the batch and the faults of a {@link MockEngine}. Confined to the timer's thread. */
 final class EngineCore {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -67,7 +67,7 @@ final class EngineCore {
     return last;
   }
 
-  /** Ends an answer whose client is gone. */
+  /** Cancels a generation whose client has disconnected. */
   void cancel(Generation generation) {
     if (batch.remove(generation)) {
       cancelled++;
@@ -75,7 +75,7 @@ final class EngineCore {
     }
   }
 
-  /** Answers at once, or returns the answer that the batch completes. */
+  /** Handles a request. Returns the generation if one was added to the batch, otherwise null. */
   @Nullable Generation answer(Channel channel, String path, FullHttpRequest request) {
     if (fault == Fault.HANG) {
       return null;
@@ -171,7 +171,10 @@ final class EngineCore {
     beginStep(System.nanoTime());
   }
 
-  /** Begins a step at that time, unless one is on its way or there is nothing to do. */
+  /**
+   * Starts a batch step at {@code nanos}. Does nothing if a step is running, the engine is stalled
+   * or the batch is empty.
+   */
   private void beginStep(long nanos) {
     if (!stepping && fault != Fault.STALL && !batch.isEmpty()) {
       stepping = true;
@@ -193,7 +196,7 @@ final class EngineCore {
           }
         }
       }
-      // The next step begins when this one was due to end: a GPU does not wait for this thread.
+      // Start at the scheduled end of this step, so that timer delays do not slow the engine.
       beginStep(nanos);
     }
   }

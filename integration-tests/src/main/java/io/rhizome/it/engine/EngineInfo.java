@@ -13,7 +13,7 @@ final class EngineInfo {
 
   private EngineInfo() {}
 
-  /** The body for a path, in the form that engines of this kind have; null where they have none. */
+  /** Returns the body of a status endpoint, or null if this kind of engine lacks the endpoint. */
   static @Nullable String answer(
       EngineProfile profile, List<String> models, EngineBatch batch, String path) {
     if (path.equals("/v1/models")) {

@@ -9,18 +9,18 @@ import java.util.Map;
 /**
  * The kind, size and speed of a {@link MockEngine}.
  *
- * @param name in {@code system_fingerprint} of each answer
- * @param kind decides about health, lists of models and metrics
- * @param port of loopback; 0 for any
- * @param models by the engine's own names
- * @param contextTokens the longest prompt with its answer
- * @param images whether messages may have images
- * @param slots the most sequences in a batch; others wait
- * @param prefillPerSecond prompt tokens that are processed in a second, unless they are cached
- * @param stepMillis the time of a step, in which each sequence of the batch gets a token
- * @param stepMillisEach what each sequence of the batch adds to that
+ * @param name the {@code system_fingerprint} of each response
+ * @param kind selects the health, model list and metrics endpoints
+ * @param port the loopback port; 0 for any free port
+ * @param models the engine's own model names
+ * @param contextTokens the maximum length of prompt and response together
+ * @param images true if messages may contain images
+ * @param slots the maximum batch size; further sequences wait
+ * @param prefillPerSecond the uncached prompt tokens processed per second
+ * @param stepMillis the base duration of a step, in which each running sequence gets a token
+ * @param stepMillisEach the time that each running sequence adds to a step
  * @param cacheTokens the size of the prefix cache
- * @param tokenChars the least length of a token's text; spaces fill it
+ * @param tokenChars the minimum length of a token's text, which is padded with spaces
  */
 public record EngineProfile(
     String name,
@@ -35,21 +35,22 @@ public record EngineProfile(
     double stepMillisEach,
     int cacheTokens,
     int tokenChars) {
-  /** The product that an engine resembles. */
+  /** The product that the mock imitates. */
   public enum Kind {
-    /** Answers below {@code /api} as well. */
+    /** Also serves Ollama's routes under {@code /api}. */
     OLLAMA,
     /** Has {@code /health}, {@code /props} and {@code /slots}. */
     LLAMA_CPP,
     /** Has {@code /health} and {@code /metrics}. Sends the head of a stream before the prefill. */
     VLLM,
-    /** Has the routes of OpenAI alone. */
+    /** Serves only the OpenAI routes. */
     LM_STUDIO
   }
 
   /**
-   * Reads settings {@code key=value}, named as the components are; {@code models} has commas
-   * between them. All have defaults: a fast Ollama with the model {@code llama3.2:3b}.
+   * Parses {@code key=value} settings whose keys are the component names. The value of {@code
+   * models} is comma-separated. The defaults describe a fast Ollama with the model {@code
+   * llama3.2:3b}.
    */
   public static EngineProfile of(String... settings) {
     Map<String, String> given = new HashMap<>();

@@ -15,7 +15,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 
-/** An answer on its way: a sequence of the batch, and the connection that waits for it. */
+/** A response in progress: one sequence of the batch and the connection of its client. */
 final class Generation {
   private final Channel channel;
   private final boolean stream;
@@ -57,12 +57,12 @@ final class Generation {
     return promptTokens() + answer.tokens();
   }
 
-  /** Notes how many tokens of the prompt are cached, when the sequence joins the batch. */
+  /** Records the number of cached prompt tokens when the sequence joins the batch. */
   void admit(int cached) {
     cachedTokens = cached;
   }
 
-  /** Sends the head of a stream, unless that was done. */
+  /** Sends the response headers of a stream, at most once. */
   void sendHead() {
     if (stream && !headSent) {
       HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
@@ -73,7 +73,7 @@ final class Generation {
     }
   }
 
-  /** Returns whether the client has read enough of what was sent to get more. */
+  /** Returns true if the connection is writable, that is, the client keeps up with the stream. */
   boolean isReady() {
     return channel.isWritable();
   }

@@ -4,20 +4,23 @@ package io.rhizome.it.engine;
 import com.fasterxml.jackson.databind.JsonNode;
 
 /**
- * The text that a mock model answers with: the numbers from 0, a token each. If the request offers
- * tools, a call of the first one, unless the last message is a tool's result.
+ * The output of a mock model: the numbers from 0 upwards, one per token. If the request offers
+ * tools, the output is a call of the first tool, unless the last message is a tool result.
  *
- * @param tool the name of the function that is called; empty for text
- * @param tokens the number of pieces
- * @param chars the least length of a token of text
+ * @param tool the name of the called function; empty for text
+ * @param tokens the number of tokens
+ * @param chars the minimum length of a text token
  */
 record MockAnswer(String tool, int tokens, int chars) {
-  /** Arguments that change if a router writes them anew: an escape, a long number, white space. */
+  /**
+   * Tool arguments whose escape, number format and white space would change if a router re-encoded
+   * the JSON.
+   */
   private static final String[] ARGUMENTS = {"{ \"city\":", "\"Z\\u00fcrich\",", "\"id\":1.50e2}"};
 
   private static final int TOKENS = 16;
 
-  /** Reads the length and the tools of a request of OpenAI's or Ollama's API. */
+  /** Builds the output from the token limit and the tools of an OpenAI or Ollama request. */
   static MockAnswer to(JsonNode request, int chars) {
     JsonNode messages = request.path("messages");
     boolean afterTool = messages.path(messages.size() - 1).path("role").asText().equals("tool");

@@ -11,7 +11,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 
-/** Embeddings of OpenAI's and Ollama's API: a vector of four numbers that the text decides. */
+/** Serves OpenAI and Ollama embeddings. Each is a vector of four numbers derived from the text. */
 final class MockEmbeddings {
   private static final int SIZE = 4;
 

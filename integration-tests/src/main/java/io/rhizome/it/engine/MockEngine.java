@@ -29,24 +29,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server on loopback that answers as engines for language models do: with their APIs, their
- * batching and prefix cache, and their failures. The text of an answer is {@code "0 1 2 ..."}; a
- * request for a route that the mock does not know is answered with its own body.
+ * A loopback server that imitates language model engines, including their APIs, batching, prefix
+ * cache and failures. The generated text is {@code "0 1 2 ..."}. An inference request for a route
+ * that the mock does not implement gets its own body back.
  *
- * <p>{@code GET /mock} has the {@link Counters}; {@code POST /mock?fault=hang} sets a {@link
- * Fault}, {@code POST /mock?models=a,b} replaces the models, {@code POST /mock?disconnect} closes
- * all connections. Tests in the same JVM call methods.
+ * <p>{@code GET /mock} returns the {@link Counters}. {@code POST /mock?fault=hang} sets a {@link
+ * Fault}, {@code POST /mock?models=a,b} replaces the models, and {@code POST /mock?disconnect}
+ * closes all connections. Tests in the same JVM call the methods instead.
  *
  * <p>Thread-safe.
  */
 public final class MockEngine implements AutoCloseable {
-  /** The way in which an engine fails. */
+  /** A failure mode of the engine. */
   public enum Fault {
     /** The engine works. */
     NONE,
     /** Connections are accepted, and nothing is answered. */
     HANG,
-    /** No tokens come, and all else works: so it is while an engine loads a model. */
+    /** The engine generates no tokens but otherwise works, as if it were loading a model. */
     STALL,
     /** Every request for a model gets 503 with {@code Retry-After}, as does {@code /health}. */
     REFUSE,
@@ -55,14 +55,14 @@ public final class MockEngine implements AutoCloseable {
   }
 
   /**
-   * The state of an engine.
+   * The statistics of an engine.
    *
-   * @param running the size of the batch
-   * @param waiting requests outside of the batch
-   * @param completed answers that were sent to their end
-   * @param cancelled requests whose connection closed before that
-   * @param tokens that were generated
-   * @param cancelledNanos the time of the last cancellation, by {@link System#nanoTime}
+   * @param running the sequences in the batch
+   * @param waiting the requests that wait for a slot in the batch
+   * @param completed the responses that were sent completely
+   * @param cancelled the requests whose connection closed before completion
+   * @param tokens the tokens generated so far
+   * @param cancelledNanos the {@link System#nanoTime} of the last cancellation
    */
   public record Counters(
       int running, int waiting, long completed, long cancelled, long tokens, long cancelledNanos) {}
@@ -70,8 +70,8 @@ public final class MockEngine implements AutoCloseable {
   /**
    * A request as it arrived.
    *
-   * @param uri path and query
-   * @param headers by their names in lower case
+   * @param uri the path and query
+   * @param headers the header values by lower-case name
    */
   @SuppressWarnings("ArrayRecordComponent") // Never compared as a whole.
   public record Received(String method, String uri, Map<String, String> headers, byte[] body) {}
@@ -81,7 +81,7 @@ public final class MockEngine implements AutoCloseable {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-  /** Used on the only thread of the loop. */
+  /** Confined to the event loop's single thread. */
   private final EngineCore core;
 
   private final Channel server;
@@ -100,12 +100,12 @@ public final class MockEngine implements AutoCloseable {
             .channel();
   }
 
-  /** Starts an engine with settings of {@link EngineProfile#of}. */
+  /** Starts an engine. See {@link EngineProfile#of} for the settings. */
   public static MockEngine start(String... settings) throws InterruptedException {
     return new MockEngine(EngineProfile.of(settings));
   }
 
-  /** Runs an engine with such settings until the process ends, and prints {@code ready: URL}. */
+  /** Starts an engine like {@link #start}, prints {@code ready: URL} and runs until killed. */
   public static void main(String[] settings) throws InterruptedException {
     MockEngine engine = start(settings);
     System.out.println("ready: " + engine.url());
@@ -117,12 +117,12 @@ public final class MockEngine implements AutoCloseable {
     return "http://127.0.0.1:" + port();
   }
 
-  /** The engine's port of loopback. */
+  /** Returns the engine's loopback port. */
   public int port() {
     return ((InetSocketAddress) server.localAddress()).getPort();
   }
 
-  /** Makes the engine fail in that way from now on, or work again. */
+  /** Sets the failure mode. {@link Fault#NONE} restores normal operation. */
   public void fail(Fault fault) {
     run(() -> core.fail(fault));
   }
@@ -132,22 +132,22 @@ public final class MockEngine implements AutoCloseable {
     run(() -> core.serve(List.of(models)));
   }
 
-  /** Closes all connections at once, as if it were killed, and goes on. */
+  /** Closes all connections, as a crash would, but keeps accepting new ones. */
   public void disconnect() {
     connections.close().awaitUninterruptibly();
   }
 
-  /** The state of the engine. */
+  /** Returns the current statistics. */
   public Counters counters() {
     return call(core::counters);
   }
 
-  /** The last request for a model; {@link IllegalStateException} if there was none. */
+  /** Returns the last inference request. Throws {@link IllegalStateException} if there was none. */
   public Received lastRequest() {
     return call(core::lastRequest);
   }
 
-  /** Stops the engine as a kill does: its port and all connections close at once. */
+  /** Stops the engine abruptly: its port and all connections close at once. */
   @Override
   public void close() {
     server.close().awaitUninterruptibly();

@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 /**
- * Ollama's own API.
+ * The response format of Ollama's native API.
  *
- * @param chat whether the request was for {@code /api/chat}, not {@code /api/generate}
- * @param model as the request named it
+ * @param chat true for {@code /api/chat}, false for {@code /api/generate}
+ * @param model the model name from the request
  */
 record OllamaFormat(boolean chat, String model) implements AnswerFormat {
   @Override
@@ -19,7 +19,7 @@ record OllamaFormat(boolean chat, String model) implements AnswerFormat {
   @Override
   public String event(MockAnswer answer, int i) {
     if (answer.isToolCall()) {
-      // Ollama sends a tool call whole, with the last piece.
+      // Ollama sends a tool call in one piece, with the last token.
       boolean last = i == answer.tokens() - 1;
       return last ? body(answer, answer.whole(), false) + "\n" : "";
     }

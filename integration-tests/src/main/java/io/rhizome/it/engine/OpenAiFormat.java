@@ -6,12 +6,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * OpenAI's API.
+ * The response format of the OpenAI API.
  *
- * @param chat whether the request was for a chat completion
- * @param model as the request named it
+ * @param chat true for a chat completion
+ * @param model the model name from the request
  * @param engine the name of the engine
- * @param includeUsage whether the end of a stream tells the usage
+ * @param includeUsage true if a stream ends with the token usage
  */
 record OpenAiFormat(boolean chat, String model, String engine, boolean includeUsage)
     implements AnswerFormat {
@@ -99,7 +99,7 @@ record OpenAiFormat(boolean chat, String model, String engine, boolean includeUs
         .put("system_fingerprint", engine);
   }
 
-  /** Adds the only choice; one that is finished says so. */
+  /** Adds the only choice. It has a finish reason unless {@code of} is null. */
   private static ObjectNode choice(ObjectNode body, @Nullable MockAnswer of) {
     ObjectNode choice = body.putArray("choices").addObject().put("index", 0).putNull("logprobs");
     if (of == null) {

@@ -5,8 +5,8 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 
 /**
- * The blocks of prompts that an engine processed last. A block counts as cached if all of its
- * prompt up to the block's end is the same.
+ * An LRU cache of prompt blocks. A block is a hit only if the whole prompt up to the end of the
+ * block matches.
  */
 final class PrefixCache {
   static final int CHARS_PER_TOKEN = 4;
@@ -15,14 +15,14 @@ final class PrefixCache {
 
   private final int blocks;
 
-  /** Hashes of prompts up to a block's end, the least recently used first. */
+  /** The hashes of prompt prefixes that end at a block boundary, least recently used first. */
   private final LinkedHashSet<Long> hashes = new LinkedHashSet<>();
 
   PrefixCache(int tokens) {
     this.blocks = tokens / BLOCK_TOKENS;
   }
 
-  /** Takes a prompt in, and returns how many of its first tokens were there already. */
+  /** Caches a prompt and returns the number of leading tokens that were already cached. */
   int put(String prompt) {
     int cached = 0;
     boolean known = true;

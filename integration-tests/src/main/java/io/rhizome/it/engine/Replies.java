@@ -12,7 +12,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
 
-/** Answers that are sent whole. */
+/** Sends non-streaming responses. */
 final class Replies {
   private Replies() {}
 
@@ -35,7 +35,7 @@ final class Replies {
     var unused = channel.writeAndFlush(response);
   }
 
-  /** An error in OpenAI's form. */
+  /** Sends an error in the OpenAI format. */
   static void error(Channel channel, int status, String message) {
     ObjectNode body = JsonNodeFactory.instance.objectNode();
     body.putObject("error")
