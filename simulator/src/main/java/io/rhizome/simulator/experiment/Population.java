@@ -97,7 +97,7 @@ final class Population {
     return numbers.getOrDefault(id, -1);
   }
 
-  /** The numbers of the nodes that run, ascending. */
+  /** Returns the numbers of the running nodes in ascending order. */
   int[] running() {
     return running.stream().toArray();
   }

@@ -144,7 +144,10 @@ public final class StarvedExperiment implements Experiment {
     return deaths.count();
   }
 
-  /** Medians over crashes, in seconds; {@code median} over all observers of all crashes. */
+  /**
+   * Detection times in seconds. {@code first} and {@code all} are medians over the crashes; {@code
+   * median} is the median over all observers of all crashes.
+   */
   private record Detection(double first, double median, double all) {}
 
   private Detection detection(long seed) {

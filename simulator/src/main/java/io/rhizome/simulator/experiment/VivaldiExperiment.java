@@ -71,7 +71,7 @@ public final class VivaldiExperiment implements Experiment {
         new Reading("vivaldi_random", smallMeshError(seed, VivaldiExperiment::random)));
   }
 
-  /** Rounds of a second in which every node probes the next of a shuffled list of the others. */
+  /** Runs one-second rounds. In each, every node probes the next peer of its shuffled list. */
   private static Vivaldi[] learn(
       int count, RttMatrix truth, int rounds, double jitter, Random random) {
     Vivaldi[] nodes = new Vivaldi[count];
@@ -129,7 +129,7 @@ public final class VivaldiExperiment implements Experiment {
     return errors;
   }
 
-  /** The share of pairs whose true round trip lies within the error that the estimate states. */
+  /** Returns the share of pairs whose true round trip is within the estimate's error bound. */
   private static double shareWithinError(Vivaldi[] nodes, RttMatrix truth) {
     long within = 0;
     long pairs = 0;
@@ -149,7 +149,10 @@ public final class VivaldiExperiment implements Experiment {
     return sorted.get((int) StrictMath.ceil(share * sorted.size()) - 1);
   }
 
-  /** Mean relative error, over several seeds, at the size of serf's tests and without noise. */
+  /**
+   * Returns the mean relative error over several seeds, at the size of Serf's tests and without
+   * noise.
+   */
   private static double smallMeshError(long seed, Function<Random, RttMatrix> made) {
     double sum = 0;
     for (int i = 0; i < SMALL_SEEDS; i++) {

@@ -19,7 +19,7 @@ final class DemandExperiments {
   private DemandExperiments() {}
 
   /**
-   * Fifty models are on the disk of one node. Their Placement and a request for each come at once.
+   * Stores fifty models on one node, then applies their Placement and requests all of them at once.
    */
   static List<Reading> herd(long seed) {
     SimPlacementMesh mesh = new SimPlacementMesh(seed, 100, "eu");
@@ -36,7 +36,7 @@ final class DemandExperiments {
         new Reading("herd_answered_s", slowest / 1e3));
   }
 
-  /** The requests for five models, each with work for four cores, jump to a region 80 ms away. */
+  /** Moves the demand for five models, four cores' worth each, to a region 80 ms away. */
   static List<Reading> shift(long seed) {
     SimPlacementMesh mesh = new SimPlacementMesh(seed, 100, "eu", "us");
     List<String> models = SimPlacementMesh.modelNames(5);

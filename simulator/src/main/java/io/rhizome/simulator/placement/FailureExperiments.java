@@ -5,7 +5,10 @@ import io.rhizome.simulator.experiment.Reading;
 import java.time.Duration;
 import java.util.List;
 
-/** The experiments in which nodes and links fail under twenty models with a minimum of 3. */
+/**
+ * The experiments in which nodes and links fail. The mesh has twenty models with at least three
+ * copies each.
+ */
 final class FailureExperiments {
   static final int MINIMUM = 3;
   static final List<String> MODELS = SimPlacementMesh.modelNames(20);
@@ -15,7 +18,7 @@ final class FailureExperiments {
 
   private FailureExperiments() {}
 
-  /** A mesh in which each model has its minimum. */
+  /** Returns a mesh in which each model has its minimum number of copies. */
   static SimPlacementMesh placed(long seed, String... regions) {
     SimPlacementMesh mesh = new SimPlacementMesh(seed, 100, regions);
     mesh.nodes().get(0).models.store(MODELS);
@@ -54,7 +57,10 @@ final class FailureExperiments {
         new Reading("moves_per_lost_copy", (double) (mesh.moves() - movesBefore) / lost));
   }
 
-  /** Two regions are cut apart until both have the minimum and three more minutes have passed. */
+  /**
+   * Partitions two regions. Heals the partition three minutes after both sides have the minimum
+   * number of copies.
+   */
   static List<Reading> partition(long seed) {
     SimPlacementMesh mesh = placed(seed, "eu", "us");
     List<SimPlacementNode> one = mesh.nodes("eu");

@@ -21,8 +21,8 @@ public final class PlacementCatalogue {
   /**
    * Creates an experiment.
    *
-   * @param name one of {@link #NAMES}, else {@link IllegalArgumentException}
    * @param quick true for fewer seeds and less virtual time
+   * @throws IllegalArgumentException if the name is not in {@link #NAMES}
    */
   public static Experiment experiment(String name, boolean quick, Meter meter) {
     return switch (name) {

@@ -26,8 +26,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * Times one plan for a large mesh. The planner first places two copies of every model. Then one
- * commit of 64 documents raises the minimum of their models to 3.
+ * Measures the time to compute one plan for a large mesh. The planner first places two copies of
+ * every model. Then one commit of 64 documents raises the minimum of their models to 3.
  */
 final class PlanningExperiment implements SiteNetwork {
   private static final int NODES_PER_SITE = 20;
@@ -88,7 +88,7 @@ final class PlanningExperiment implements SiteNetwork {
         .put(key, new Replica(key, Replica.State.READY, false, SimModels.PROFILE, 0.02, 0.02, ""));
   }
 
-  /** The nodes with their copies. A request a second enters at each copy. */
+  /** Returns the nodes with their copies. Each copy has a demand of one request per second. */
   private List<PlacementNode> nodes() {
     List<PlacementNode> nodes = new ArrayList<>();
     held.forEach(

@@ -27,7 +27,7 @@ final class SimModels {
   static final ModelProfile PROFILE = new ModelProfile("onnx", 20_000_000, 40_000_000, true);
   static final int CORES = 4;
 
-  /** The most versions that a node's store takes. Gossip enforces its own limit of 512. */
+  /** The maximum number of versions in a node's store. Gossip enforces its own limit of 512. */
   static final int MAX_STORED = 256;
 
   private static final long FETCH_NANOS = 500_000_000;
@@ -58,7 +58,7 @@ final class SimModels {
     this.advertise = advertise;
   }
 
-  /** The resources of a node with so much free memory, counted in models. */
+  /** Returns a node's resources. The free and evictable memory is given in numbers of models. */
   static NodeResources resources(int free, int evictable, int stored) {
     return new NodeResources(
         CORES,
@@ -112,10 +112,10 @@ final class SimModels {
   }
 
   /**
-   * Brings a copy into a state after the operations before it.
+   * Queues an operation that moves a copy to the given state.
    *
-   * @param sourceReachable asked at the end of a fetch
-   * @param ended gets the error, or null after success
+   * @param sourceReachable checked at the end of a fetch
+   * @param ended called with the error, or with null on success
    */
   void change(
       String model,

@@ -42,7 +42,10 @@ final class SimPlacementMesh {
   private int moves;
   private int unsafeUnloads;
 
-  /** Starts {@link #NODES} nodes, dealt out to the regions, and lets them find each other. */
+  /**
+   * Starts {@link #NODES} nodes, assigned to the regions round-robin, and lets them find each
+   * other.
+   */
   SimPlacementMesh(long seed, int memorySlots, String... regions) {
     this.memorySlots = memorySlots;
     simulation = new Simulation(seed, GossipConfig.defaults());
@@ -113,7 +116,9 @@ final class SimPlacementMesh {
     return (nowNanos() - began) / 1e9;
   }
 
-  /** Runs until each model has exactly so many warm copies, and returns the seconds that passed. */
+  /**
+   * Runs until each model has exactly the given number of warm copies. Returns the elapsed seconds.
+   */
   double secondsUntilCopies(List<String> models, int count) {
     return secondsUntil(
         "each model has " + count + " copies",

@@ -71,7 +71,7 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
     mesh.simulation.after(Duration.ofMillis(mesh.random.nextInt(1_000)), this::runRound);
   }
 
-  /** Stops placement on this node while its gossip goes on. */
+  /** Stops placement on this node. Gossip keeps running. */
   void hang() {
     hung = true;
   }

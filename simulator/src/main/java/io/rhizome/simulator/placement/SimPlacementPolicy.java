@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 
 /** The Placement documents of a simulated mesh. All nodes see a change at once. */
 final class SimPlacementPolicy implements PlacementPolicy {
-  /** The most resources that the policy store takes. Each admitted node is one. */
+  /** The maximum number of resources in the policy store. Each admitted node counts as one. */
   static final int MAX_RESOURCES = 10_000;
 
   static final String ALL_MODELS = "*";

@@ -72,7 +72,9 @@ final class SimTraffic {
     this.mesh = mesh;
   }
 
-  /** Sends Poisson traffic through random nodes of a region, from now for that long. */
+  /**
+   * Sends Poisson traffic through random nodes of a region, starting now, for the given duration.
+   */
   void offer(String region, double perSecond, Duration duration, Supplier<String> models) {
     Duration gap = Duration.ofNanos(exponential(1e9 / perSecond));
     if (gap.compareTo(duration) < 0) {
@@ -94,7 +96,7 @@ final class SimTraffic {
     route(new Attempt(entry, model, mesh.nowNanos(), true));
   }
 
-  /** Waits for all answers, and returns those to the requests of a period. */
+  /** Waits for all answers and returns the answers to the requests sent in the given period. */
   List<Answer> answers(long fromNanos, Duration period) {
     mesh.secondsUntil(
         "all requests are answered",

@@ -140,7 +140,7 @@ public final class QueueingExperiment implements Experiment {
     return statistics.meanNanos() / SERVICE_NANOS;
   }
 
-  /** Mean time in system of M/M/c at that load, in mean run times (Erlang C). */
+  /** Returns the mean time in system of an M/M/c queue, in mean service times (Erlang C). */
   static double erlang(int workers) {
     double offered = RHO * workers;
     double term = 1;

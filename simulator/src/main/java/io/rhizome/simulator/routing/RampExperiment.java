@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * share of it, but never the allocation.
  */
 public final class RampExperiment implements Experiment {
-  /** Nine steps, each a ninth above the one before. */
+  /** Nine load steps, each one ninth higher than the previous one. */
   static final double[] STEPS = {0.75, 0.83, 0.93, 1.03, 1.14, 1.27, 1.41, 1.57, 1.74};
 
   /** The paper's routers from worst to best, followed by hot_cold, which derives from Prequal. */

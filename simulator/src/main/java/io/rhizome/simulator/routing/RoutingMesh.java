@@ -86,7 +86,7 @@ public final class RoutingMesh {
     queue.at(time.nowNanos() + TICK_NANOS, () -> tick(number));
   }
 
-  /** The id of the node of that number. */
+  /** Returns the id of the node with the given number. */
   public static NodeId id(int number) {
     return NodeId.of(ByteBuffer.allocate(NodeId.BYTES).putLong(number + 1L).array());
   }

@@ -77,7 +77,7 @@ final class ScenarioTypes {
                         + "' is not a duration; write a number and us, ms, s, m or h, as in 30s"));
   }
 
-  /** Reads a boolean: true or false, or yes, no, on or off, as older YAML has it. */
+  /** Reads a boolean. Accepts true and false, and YAML 1.1's yes, no, on and off. */
   private static boolean flag(String text) {
     return switch (text.strip().toLowerCase(Locale.ROOT)) {
       case "true", "yes", "on" -> true;
@@ -94,7 +94,7 @@ final class ScenarioTypes {
     return whole(text, Long.MAX_VALUE);
   }
 
-  /** Reads 20, 20_000 and 2e4, but nothing that would have to be rounded. */
+  /** Reads an integer such as 20, 20_000 or 2e4. Rejects values that would need rounding. */
   private static long whole(String text, long most) {
     String digits = text.strip().replace("_", "");
     if (digits.matches("[-+]?0\\d.*")) {
