@@ -6,7 +6,7 @@ package io.rhizome.scheduler;
  * Thread-safe.
  */
 final class PeerStats {
-  /** Load reports and network samples expire after this time. */
+  /** Load reports and transfer samples expire after this time. */
   private static final long LOAD_AGE_NANOS = 1_000_000_000L;
 
   /** Half-life of stale service and transfer times. */
@@ -24,9 +24,7 @@ final class PeerStats {
   /** Has a lock of its own. */
   final RecentRejections refusals = new RecentRejections();
 
-  private long rttNanos;
-  private long measuredAtNanos;
-  private boolean measured;
+  private final RoundTripEstimate roundTrip = new RoundTripEstimate();
   private double transferNanosPerKib;
   private long transferredAtNanos;
   private Load load = Load.UNKNOWN;
@@ -50,28 +48,20 @@ final class PeerStats {
 
   /** Records a request's round-trip time, excluding the time spent on the peer. */
   synchronized void onNetwork(long nowNanos, long network, long bytes) {
-    double nanos = (double) Math.max(0, network);
+    long nanos = Math.max(0, network);
     if (bytes < LARGE_BYTES) {
-      boolean fresh = isFresh(measured, measuredAtNanos, nowNanos);
-      rttNanos = Math.round(smoothed(fresh, (double) rttNanos, nanos));
-      measuredAtNanos = nowNanos;
-      measured = true;
+      roundTrip.onRequest(nowNanos, nanos);
     } else {
-      double beyond = Math.max(0, nanos - (measured ? rttNanos : 0));
+      double beyond = (double) Math.max(0, nanos - roundTrip.lastNanos());
       boolean fresh = isFresh(transferNanosPerKib > 0, transferredAtNanos, nowNanos);
       transferNanosPerKib = smoothed(fresh, transferNanosPerKib, beyond / (bytes / KIB));
       transferredAtNanos = nowNanos;
     }
   }
 
-  /**
-   * Records the round-trip time of a load probe, unless a recent sample exists. Without it, gossip
-   * samples taken while the peer hung would keep requests away long after it recovered.
-   */
+  /** Records the round-trip time of a load probe. */
   synchronized void onProbeReply(long nowNanos, long elapsed) {
-    if (!isFresh(measured, measuredAtNanos, nowNanos)) {
-      onNetwork(nowNanos, elapsed, 0);
-    }
+    roundTrip.onProbe(nowNanos, elapsed);
   }
 
   private static double smoothed(boolean fresh, double mean, double sample) {
@@ -116,12 +106,9 @@ final class PeerStats {
     return true;
   }
 
-  /**
-   * Returns the round-trip time, or -1 without a recent sample. Samples expire so that one slow
-   * sample, such as a TLS handshake, does not keep requests from the peer for ever.
-   */
+  /** Returns the round-trip time, or -1 without a recent sample. */
   synchronized long rttNanos(long nowNanos) {
-    return isFresh(measured, measuredAtNanos, nowNanos) ? rttNanos : -1;
+    return roundTrip.nanos(nowNanos, outstanding > 0);
   }
 
   private static boolean isFresh(boolean known, long atNanos, long nowNanos) {

@@ -210,6 +210,49 @@ class PeersTest {
   }
 
   @Test
+  void oneRequestRetestsALinkThatIsFastOnlyForProbes() {
+    report(0, A, 80 * MILLI, SMALL, IDLE);
+    long expired = SECOND + 1;
+    assertThat(rttAfterFastProbe(expired)).isEqualTo(MILLI);
+
+    peers.onSent(A);
+
+    assertThat(rttAfterFastProbe(expired)).isEqualTo(80 * MILLI);
+    assertThat(rttAfterFastProbe(expired + SECOND)).as("a long request").isEqualTo(MILLI);
+  }
+
+  @Test
+  void retestsOfASlowLinkBackOffUntilOneIsFast() {
+    long now = 0;
+    for (long seconds : List.of(1L, 2L, 4L, 4L)) {
+      report(now, A, 80 * MILLI, SMALL, IDLE);
+      now += seconds * SECOND + 1;
+      assertThat(rttAfterFastProbe(now - 1)).isEqualTo(80 * MILLI);
+      assertThat(rttAfterFastProbe(now)).isEqualTo(MILLI);
+    }
+
+    report(now, A, MILLI, SMALL, IDLE);
+    assertThat(view(now, A).rttNanos()).isEqualTo(MILLI);
+    report(now, A, 400 * MILLI, SMALL, IDLE);
+    assertThat(rttAfterFastProbe(now + SECOND + 1)).isEqualTo(MILLI);
+  }
+
+  @Test
+  void oneRetestEndsTheEffectOfAHang() {
+    report(0, A, 30 * SECOND, SMALL, IDLE);
+    assertThat(rttAfterFastProbe(2 * SECOND)).isEqualTo(MILLI);
+
+    report(2 * SECOND, A, 10 * MILLI, SMALL, IDLE);
+
+    assertThat(view(2 * SECOND, A).rttNanos()).isEqualTo(40 * MILLI);
+  }
+
+  private long rttAfterFastProbe(long now) {
+    peers.onLoad(now, now - MILLI, A, MODEL, IDLE);
+    return view(now, A).rttNanos();
+  }
+
+  @Test
   void routersHearOfAModelsHoldersAndNothingOfRelays() {
     report(0, A, MILLI, SMALL, IDLE);
     peers.onReport(0, B, "", MILLI, SMALL, IDLE);
