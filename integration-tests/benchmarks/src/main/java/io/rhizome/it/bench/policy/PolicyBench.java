@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.policy;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.bench.Benchmark;
 import io.rhizome.it.bench.Figure;
@@ -21,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * Measures policy write latency and recovery times, and checks that no acknowledged write is lost.
  */
 public final class PolicyBench implements Benchmark {
-  private static final int VOTERS = 3;
+  static final int VOTERS = 3;
   private static final double GAP_MEDIAN_SECONDS = 2.5;
   private static final double GAP_SECONDS = 6;
   private static final double SPREAD_SECONDS = 2;
@@ -74,9 +75,11 @@ public final class PolicyBench implements Benchmark {
         Three voters and, in a full run, one follower run as processes on loopback. Clients send
         signed proposals to any node, and resend them to the next node if there is no response.
         Voters that are down are not replaced.
-        put: one writer with one connection to the leader, after %d warm-up writes. Before each
-        write, 1 KB is appended and forced to a file on the same disk. The thresholds are 4 ms + 3
-        x the p50 of that force, and 10 ms + 3 x its p99.
+        Warm-up: rounds of %d writes until the JIT compilers are idle, up to %d rounds. In a
+        quick run, the voters and this process use only the C1 compiler.
+        put: one writer with one connection to the leader. Before each write, 1 KB is appended
+        and forced to a file on the same disk. The thresholds are 4 ms + 3 x the p50 of that
+        force, and 10 ms + 3 x its p99.
         The follower starts after put. Nodes started from then on use only the C1 compiler,
         because five warming JVMs share the machine. The nodes of join and revoke use the default
         compilers, and each join waits until those are idle.
@@ -100,7 +103,7 @@ public final class PolicyBench implements Benchmark {
         revoke: time from a node reporting the committed revocation until all three voters have
         closed the revoked key's connections and refuse new ones.
         """
-        .formatted(PutPart.WARM_UP_WRITES, SPREAD_CHANGES, JOINS)
+        .formatted(PutPart.WRITES_PER_WARM_UP, PutPart.MAX_WARM_UPS, SPREAD_CHANGES, JOINS)
         .lines()
         .toList();
   }
@@ -111,7 +114,8 @@ public final class PolicyBench implements Benchmark {
 
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), unchanged -> {})) {
+    PolicyMesh.Preparation jit = quick ? LocalMesh::useQuickJit : unchanged -> {};
+    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), jit)) {
       put(mesh);
       mesh.useQuickJit();
       mesh.startFollowers();
@@ -136,7 +140,7 @@ public final class PolicyBench implements Benchmark {
     return new Result(name(), method(), quick, 0, figures, List.of(), rows, skipped);
   }
 
-  private void put(PolicyMesh mesh) throws IOException {
+  private void put(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("put");
     PutPart.Measurements found = PutPart.run(mesh, mesh.node(1).directory(), quick ? 1_500 : 3_000);
     figures.add(Figure.required("put_p50_ms", found.putP50(), found.limitP50()));

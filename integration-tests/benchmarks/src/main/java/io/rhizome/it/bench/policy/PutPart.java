@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.policy;
 
+import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ProposalId;
@@ -13,16 +14,18 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** Alternately measures the latency of a policy write and of a forced disk write. */
 final class PutPart {
-  /** The optimizing compiler starts on a method after 5,000 calls. */
-  static final int WARM_UP_WRITES = 10_000;
+  static final int WRITES_PER_WARM_UP = 1_000;
+
+  /** Limits the warm-up of a machine whose compilers never become idle. */
+  static final int MAX_WARM_UPS = 60;
 
   private static final int FORCED_BYTES = 1024;
   private static final int NAMES = 25;
   private static final int UNMEASURED_PUTS = 200;
-  private static final int WRITES_PER_WAIT = 200;
   private static final int WARM_UP_WRITERS = 6;
   private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -43,7 +46,8 @@ final class PutPart {
     }
   }
 
-  static Measurements run(PolicyMesh mesh, Path directory, int puts) throws IOException {
+  static Measurements run(PolicyMesh mesh, Path directory, int puts)
+      throws IOException, InterruptedException {
     warmUp(mesh);
     int leader = mesh.leader();
     Samples put = new Samples();
@@ -86,11 +90,17 @@ final class PutPart {
         forces.quantile(0.99) / 1e6);
   }
 
-  private static void warmUp(PolicyMesh mesh) {
+  private static void warmUp(PolicyMesh mesh) throws IOException, InterruptedException {
+    List<Long> voters =
+        IntStream.rangeClosed(1, PolicyBench.VOTERS).mapToObj(i -> mesh.node(i).pid()).toList();
     try (Writers writers = new Writers(mesh, WARM_UP_WRITERS, 0)) {
-      while (mesh.acks().count() < WARM_UP_WRITES) {
-        writers.awaitMore(WRITES_PER_WAIT);
-      }
+      new JitActivity(voters)
+          .warmUpUntilIdle(
+              MAX_WARM_UPS,
+              number -> {
+                writers.awaitMore(WRITES_PER_WARM_UP);
+                return "warm-up " + number;
+              });
     }
   }
 
