@@ -66,7 +66,7 @@ public final class ClosedLoop implements AutoCloseable {
     for (Connection connection : connections) {
       List<Client> assigned =
           this.clients.stream().filter(c -> c.connection == connection).toList();
-      connection.repeat(() -> assigned.forEach(Client::abandonIfLate), SWEEP_NANOS);
+      connection.repeat(() -> assigned.forEach(Client::sweep), SWEEP_NANOS);
     }
   }
 
@@ -100,6 +100,7 @@ public final class ClosedLoop implements AutoCloseable {
     private final RequestLog log = new RequestLog();
     private final int number;
     private @Nullable PendingRequest current;
+    private boolean finished;
 
     Client(Connection connection, int number) {
       this.connection = connection;
@@ -108,7 +109,7 @@ public final class ClosedLoop implements AutoCloseable {
 
     void next() {
       if (stopping) {
-        stopped.countDown();
+        finish();
         return;
       }
       current = PendingRequest.start(connection, request, priority, System.nanoTime(), this::onEnd);
@@ -137,10 +138,20 @@ public final class ClosedLoop implements AutoCloseable {
       return nanos + (long) (nanos * (turn - Math.floor(turn)));
     }
 
-    private void abandonIfLate() {
+    /** Abandons a late request. Also ends a pause, because a retry hint may outlast a stop. */
+    private void sweep() {
       PendingRequest call = current;
       if (call != null) {
         var unused = call.abandonIfLate(System.nanoTime());
+      } else if (stopping) {
+        finish();
+      }
+    }
+
+    private void finish() {
+      if (!finished) {
+        finished = true;
+        stopped.countDown();
       }
     }
   }

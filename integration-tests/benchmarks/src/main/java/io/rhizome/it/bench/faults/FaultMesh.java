@@ -35,6 +35,7 @@ final class FaultMesh implements MeshRow.Mesh {
   private static final int NODES = 3;
   private static final int CLIENTS = 8;
   private static final int SMALL_BYTES = 4;
+  private static final Duration WARM_UP = Duration.ofSeconds(5);
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
   private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
@@ -110,6 +111,18 @@ final class FaultMesh implements MeshRow.Mesh {
     mesh.awaitReady();
     awaitEntry("the members", () -> members() == NODES);
     hold(MODEL, environment.serviceMillis());
+    warmUp();
+  }
+
+  /**
+   * Time-outs follow the p95 of recent latencies. Without a warm-up, the slow first requests of
+   * cold JVMs would set the time-out for the first fault.
+   */
+  private void warmUp() throws InterruptedException {
+    try (ClosedLoop load = load(new ErrorCounts())) {
+      Thread.sleep(WARM_UP.toMillis());
+      var unused = load.stop();
+    }
   }
 
   private void launch(int i) throws IOException {

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.it.InferResponses;
+import io.rhizome.it.bench.BenchEventLoops;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ClosedLoopTest {
+  private static final int CLIENTS = 3;
+
+  @Test
+  void stopsClientsThatWaitForALongRetryHint() throws Exception {
+    Server server =
+        NettyServerBuilder.forAddress(BenchEventLoops.loopback(0))
+            .addService(new RejectingService())
+            .build()
+            .start();
+    byte[] request = TimerRequest.encode("timer", 4);
+    try (ClosedLoop load =
+        new ClosedLoop(
+            server.getPort(), List.of("node-1"), CLIENTS, request, "standard", new ErrorCounts())) {
+      await().until(() -> load.ended() == CLIENTS);
+
+      assertThat(load.stop().count(RequestOutcome.REJECTED)).isEqualTo(CLIENTS);
+    } finally {
+      server.shutdownNow();
+    }
+  }
+
+  private static final class RejectingService
+      extends GRPCInferenceServiceGrpc.GRPCInferenceServiceImplBase {
+    @Override
+    public void modelInfer(ModelInferRequest request, StreamObserver<ModelInferResponse> out) {
+      Metadata trailers = new Metadata();
+      trailers.put(InferResponses.RETRY_HINT, "60000");
+      out.onError(Status.RESOURCE_EXHAUSTED.asRuntimeException(trailers));
+    }
+  }
+}
