@@ -29,7 +29,9 @@ public final class GossipBench extends SimulatedBenchmark {
   private static final List<String> MEMORY =
       List.of("-Xms6g", "-Xmx6g", "-Xmn4g", "-XX:+UseTransparentHugePages");
 
-  private static final List<String> SERIAL = List.of("-XX:+UseSerialGC");
+  /** Full compaction keeps the garbage of earlier rows out of the heap readings of {@code day}. */
+  private static final List<String> SERIAL =
+      List.of("-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0");
 
   /**
    * Unlike the serial collector, the parallel collector keeps a node's objects adjacent. Pages are
@@ -67,7 +69,7 @@ public final class GossipBench extends SimulatedBenchmark {
     lines.addAll(
         """
         The production classes run in virtual time, with the real packet format. All experiments
-        use seed %d and one configuration. Each has its own JVM. Two run at a time, except speed,
+        use seed %d and one configuration. Two JVMs share the experiments, except speed,
         which runs alone on one core. Link latencies are 0.1 to 1 ms with 20%% jitter. A member is
         usable if alive or suspect. Byte counts cover both directions, including IP, UDP or TCP,
         and encryption overhead.

@@ -49,7 +49,7 @@ public final class RoutingBench extends SimulatedBenchmark {
   private List<String> simulated() {
     return """
         The production routers, candidate selection, dispatch, budgets, outlier detection and
-        admission run in virtual time. Each experiment has its own JVM, and two run at a time.
+        admission run in virtual time. Two JVMs share the experiments.
         Seeds start at %d. The scenarios are in io.rhizome.simulator.routing. Arrivals are Poisson
         and execution times exponential. For each seed, all routers get the same requests,
         execution times and interference. Failed requests count as slowest. Confidence intervals
