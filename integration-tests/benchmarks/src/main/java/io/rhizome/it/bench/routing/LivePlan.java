@@ -38,8 +38,9 @@ record LivePlan(
   private static final double MILLIS_PER_SECOND = 1e3;
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
+  /** The quick plan has a lower request rate, because its nodes have less time to warm up. */
   static LivePlan of(boolean quick) {
-    return quick ? new LivePlan(8, 4, 100, 5, 5, 13, 10) : new LivePlan(24, 4, 400, 20, 10, 80, 10);
+    return quick ? new LivePlan(8, 4, 250, 5, 4, 18, 10) : new LivePlan(24, 4, 400, 20, 10, 80, 10);
   }
 
   /** Returns the request rate at a load level. */

@@ -40,7 +40,7 @@ final class CrowdedRow implements ServeRow {
   }
 
   private static int places(Scale scale) {
-    return scale.of(20, 4);
+    return scale.of(20, 3);
   }
 
   private static Duration referenceTime(Scale scale) {
@@ -48,7 +48,7 @@ final class CrowdedRow implements ServeRow {
   }
 
   private static Duration time(Scale scale) {
-    return scale.seconds(120, 20);
+    return scale.seconds(120, 15);
   }
 
   private static long memory(Scale scale) {
