@@ -13,8 +13,7 @@ import java.util.TreeMap;
  *
  * @param mesh the address for peers, over TCP (gRPC with mutual TLS) and UDP (gossip)
  * @param api the public gRPC address
- * @param cell a group of up to about 1,000 nodes with full mutual membership, usually a region;
- *     empty if there is only one
+ * @param cell an optional group name, which gossip carries but does not act on
  * @param labels free-form labels such as {@code name}, {@code site}, {@code region}, {@code tier}
  * @param models the models held, sorted by name and version
  */

@@ -38,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param seeds {@code seeds}; mesh addresses to join through, which may include this node's
  * @param discover true if {@code mesh.discover} is {@code mdns}, which adds nodes on the local
  *     network as seeds
- * @param cell {@code mesh.cell}; this node's group, usually a region; empty if the mesh has no
- *     cells
+ * @param cell {@code mesh.cell}; an optional group name without any effect
  * @param labels {@code labels}; custom labels; region, site and tier are set at admission instead
  * @param executor model execution settings
  * @param engines {@code engines}; URLs of engines, in addition to those attached at run time
