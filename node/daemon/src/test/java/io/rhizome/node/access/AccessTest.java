@@ -380,8 +380,7 @@ class AccessTest {
   }
 
   @Test
-  void unconfirmedPolicyHasAnUnknownAgeAndExceedsAnyMaxAge()
-      throws Exception {
+  void unconfirmedPolicyHasAnUnknownAgeAndExceedsAnyMaxAge() throws Exception {
     assertThat(access.policyAge()).isEmpty();
     nanos += SECOND;
     policy.age(Long.MAX_VALUE);
