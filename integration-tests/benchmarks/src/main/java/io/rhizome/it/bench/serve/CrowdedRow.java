@@ -16,15 +16,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 
-/** Ten times as many models as fit in memory, asked at random. */
+/** Sends random requests for ten times as many models as fit in memory. */
 final class CrowdedRow implements ServeRow {
   private static final int PER_PLACE = 10;
   private static final int LAYERS = 4;
 
-  /** Memory that a model takes, its file of 16 MiB and a little more. */
+  /** The memory of one model: its 16 MiB file plus overhead. */
   private static final long MODEL_BYTES = 17L << 20;
 
-  /** Memory of a node without models, and what it leaves to running requests. */
+  /** The memory of a node without models, including its reserve for requests. */
   private static final long NODE_BYTES = 320L << 20;
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -108,7 +108,7 @@ final class CrowdedRow implements ServeRow {
     return RandomModels.request(modelName(model), zeros, RandomModels.DENSE_WIDTH);
   }
 
-  /** Requests a second of a single thread that keeps the models used last, and loads the others. */
+  /** Returns the requests per second of one thread with an LRU cache of models. */
   private static double referenceRate(
       Path file, int models, int places, Random random, Duration time) throws IOException {
     Map<Integer, ReferenceLoop> loaded = new LinkedHashMap<>(places, 0.75f, true);

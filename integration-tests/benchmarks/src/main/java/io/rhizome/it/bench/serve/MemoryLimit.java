@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** A control group with a limit of memory, of either version of Linux's interface. */
+/** A memory-limited control group (cgroup v1 or v2). */
 final class MemoryLimit implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final String PROCESSES = "cgroup.procs";
@@ -29,7 +29,7 @@ final class MemoryLimit implements AutoCloseable {
     }
   }
 
-  /** Makes a group without processes. */
+  /** Creates an empty group. */
   static MemoryLimit of(long bytes) throws IOException {
     Path first = ROOT.resolve("memory");
     boolean isFirst = Files.isDirectory(first);
@@ -46,7 +46,7 @@ final class MemoryLimit implements AutoCloseable {
     }
   }
 
-  /** A command that runs what follows it within the group. */
+  /** Returns a command prefix that runs a process in the group. */
   List<String> command() {
     String join = "echo $$ > '" + group.resolve(PROCESSES) + "' && exec \"$@\"";
     return List.of("sh", "-c", join, "sh");

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** The memory of a node over many requests. */
+/** Measures the growth of a node's memory over many requests. */
 final class MemoryRow implements ServeRow {
   private static final int FIRST = 100_000;
   private static final int CLIENTS = 16;

@@ -24,7 +24,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 
-/** A text model that is pulled by its name: its answers, and its speed. */
+/** Measures the accuracy and speed of a text model pulled from the hub. */
 final class MinilmRow implements ServeRow {
   private static final String REPOSITORY = "Xenova/all-MiniLM-L6-v2";
   private static final int HTTP_OK = 200;

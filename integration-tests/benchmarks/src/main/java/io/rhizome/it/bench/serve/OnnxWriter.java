@@ -94,7 +94,7 @@ final class OnnxWriter {
    * Writes the file.
    *
    * @param output the name of the last layer's output, which has two dimensions
-   * @param classes the second of them
+   * @param classes the size of the second dimension
    */
   void write(Path file, String output, long classes) throws IOException {
     write(graph, 2, "random");

@@ -28,7 +28,7 @@ final class PacedRequests {
     this.deadline = deadline;
   }
 
-  /** Sends so many requests, and returns when all have ended. */
+  /** Sends {@code count} requests and waits until all have ended. */
   void send(int count, double perSecond, Supplier<ModelInferRequest> requests)
       throws InterruptedException {
     CountDownLatch open = new CountDownLatch(count);

@@ -58,7 +58,7 @@ final class ReferenceLoop implements AutoCloseable {
   record Speed(double rowsPerSecond, double cpuMillis) {}
 
   /**
-   * Runs a request for that long.
+   * Repeats a request for the given time.
    *
    * @param rows how many copies of the request a call has
    * @param threads how many calls run at once

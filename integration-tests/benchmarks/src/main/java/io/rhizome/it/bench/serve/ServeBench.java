@@ -12,7 +12,7 @@ public final class ServeBench extends MeshBenchmark<ServeMesh> {
   private static final List<ServeRow> ROWS =
       List.of(new MemoryRow(), new MinilmRow(), new Resnet50Row(), new CrowdedRow());
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public ServeBench(Scale scale) {
     super(scale, ROWS);
   }

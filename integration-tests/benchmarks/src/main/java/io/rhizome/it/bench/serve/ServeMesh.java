@@ -36,7 +36,7 @@ final class ServeMesh implements MeshRow.Mesh {
     this.load = new LoadClient(mesh.node(1).apiPort(), Runtime.getRuntime().availableProcessors());
   }
 
-  /** Starts the node; within a limit of memory, if there is one, which is closed with the mesh. */
+  /** Starts the node. The mesh takes ownership of the optional memory limit. */
   static ServeMesh start(Checkout checkout, Optional<MemoryLimit> limit)
       throws IOException, InterruptedException {
     LocalMesh mesh = LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()));
@@ -65,7 +65,7 @@ final class ServeMesh implements MeshRow.Mesh {
     return mesh.client(1);
   }
 
-  /** A directory that goes with the mesh. */
+  /** Returns a temporary directory that is deleted with the mesh. */
   Path directory() {
     return mesh.directory();
   }

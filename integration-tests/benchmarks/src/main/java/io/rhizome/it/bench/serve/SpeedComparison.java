@@ -126,7 +126,7 @@ final class SpeedComparison {
         .with("batch_gain_share", node / loop);
   }
 
-  /** Adds the node's throughput with a queue, compared with that without one. */
+  /** Adds the ratio of the node's throughput with and without queued requests. */
   void measureBatchGain(Readings readings) throws IOException, InterruptedException {
     double few = 0;
     double many = 0;
@@ -160,7 +160,7 @@ final class SpeedComparison {
     return mesh.load().throughput(sent.toByteArray(), clients, LEAD_IN, WINDOW);
   }
 
-  /** The node's processor time without that of its compilers, which have less and less to do. */
+  /** Returns the node's CPU time, excluding its JIT compilers. */
   private double nodeCpuSeconds() throws IOException {
     return ProcessCounters.cpuSeconds(mesh.node().pid()) - compilers.seconds();
   }

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 final class Chat {
   /** The end of a stream. */
   enum Ending {
-    /** The answer said that it is complete. */
+    /** The stream ended with its completion event. */
     DONE,
     /** The client got an error event, or an error instead of a stream. */
     ERROR,
-    /** The stream broke off without either. */
+    /** The stream ended without a completion or error event. */
     SILENT,
     /** The client left. */
     CANCELLED
@@ -32,7 +32,7 @@ final class Chat {
   private Ending ending = Ending.SILENT;
   private String error = "";
 
-  /** Takes in a part of the body. */
+  /** Parses the next chunk of the body. */
   void receive(CharSequence text) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -59,19 +59,19 @@ final class Chat {
     }
   }
 
-  /** Notes an error that the client was told. */
+  /** Records an error response. */
   void fail(String words) {
     ending = Ending.ERROR;
     error = words;
   }
 
-  /** Notes that nothing more comes. */
+  /** Records the end of the response. */
   void end() {
     endNanos = System.nanoTime();
     ended.complete(this);
   }
 
-  /** Notes the connection by which the answer comes. */
+  /** Records the connection that carries the response. */
   void comeBy(Channel channel) {
     connection = channel;
   }
@@ -105,7 +105,7 @@ final class Chat {
     return startNanos;
   }
 
-  /** The time from the request to the first token; only if there was one. */
+  /** Returns the time to the first token, which must have arrived. */
   long firstTokenNanos() {
     return firstNanos - startNanos;
   }

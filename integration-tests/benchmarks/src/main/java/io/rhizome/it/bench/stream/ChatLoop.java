@@ -58,7 +58,7 @@ final class ChatLoop implements AutoCloseable {
     }
   }
 
-  /** All tokens that came so far. */
+  /** Returns the number of tokens received so far. */
   synchronized long tokens() {
     return endedTokens + open.stream().mapToLong(Chat::tokens).sum();
   }
@@ -68,7 +68,7 @@ final class ChatLoop implements AutoCloseable {
     return List.copyOf(ended);
   }
 
-  /** Begins no more answers, and returns how many of the last ones have no end in that time. */
+  /** Stops sending. Returns the number of requests that do not end within the limit. */
   int drain(Duration limit) throws InterruptedException {
     List<Chat> left = stop();
     CompletableFuture<?>[] ends = left.stream().map(Chat::ended).toArray(CompletableFuture[]::new);

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * A request for a streamed answer.
  *
- * @param number makes its prompt unlike those of other numbers, so that no engine has it cached
- * @param promptTokens as the mock engine counts them, at least
+ * @param number makes the prompt unique, so that no engine has it cached
+ * @param promptTokens the minimum prompt length, in the mock engine's tokens
  */
 record ChatRequest(String model, int number, int promptTokens, int tokens) {
   byte[] body() {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
-/** Two engines of a model, one of which is killed under load, again and again. */
+/** Repeatedly kills one of a model's two engines under load. */
 final class EngineKillRow implements StreamRow {
   private static final String MODEL = "mortal";
   private static final int CLIENTS = 16;
@@ -19,7 +19,7 @@ final class EngineKillRow implements StreamRow {
   private static final Duration BACK_LIMIT = Duration.ofSeconds(30);
   private static final Duration END_LIMIT = Duration.ofSeconds(10);
 
-  /** The least time between two kills: errors that come later would count for the next one. */
+  /** The minimum time between kills. Later errors would count for the next kill. */
   private static final Duration LEAST_PAUSE = Duration.ofSeconds(2);
 
   @Override
@@ -71,7 +71,7 @@ final class EngineKillRow implements StreamRow {
     }
   }
 
-  /** Returns when the mesh uses both engines to the full: the one killed last is back then. */
+  /** Waits until the mesh fully uses both engines, including the restarted one. */
   private static void awaitBothFull(EngineProcess first, EngineProcess second) {
     Awaitility.await("requests at both engines")
         .atMost(BACK_LIMIT)
@@ -102,7 +102,7 @@ final class EngineKillRow implements StreamRow {
     /**
      * Counts answers that ended since the last kill.
      *
-     * @param ended all that ended so far
+     * @param ended all answers that have ended
      */
     void addEnded(List<Chat> ended) {
       for (Chat chat : ended.subList(taken, ended.size())) {

@@ -18,7 +18,7 @@ import org.awaitility.Awaitility;
 final class EngineMesh implements MeshRow.Mesh {
   static final int NODES = 3;
 
-  /** The node that clients ask when an answer is to take a hop. */
+  /** The entry node of requests that take a hop. */
   static final int ENTRY = 3;
 
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -7,7 +7,7 @@ import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.List;
 
-/** The time to first token of an idle engine: asked directly, by its node, and over a hop. */
+/** Measures an idle engine's time to first token: direct, via its node, and via a hop. */
 final class FirstTokenRow implements StreamRow {
   private static final String MODEL = "idle";
   private static final int ENGINE_NODE = 1;

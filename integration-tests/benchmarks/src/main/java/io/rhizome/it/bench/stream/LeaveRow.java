@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 
-/** The time from when a client leaves until the engine's connection closes, over a hop. */
+/** Measures the time from a client's disconnect until the engine's connection closes. */
 final class LeaveRow implements StreamRow {
   private static final String MODEL = "left";
   private static final int ENGINE_NODE = 1;

@@ -20,7 +20,7 @@ final class MixedRow implements StreamRow {
   private static final int MEAN_TOKENS = 40;
   private static final double LOAD = 0.8;
 
-  /** The time of a step at the fast engines; the slow one takes twice as long for everything. */
+  /** The step time of the fast engines. The slow engine runs at half their speed. */
   private static final double STEP_MILLIS = 10;
 
   private static final double PREFILL_MILLIS = 50;
@@ -39,7 +39,7 @@ final class MixedRow implements StreamRow {
     return scale.of(60, 24);
   }
 
-  /** Requests a second that the engines can do, if their batches are full. */
+  /** The engines' capacity with full batches, in requests per second. */
   private static double capacity() {
     double capacity = 0;
     for (double slowness : SLOWNESS) {
@@ -64,9 +64,9 @@ final class MixedRow implements StreamRow {
   }
 
   /**
-   * A request to come.
+   * A scheduled request.
    *
-   * @param nanos when, from the start
+   * @param nanos the send time, relative to the start
    */
   private record Arrival(long nanos, ChatRequest request) {
     /** Returns the same work with a prompt that the engines have not cached. */
@@ -144,7 +144,7 @@ final class MixedRow implements StreamRow {
         .with("mixed_ratio", ours / best);
   }
 
-  /** Sends all requests when it is time for them, and returns the mean time to first token. */
+  /** Sends the requests on schedule and returns the mean time to first token. */
   private static double millis(List<Arrival> arrivals, Way way) throws InterruptedException {
     List<Chat> chats = new ArrayList<>();
     long start = System.nanoTime();

@@ -11,7 +11,7 @@ import java.util.PriorityQueue;
  * requests with the lengths of their answers, as they all pass through it. Not thread-safe.
  */
 final class OmniscientRouter {
-  /** An answer on its way. */
+  /** A request in flight. */
   private record Open(Chat chat, int tokens) {
     int left() {
       return Math.max(0, tokens - chat.tokens());
@@ -48,7 +48,7 @@ final class OmniscientRouter {
     return chat;
   }
 
-  /** The time to the first token of one request more. */
+  /** Estimates the time to first token of an additional request. */
   private double millis(Engine engine) {
     // Steps until each slot is free, once all that came before have their slots.
     PriorityQueue<Integer> busy = new PriorityQueue<>();

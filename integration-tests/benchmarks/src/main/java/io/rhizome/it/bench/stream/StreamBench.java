@@ -7,7 +7,7 @@ import io.rhizome.it.bench.MeshBenchmark;
 import io.rhizome.it.bench.Scale;
 import java.util.List;
 
-/** The cost and the faults of streams from engines through the mesh. */
+/** Measures the overhead of token streams in the mesh, and the effect of engine faults. */
 public final class StreamBench extends MeshBenchmark<EngineMesh> {
   private static final List<StreamRow> ROWS =
       List.of(
@@ -17,7 +17,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
           new LeaveRow(),
           new MixedRow());
 
-  /** A benchmark at that scale. */
+  /** Creates the benchmark for a full or quick run. */
   public StreamBench(Scale scale) {
     super(scale, ROWS);
   }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Tokens a second of many streams at once: from the engine directly, and over a hop. */
+/** Measures the token rate of concurrent streams, directly and via a hop. */
 final class TokenRateRow implements StreamRow {
   private static final String MODEL = "busy";
   private static final int STREAMS = 64;
