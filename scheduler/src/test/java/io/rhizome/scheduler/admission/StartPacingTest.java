@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** {@link Admission} paces low-priority starts while higher-priority requests arrive. */
-class SpreadStartsTest {
+class StartPacingTest {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
 

@@ -14,7 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** Node 0 knows nodes 1 and 2 and is then suspended, so it gets no ticks. */
-class SleeperTest {
+class SuspendedNodeTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long FORGOTTEN = GossipConfig.defaults().forgetAfterNanos();
   private static final Endpoint SEED = endpoint(7);

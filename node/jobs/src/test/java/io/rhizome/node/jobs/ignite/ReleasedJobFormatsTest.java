@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Pins the bytes that commit b2f5de6 stored and sent: they are read for ever, and written as long
  * as nodes of that release may be in the site. Ignite keeps the names of these classes on disk.
  */
-final class ReleasedFormsTest {
+final class ReleasedJobFormatsTest {
   private static final SliceState CLAIMED = new SliceState(SliceState.Phase.CLAIMED, "n1", 7, 2, 0);
   private static final List<ItemResult> RESULTS =
       List.of(

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Voter maintenance continues despite intermittent failures. */
-class QuorumUpkeepTest {
+class VoterMaintenanceTest {
   private static final Duration SOON = Duration.ofSeconds(10);
 
   @TempDir Path directory;
