@@ -28,7 +28,7 @@ final class BroadcastQueue {
   private long nextNumber;
 
   /** Identifies a record of the subject, or one source's suspicion of the subject. */
-  private record Topic(NodeId subject, @Nullable RecordKey key, @Nullable NodeId accuser) {}
+  private record Topic(NodeId subject, @Nullable RecordKey key, @Nullable NodeId source) {}
 
   private record Item(Topic topic, Message message, int sent, long number) {
     Item sentOnceMore() {
@@ -44,13 +44,13 @@ final class BroadcastQueue {
    * Queues a suspect message. The target's alive record stays queued, because receivers need it to
    * interpret the suspicion.
    */
-  void add(SuspectMessage accusation) {
+  void add(SuspectMessage suspectMessage) {
     add(
-        new Topic(accusation.target(), null, accusation.accuser()),
-        new Message.Suspect(accusation));
+        new Topic(suspectMessage.target(), null, suspectMessage.source()),
+        new Message.Suspect(suspectMessage));
     sources
-        .computeIfAbsent(accusation.target(), target -> new ArrayList<>())
-        .add(accusation.accuser());
+        .computeIfAbsent(suspectMessage.target(), target -> new ArrayList<>())
+        .add(suspectMessage.source());
   }
 
   /** Queues a record. Alive and leave records supersede the owner's alive record and suspicions. */
@@ -67,7 +67,7 @@ final class BroadcastQueue {
   void removeSuspicions(NodeId suspect) {
     List<NodeId> known = sources.remove(suspect);
     if (known != null) {
-      known.forEach(accuser -> remove(new Topic(suspect, null, accuser)));
+      known.forEach(source -> remove(new Topic(suspect, null, source)));
     }
   }
 
@@ -126,9 +126,9 @@ final class BroadcastQueue {
 
   private void drop(Topic topic) {
     byTopic.remove(topic);
-    NodeId accuser = topic.accuser();
+    NodeId source = topic.source();
     List<NodeId> known = sources.get(topic.subject());
-    if (accuser != null && known != null && known.remove(accuser) && known.isEmpty()) {
+    if (source != null && known != null && known.remove(source) && known.isEmpty()) {
       sources.remove(topic.subject());
     }
   }

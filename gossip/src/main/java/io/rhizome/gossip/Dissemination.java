@@ -32,8 +32,8 @@ final class Dissemination {
   private final BroadcastQueue pushed = new BroadcastQueue(QUEUE_CAPACITY);
   private final LazyPush lazyPush = new LazyPush();
 
-  void add(SuspectMessage accusation) {
-    pushed.add(accusation);
+  void add(SuspectMessage suspectMessage) {
+    pushed.add(suspectMessage);
   }
 
   /**

@@ -177,9 +177,9 @@ final class FailureDetector {
     }
   }
 
-  void onSuspectMessage(long now, SuspectMessage accusation, SwimOutput out) {
-    Peer peer = table.get(accusation.target());
-    if (table.onSuspectMessage(now, accusation, out)
+  void onSuspectMessage(long now, SuspectMessage suspectMessage, SwimOutput out) {
+    Peer peer = table.get(suspectMessage.target());
+    if (table.onSuspectMessage(now, suspectMessage, out)
         && peer != null
         && !peer.link.answeredSince(now - config.probeIntervalNanos())
         && random.nextInt(table.usableCount()) < VERIFIERS) {

@@ -251,27 +251,29 @@ final class MemberTable {
    *
    * @return true if the message opened a new suspicion
    */
-  boolean onSuspectMessage(long now, SuspectMessage accusation, SwimOutput out) {
-    Peer peer = get(accusation.target());
-    if (peer == null || !peer.status.usable() || peer.incarnation() != accusation.incarnation()) {
+  boolean onSuspectMessage(long now, SuspectMessage suspectMessage, SwimOutput out) {
+    Peer peer = get(suspectMessage.target());
+    if (peer == null
+        || !peer.status.usable()
+        || peer.incarnation() != suspectMessage.incarnation()) {
       return false;
     }
     Suspicion before = peer.suspicion;
-    if (accusation.accuser().equals(accusation.target())
-        || (before != null && !before.isWanted(accusation.accuser()))) {
+    if (suspectMessage.source().equals(suspectMessage.target())
+        || (before != null && !before.isWanted(suspectMessage.source()))) {
       return false;
     }
-    if (!verifier.isGenuine(accusation)) {
+    if (!verifier.isGenuine(suspectMessage)) {
       return false;
     }
-    Peer accuser = get(accusation.accuser());
-    if (before == null && !unconfirmed.isBelowLimit(accusation.accuser(), usableCount())) {
-      counters.accusationsDoubted++;
-    } else if (accuser != null && !unconfirmed.discredits(accuser, usableCount())) {
+    Peer source = get(suspectMessage.source());
+    if (before == null && !unconfirmed.isBelowLimit(suspectMessage.source(), usableCount())) {
+      counters.suspicionsIgnored++;
+    } else if (source != null && !unconfirmed.discredits(source, usableCount())) {
       links.onSuspected(now, peer, out);
     }
-    addSuspicion(now, peer, accusation, out);
-    dissemination.add(accusation);
+    addSuspicion(now, peer, suspectMessage, out);
+    dissemination.add(suspectMessage);
     return before == null;
   }
 
@@ -295,18 +297,18 @@ final class MemberTable {
     }
   }
 
-  private void addSuspicion(long now, Peer peer, SuspectMessage accusation, SwimOutput out) {
+  private void addSuspicion(long now, Peer peer, SuspectMessage suspectMessage, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (suspicion == null) {
       suspicion = Suspicion.raise(now, config, usableCount());
       peer.suspicion = suspicion;
     }
-    suspicion.add(accusation);
+    suspicion.add(suspectMessage);
     if (suspicion.sourceCount() >= requiredSources(now, peer)) {
       peer.lastSuspectedNanos = now;
       if (peer.status == Status.ALIVE) {
         setStatus(now, peer, Status.SUSPECT);
-        out.onEvent(new SwimEvent.Suspected(peer.id, accusation.accuser()));
+        out.onEvent(new SwimEvent.Suspected(peer.id, suspectMessage.source()));
       }
     }
     updateWatched(peer);

@@ -72,15 +72,15 @@ public sealed interface Message {
   }
 
   /** Reports that a member failed a probe. */
-  record Suspect(SuspectMessage accusation) implements Message {
+  record Suspect(SuspectMessage suspectMessage) implements Message {
     @Override
     public int bytes() {
       return 1
           + 8
-          + VarInt.versionBytes(accusation.incarnation())
+          + VarInt.versionBytes(suspectMessage.incarnation())
           + 8
           + 1
-          + accusation.signature().size();
+          + suspectMessage.signature().size();
     }
   }
 

@@ -7,10 +7,10 @@ final class MutableSwimCounters {
   long recordsRejected;
   long recordsOverCap;
   long membersDied;
-  long accusationsDoubted;
+  long suspicionsIgnored;
 
   SwimCounters snapshot() {
     return new SwimCounters(
-        refutations, recordsRejected, recordsOverCap, membersDied, accusationsDoubted);
+        refutations, recordsRejected, recordsOverCap, membersDied, suspicionsIgnored);
   }
 }

@@ -23,8 +23,8 @@ final class RecordVerifier {
   }
 
   /** True if an admitted member signed the suspect message. */
-  boolean isGenuine(SuspectMessage accusation) {
-    return counted(accusation.isVerifiedBy(authority));
+  boolean isGenuine(SuspectMessage suspectMessage) {
+    return counted(suspectMessage.isVerifiedBy(authority));
   }
 
   /**

@@ -10,11 +10,11 @@ import java.nio.charset.StandardCharsets;
  *
  * @param target the suspect
  * @param incarnation the suspected incarnation; later ones are unaffected
- * @param accuser the source of the suspicion
+ * @param source the source of the suspicion
  * @param signature the source's signature over {@link #signedBytes()}, at most {@link
  *     SignedRecord#MAX_SIGNATURE_BYTES}
  */
-public record SuspectMessage(NodeId target, long incarnation, NodeId accuser, Bytes signature) {
+public record SuspectMessage(NodeId target, long incarnation, NodeId source, Bytes signature) {
   private static final byte[] DOMAIN = "rhizome accusation 1".getBytes(StandardCharsets.US_ASCII);
 
   public SuspectMessage {
@@ -26,26 +26,26 @@ public record SuspectMessage(NodeId target, long incarnation, NodeId accuser, By
   }
 
   static SuspectMessage sign(
-      NodeId target, long incarnation, NodeId accuser, RecordAuthority authority) {
-    byte[] content = signedBytes(target, incarnation, accuser);
-    return new SuspectMessage(target, incarnation, accuser, Bytes.of(authority.sign(content)));
+      NodeId target, long incarnation, NodeId source, RecordAuthority authority) {
+    byte[] content = signedBytes(target, incarnation, source);
+    return new SuspectMessage(target, incarnation, source, Bytes.of(authority.sign(content)));
   }
 
   /** The bytes that the signature covers: a domain separator and all other fields. */
   public byte[] signedBytes() {
-    return signedBytes(target, incarnation, accuser);
+    return signedBytes(target, incarnation, source);
   }
 
   boolean isVerifiedBy(RecordAuthority authority) {
-    return authority.verify(accuser, signedBytes(), signature.toArray());
+    return authority.verify(source, signedBytes(), signature.toArray());
   }
 
-  private static byte[] signedBytes(NodeId target, long incarnation, NodeId accuser) {
+  private static byte[] signedBytes(NodeId target, long incarnation, NodeId source) {
     return ByteBuffer.allocate(DOMAIN.length + 2 * NodeId.BYTES + 8)
         .put(DOMAIN)
         .put(target.bytes())
         .putLong(incarnation)
-        .put(accuser.bytes())
+        .put(source.bytes())
         .array();
   }
 }

@@ -47,13 +47,14 @@ final class Suspicion {
   }
 
   /** Adds a suspect message; false if its source is known or no more confirmations are needed. */
-  boolean add(SuspectMessage accusation) {
-    return isWanted(accusation.accuser()) && messages.put(accusation.accuser(), accusation) == null;
+  boolean add(SuspectMessage suspectMessage) {
+    return isWanted(suspectMessage.source())
+        && messages.put(suspectMessage.source(), suspectMessage) == null;
   }
 
   /** True if a message from this source would count. */
-  boolean isWanted(NodeId accuser) {
-    return messages.size() <= wanted && !messages.containsKey(accuser);
+  boolean isWanted(NodeId source) {
+    return messages.size() <= wanted && !messages.containsKey(source);
   }
 
   /** The number of distinct sources. */

@@ -244,8 +244,8 @@ public final class Swim {
       detector.onNack(nowNanos, from, nack);
     } else if (message instanceof Message.PingRequest request) {
       detector.onPingRequest(nowNanos, from, request, out);
-    } else if (message instanceof Message.Suspect accuse) {
-      onSuspectMessage(nowNanos, accuse.accusation(), answers, out);
+    } else if (message instanceof Message.Suspect suspect) {
+      onSuspectMessage(nowNanos, suspect.suspectMessage(), answers, out);
     } else if (message instanceof Message.Challenge challenge) {
       onChallenge(nowNanos, challenge, answers, out);
     } else if (message instanceof Message.Statement statement) {
@@ -354,17 +354,17 @@ public final class Swim {
   }
 
   private void onSuspectMessage(
-      long now, SuspectMessage accusation, PacketPacker answers, SwimOutput out) {
-    if (accusation.target().equals(self)) {
-      refute(now, accusation.incarnation(), answers, out);
+      long now, SuspectMessage suspectMessage, PacketPacker answers, SwimOutput out) {
+    if (suspectMessage.target().equals(self)) {
+      refute(now, suspectMessage.incarnation(), answers, out);
       return;
     }
-    Peer peer = table.get(accusation.target());
-    if (peer != null && accusation.incarnation() > peer.incarnation()) {
+    Peer peer = table.get(suspectMessage.target());
+    if (peer != null && suspectMessage.incarnation() > peer.incarnation()) {
       // The sender has seen a newer alive record than this node. Pull it.
       antiEntropy.pulls(peer.id).forEach(answers::add);
     } else {
-      detector.onSuspectMessage(now, accusation, out);
+      detector.onSuspectMessage(now, suspectMessage, out);
     }
   }
 

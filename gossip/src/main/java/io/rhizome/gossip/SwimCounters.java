@@ -8,7 +8,7 @@ package io.rhizome.gossip;
  * @param recordsRejected records with an invalid signature, unadmitted owner or malformed value
  * @param recordsOverCap records and members dropped because of a limit
  * @param membersDied members that this node declared dead
- * @param accusationsDoubted suspicions ignored for routing because their source has too many
+ * @param suspicionsIgnored suspicions ignored for routing because their source has too many
  *     unconfirmed ones
  */
 public record SwimCounters(
@@ -16,4 +16,4 @@ public record SwimCounters(
     long recordsRejected,
     long recordsOverCap,
     long membersDied,
-    long accusationsDoubted) {}
+    long suspicionsIgnored) {}

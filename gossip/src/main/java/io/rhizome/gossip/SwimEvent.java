@@ -14,8 +14,8 @@ public sealed interface SwimEvent {
   /** A member joined, or returned after it died or left. */
   record Joined(NodeId id, Endpoint mesh) implements OfMember {}
 
-  /** Enough sources suspect a member; {@code accuser} is the latest source. */
-  record Suspected(NodeId id, NodeId accuser) implements OfMember {}
+  /** Enough sources suspect a member; {@code source} is the latest of them. */
+  record Suspected(NodeId id, NodeId source) implements OfMember {}
 
   /** A suspect is alive again after a period without suspicion. */
   record Cleared(NodeId id) implements OfMember {}

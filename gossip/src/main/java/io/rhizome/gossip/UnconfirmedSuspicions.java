@@ -30,13 +30,13 @@ final class UnconfirmedSuspicions {
     }
   }
 
-  private void count(@Nullable NodeId accuser, int change) {
-    if (accuser != null) {
-      int count = countBySource.getOrDefault(accuser, 0) + change;
+  private void count(@Nullable NodeId source, int change) {
+    if (source != null) {
+      int count = countBySource.getOrDefault(source, 0) + change;
       if (count == 0) {
-        countBySource.remove(accuser);
+        countBySource.remove(source);
       } else {
-        countBySource.put(accuser, count);
+        countBySource.put(source, count);
       }
     }
   }
@@ -48,7 +48,7 @@ final class UnconfirmedSuspicions {
   }
 
   /** True if the source is below its limit of unconfirmed suspicions. */
-  boolean isBelowLimit(NodeId accuser, int members) {
-    return countBySource.getOrDefault(accuser, 0) < Math.max(FEW, members / SHARE);
+  boolean isBelowLimit(NodeId source, int members) {
+    return countBySource.getOrDefault(source, 0) < Math.max(FEW, members / SHARE);
   }
 }

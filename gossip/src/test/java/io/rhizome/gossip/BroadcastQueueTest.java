@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import static io.rhizome.gossip.Fixtures.accusation;
 import static io.rhizome.gossip.Fixtures.own;
+import static io.rhizome.gossip.Fixtures.suspectMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ class BroadcastQueueTest {
 
   @Test
   void sendsAnUpdateUpToTheLimit() {
-    queue.add(accusation(1, 0));
+    queue.add(suspectMessage(1, 0));
     assertThat(queue.pollMessages(ROOM, 2)).hasSize(1);
     assertThat(queue.pollMessages(ROOM, 2)).hasSize(1);
     assertThat(queue.pollMessages(ROOM, 2)).isEmpty();
@@ -23,32 +23,33 @@ class BroadcastQueueTest {
 
   @Test
   void sendsTheLeastSentFirstThenTheNewest() {
-    queue.add(accusation(1, 0));
+    queue.add(suspectMessage(1, 0));
     queue.pollMessages(ROOM, 9);
-    queue.add(accusation(2, 0));
-    queue.add(accusation(3, 0));
+    queue.add(suspectMessage(2, 0));
+    queue.add(suspectMessage(3, 0));
     assertThat(queue.pollMessages(ROOM, 9))
-        .containsExactly(told(accusation(3, 0)), told(accusation(2, 0)), told(accusation(1, 0)));
+        .containsExactly(
+            told(suspectMessage(3, 0)), told(suspectMessage(2, 0)), told(suspectMessage(1, 0)));
   }
 
   @Test
   void aSuspicionReplacesOnlyThatOfTheSameSource() {
-    SuspectMessage anew = accusation(1, 2L << 32, 0);
-    queue.add(accusation(1, 0));
-    queue.add(accusation(1, 2));
+    SuspectMessage anew = suspectMessage(1, 2L << 32, 0);
+    queue.add(suspectMessage(1, 0));
+    queue.add(suspectMessage(1, 2));
     queue.add(anew);
-    assertThat(queue.pollMessages(ROOM, 9)).containsExactly(told(anew), told(accusation(1, 2)));
+    assertThat(queue.pollMessages(ROOM, 9)).containsExactly(told(anew), told(suspectMessage(1, 2)));
   }
 
   @Test
   void anAliveReplacesAQueuedSuspicionButNotViceVersa() {
     SignedRecord alive = own(1, 1).alive();
-    queue.add(accusation(1, 0));
+    queue.add(suspectMessage(1, 0));
     queue.add(alive);
     assertThat(queue.pollMessages(ROOM, 9)).containsExactly(new Message.Statement(alive));
-    queue.add(accusation(1, 0));
+    queue.add(suspectMessage(1, 0));
     assertThat(queue.pollMessages(ROOM, 9))
-        .containsExactly(told(accusation(1, 0)), new Message.Statement(alive));
+        .containsExactly(told(suspectMessage(1, 0)), new Message.Statement(alive));
   }
 
   @Test
@@ -71,16 +72,16 @@ class BroadcastQueueTest {
 
   @Test
   void aFullQueueDropsTheMostSentUpdate() {
-    queue.add(accusation(1, 0));
+    queue.add(suspectMessage(1, 0));
     queue.pollMessages(ROOM, 9);
-    queue.add(accusation(2, 0));
-    queue.add(accusation(3, 0));
-    queue.add(accusation(4, 0));
+    queue.add(suspectMessage(2, 0));
+    queue.add(suspectMessage(3, 0));
+    queue.add(suspectMessage(4, 0));
     assertThat(queue.size()).isEqualTo(3);
-    assertThat(queue.pollMessages(ROOM, 9)).doesNotContain(told(accusation(1, 0)));
+    assertThat(queue.pollMessages(ROOM, 9)).doesNotContain(told(suspectMessage(1, 0)));
   }
 
-  private static Message told(SuspectMessage accusation) {
-    return new Message.Suspect(accusation);
+  private static Message told(SuspectMessage suspectMessage) {
+    return new Message.Suspect(suspectMessage);
   }
 }

@@ -69,12 +69,12 @@ public final class Fixtures {
   }
 
   /** A suspect message about a node's first incarnation. */
-  static SuspectMessage accusation(int accused, int accuser) {
-    return accusation(accused, 1L << 32, accuser);
+  static SuspectMessage suspectMessage(int suspectedNode, int source) {
+    return suspectMessage(suspectedNode, 1L << 32, source);
   }
 
-  static SuspectMessage accusation(int accused, long incarnation, int accuser) {
-    return SuspectMessage.sign(id(accused), incarnation, id(accuser), authority(accuser));
+  static SuspectMessage suspectMessage(int suspectedNode, long incarnation, int source) {
+    return SuspectMessage.sign(id(suspectedNode), incarnation, id(source), authority(source));
   }
 
   /** A record whose signature is wrong. */

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import static io.rhizome.gossip.Fixtures.accusation;
 import static io.rhizome.gossip.Fixtures.authority;
 import static io.rhizome.gossip.Fixtures.forged;
 import static io.rhizome.gossip.Fixtures.id;
 import static io.rhizome.gossip.Fixtures.own;
 import static io.rhizome.gossip.Fixtures.sender;
 import static io.rhizome.gossip.Fixtures.state;
+import static io.rhizome.gossip.Fixtures.suspectMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
@@ -47,11 +47,11 @@ class MemberTableTest {
   @Test
   void suspectingAMemberTakesTwoSourcesWhileOthersAreReachable() {
     meet(1, 2, 3);
-    accuse(0, 2);
+    suspect(0, 2);
     assertThat(status()).isEqualTo(Status.ALIVE);
-    accuse(0, 2);
+    suspect(0, 2);
     assertThat(status()).as("the same again").isEqualTo(Status.ALIVE);
-    accuse(0, 3);
+    suspect(0, 3);
     assertThat(status()).isEqualTo(Status.SUSPECT);
     assertThat(out.events).contains(new SwimEvent.Suspected(id(1), id(3)));
   }
@@ -59,7 +59,7 @@ class MemberTableTest {
   @Test
   void oneSuspicionSourceSufficesIfNoOtherMemberIsReachable() {
     table.onAlive(0, one.alive(), out);
-    accuse(0, 2);
+    suspect(0, 2);
     assertThat(status()).isEqualTo(Status.SUSPECT);
   }
 
@@ -67,7 +67,7 @@ class MemberTableTest {
   void anUnconfirmedSuspicionAffectsRoutingButCausesNoDeath() {
     meet(1, 2, 3);
     table.onPacket(10 * SECOND, sender(3));
-    accuse(10 * SECOND, 2);
+    suspect(10 * SECOND, 2);
     assertThat(reachability()).isEqualTo(Reachability.NONE);
     long over = 10 * SECOND + 6 * config.suspicionNanos(4);
     table.onPacket(over, sender(3));
@@ -80,7 +80,7 @@ class MemberTableTest {
   void aRecentAckOutweighsSuspicions() {
     meet(1, 2, 3);
     table.links().onAnswer(10 * SECOND, peer(1), PacketSource.Link.DATAGRAM, out);
-    accuse(10 * SECOND + 1, 2);
+    suspect(10 * SECOND + 1, 2);
     assertThat(reachability()).isEqualTo(Reachability.DIRECT);
   }
 
@@ -98,8 +98,8 @@ class MemberTableTest {
   void aSuspicionOfAnotherIncarnationIsIgnored() {
     SignedRecord before = one.alive();
     table.onAlive(0, one.raiseIncarnation(before.version()), out);
-    table.onSuspectMessage(0, accusation(1, before.version(), 2), out);
-    table.onSuspectMessage(0, accusation(1, one.incarnation() + 1, 2), out);
+    table.onSuspectMessage(0, suspectMessage(1, before.version(), 2), out);
+    table.onSuspectMessage(0, suspectMessage(1, one.incarnation() + 1, 2), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
   }
 
@@ -148,7 +148,7 @@ class MemberTableTest {
     long time = config.suspicionNanos(2);
     List<NodeId> called = new ArrayList<>();
     for (long now = 0; now < time; now = table.nextDeadlineNanos(time)) {
-      table.onTick(now, accused -> called.add(accused.id), out);
+      table.onTick(now, suspectedNode -> called.add(suspectedNode.id), out);
     }
     assertThat(called).containsExactly(id(1), id(1));
   }
@@ -196,7 +196,7 @@ class MemberTableTest {
     assertThat(status()).isEqualTo(Status.LEFT);
 
     table.onAlive(0, one.raiseIncarnation(one.incarnation()), out);
-    accuse(0, 2);
+    suspect(0, 2);
     table.onLeave(0, one.leave(), out);
     assertThat(status()).isEqualTo(Status.LEFT);
 
@@ -219,7 +219,7 @@ class MemberTableTest {
   void aMemberThatLeftCannotBeSuspectedAndRejoinsWithAHigherIncarnation() {
     table.onAlive(0, one.alive(), out);
     table.onLeave(0, one.leave(), out);
-    accuse(0, 2);
+    suspect(0, 2);
     assertThat(status()).isEqualTo(Status.LEFT);
     table.onAlive(0, own(1, 2).alive(), out);
     assertThat(status()).isEqualTo(Status.ALIVE);
@@ -277,7 +277,7 @@ class MemberTableTest {
 
   private void suspect() {
     table.onAlive(0, one.alive(), out);
-    accuse(0, 2);
+    suspect(0, 2);
   }
 
   private void kill() {
@@ -285,12 +285,12 @@ class MemberTableTest {
     tick(config.suspicionNanos(2));
   }
 
-  private void accuse(long now, int accuser) {
-    table.onSuspectMessage(now, accusation(1, one.incarnation(), accuser), out);
+  private void suspect(long now, int source) {
+    table.onSuspectMessage(now, suspectMessage(1, one.incarnation(), source), out);
   }
 
   private void tick(long now) {
-    table.onTick(now, accused -> {}, out);
+    table.onTick(now, suspectedNode -> {}, out);
   }
 
   /** Members that have answered just now. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import static io.rhizome.gossip.Fixtures.accusation;
+import static io.rhizome.gossip.Fixtures.suspectMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ class SuspicionTest {
 
   private Suspicion raise(int members) {
     Suspicion suspicion = Suspicion.raise(-SECOND, config, members);
-    suspicion.add(accusation(9, 1));
+    suspicion.add(suspectMessage(9, 1));
     return suspicion;
   }
 
@@ -31,34 +31,34 @@ class SuspicionTest {
   @Test
   void confirmationsShortenTheTimeoutDownToTheMinimum() {
     Suspicion suspicion = raise(MEMBERS);
-    assertThat(suspicion.add(accusation(9, 2))).isTrue();
+    assertThat(suspicion.add(suspectMessage(9, 2))).isTrue();
     // log(2) / log(4) is a half.
     assertThat(isOverAt(suspicion, 6 * shortest - 5 * shortest / 2)).isTrue();
-    assertThat(suspicion.add(accusation(9, 3))).isTrue();
-    assertThat(suspicion.add(accusation(9, 4))).isTrue();
+    assertThat(suspicion.add(suspectMessage(9, 3))).isTrue();
+    assertThat(suspicion.add(suspectMessage(9, 4))).isTrue();
     assertThat(isOverAt(suspicion, shortest)).isTrue();
-    assertThat(suspicion.add(accusation(9, 5))).as("no more is wanted").isFalse();
+    assertThat(suspicion.add(suspectMessage(9, 5))).as("no more is wanted").isFalse();
     assertThat(suspicion.sourceCount()).isEqualTo(4);
   }
 
   @Test
   void eachSuspicionSourceCountsOnce() {
     Suspicion suspicion = raise(MEMBERS);
-    assertThat(suspicion.add(accusation(9, 1))).isFalse();
-    assertThat(suspicion.add(accusation(9, 2))).isTrue();
-    assertThat(suspicion.add(accusation(9, 2))).isFalse();
+    assertThat(suspicion.add(suspectMessage(9, 1))).isFalse();
+    assertThat(suspicion.add(suspectMessage(9, 2))).isTrue();
+    assertThat(suspicion.add(suspectMessage(9, 2))).isFalse();
   }
 
   @Test
   void usesTheMinimumTimeoutIfNoOtherMemberCanConfirm() {
     assertThat(isOverAt(raise(2), config.suspicionNanos(2))).isTrue();
-    assertThat(raise(2).add(accusation(9, 2))).isFalse();
+    assertThat(raise(2).add(suspectMessage(9, 2))).isFalse();
   }
 
   @Test
   void reachesTheMinimumTimeoutOnceAllMembersOfASmallMeshConfirm() {
     Suspicion suspicion = raise(3);
-    assertThat(suspicion.add(accusation(9, 2))).isTrue();
+    assertThat(suspicion.add(suspectMessage(9, 2))).isTrue();
     assertThat(isOverAt(suspicion, config.suspicionNanos(3))).isTrue();
   }
 

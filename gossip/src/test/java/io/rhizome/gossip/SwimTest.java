@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import static io.rhizome.gossip.Fixtures.accusation;
 import static io.rhizome.gossip.Fixtures.authority;
 import static io.rhizome.gossip.Fixtures.endpoint;
 import static io.rhizome.gossip.Fixtures.forged;
@@ -9,6 +8,7 @@ import static io.rhizome.gossip.Fixtures.id;
 import static io.rhizome.gossip.Fixtures.own;
 import static io.rhizome.gossip.Fixtures.sender;
 import static io.rhizome.gossip.Fixtures.state;
+import static io.rhizome.gossip.Fixtures.suspectMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -145,8 +145,8 @@ class SwimTest {
     meet(1, 2, 3);
     answerAll(List.of(1, 2, 3), 2 * SECOND);
     for (int life = 0; life < 20; life++) {
-      hear(3, new Message.Suspect(accusation(1, one.incarnation(), 3)));
-      hear(3, new Message.Suspect(forgedAccusation(2)));
+      hear(3, new Message.Suspect(suspectMessage(1, one.incarnation(), 3)));
+      hear(3, new Message.Suspect(forgedSuspectMessage(2)));
       hear(3, new Message.Statement(forged(one.leave())));
       hear(3, new Message.Statement(forged(one.raiseIncarnation(one.incarnation()))));
       hear(3, new Message.Digest(true, 0, 0, List.of(claimed(1, Status.DEAD))));
@@ -159,9 +159,9 @@ class SwimTest {
   @Test
   void piggybacksAChallengeOnThePingToASuspect() {
     meet(1);
-    hear(2, new Message.Suspect(accusation(1, 2)));
+    hear(2, new Message.Suspect(suspectMessage(1, 2)));
     meet(2);
-    hear(2, new Message.Suspect(accusation(1, 2)));
+    hear(2, new Message.Suspect(suspectMessage(1, 2)));
     run(2 * SECOND);
     assertThat(out.packets)
         .anyMatch(
@@ -352,7 +352,7 @@ class SwimTest {
   void pullsTheRecordsOfAMemberSuspectedAtANewerIncarnation() {
     meet(1);
     out.clear();
-    hear(2, new Message.Suspect(accusation(1, one.incarnation() + 1, 3)));
+    hear(2, new Message.Suspect(suspectMessage(1, one.incarnation() + 1, 3)));
     assertThat(out.to(2, Message.Pull.class))
         .extracting(Message.Pull::owner)
         .containsExactly(id(1).prefix());
@@ -480,9 +480,8 @@ class SwimTest {
     throw new AssertionError("node 2 was never asked to ping node 1");
   }
 
-  private SuspectMessage forgedAccusation(int accuser) {
-    return new SuspectMessage(
-        id(1), one.incarnation(), id(accuser), Bytes.of(new byte[] {1, 2, 3}));
+  private SuspectMessage forgedSuspectMessage(int source) {
+    return new SuspectMessage(id(1), one.incarnation(), id(source), Bytes.of(new byte[] {1, 2, 3}));
   }
 
   private Message.Digest.Entry claimed(int node, Status status) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip;
 
-import static io.rhizome.gossip.Fixtures.accusation;
 import static io.rhizome.gossip.Fixtures.authority;
 import static io.rhizome.gossip.Fixtures.id;
 import static io.rhizome.gossip.Fixtures.own;
 import static io.rhizome.gossip.Fixtures.sender;
 import static io.rhizome.gossip.Fixtures.state;
+import static io.rhizome.gossip.Fixtures.suspectMessage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -27,24 +27,24 @@ class UnconfirmedSuspicionsTest {
   @Test
   void oneSourceCanMakeAtMostAnEighthOfTheMeshAvoided() {
     meet(MEMBERS - 1);
-    accuse(1, 2, MEMBERS - 1);
+    suspect(1, 2, MEMBERS - 1);
     assertThat(avoided()).hasSize(MEMBERS / 8);
-    assertThat(swim.counters().accusationsDoubted()).isEqualTo(MEMBERS - 2 - MEMBERS / 8);
+    assertThat(swim.counters().suspicionsIgnored()).isEqualTo(MEMBERS - 2 - MEMBERS / 8);
     assertThat(out.events).doesNotHaveAnyElementsOfTypes(SwimEvent.Suspected.class);
   }
 
   @Test
   void acceptsThreeUnconfirmedSuspicionsPerSourceInASmallMesh() {
     meet(7);
-    accuse(1, 2, 7);
+    suspect(1, 2, 7);
     assertThat(avoided()).hasSize(3);
   }
 
   @Test
   void aConfirmedSuspicionCountsDespiteTheLimit() {
     meet(MEMBERS - 1);
-    accuse(1, 2, MEMBERS - 1);
-    accuse(2, 40, 50);
+    suspect(1, 2, MEMBERS - 1);
+    suspect(2, 40, 50);
     assertThat(avoided()).contains(id(40), id(50)).hasSize(MEMBERS / 8 + 11);
     assertThat(swim.status(id(45))).contains(Member.Status.SUSPECT);
   }
@@ -52,24 +52,24 @@ class UnconfirmedSuspicionsTest {
   @Test
   void theLimitAppliesPerSourceSoMassFailuresAreStillAvoided() {
     meet(MEMBERS - 1);
-    for (int accuser = 1; accuser <= 8; accuser++) {
-      accuse(accuser, 20 + 5 * accuser, 24 + 5 * accuser);
+    for (int source = 1; source <= 8; source++) {
+      suspect(source, 20 + 5 * source, 24 + 5 * source);
     }
     assertThat(avoided()).hasSize(40 - 1);
-    assertThat(swim.counters().accusationsDoubted()).isZero();
+    assertThat(swim.counters().suspicionsIgnored()).isZero();
   }
 
   @Test
   void refutationsBringASourceBackBelowItsLimit() {
     meet(MEMBERS - 1);
-    accuse(1, 2, 9);
-    accuse(1, 20, 20);
+    suspect(1, 2, 9);
+    suspect(1, 20, 20);
     assertThat(avoided()).doesNotContain(id(20));
     for (int node = 2; node <= 5; node++) {
       OwnRecords owner = owners.get(node - 1);
       hear(node, new Message.Statement(owner.raiseIncarnation(owner.incarnation())));
     }
-    accuse(1, 21, 21);
+    suspect(1, 21, 21);
     assertThat(avoided()).contains(id(21)).doesNotContain(id(2));
   }
 
@@ -80,9 +80,9 @@ class UnconfirmedSuspicionsTest {
     }
   }
 
-  private void accuse(int accuser, int first, int last) {
-    for (int accused = first; accused <= last; accused++) {
-      hear(accuser, new Message.Suspect(accusation(accused, INCARNATION, accuser)));
+  private void suspect(int source, int first, int last) {
+    for (int suspectedNode = first; suspectedNode <= last; suspectedNode++) {
+      hear(source, new Message.Suspect(suspectMessage(suspectedNode, INCARNATION, source)));
     }
   }
 

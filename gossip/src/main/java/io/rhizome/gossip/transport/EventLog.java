@@ -22,7 +22,7 @@ final class EventLog {
       log.info(
           "member {} is suspected by {}",
           suspected.id().shortName(),
-          suspected.accuser().shortName());
+          suspected.source().shortName());
     } else if (event instanceof SwimEvent.Cleared cleared) {
       log.info("member {} is no longer suspected", cleared.id().shortName());
     } else if (event instanceof SwimEvent.Died died) {

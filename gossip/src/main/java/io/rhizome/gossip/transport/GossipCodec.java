@@ -29,7 +29,7 @@ public final class GossipCodec {
   private static final int PING = 1;
   private static final int ACK = 2;
   private static final int PING_REQUEST = 3;
-  private static final int ACCUSE = 4;
+  private static final int SUSPECT = 4;
   private static final int CHALLENGE = 5;
   private static final int STATEMENT = 6;
   private static final int JOIN = 7;
@@ -92,8 +92,8 @@ public final class GossipCodec {
       out.put((byte) NACK).putLong(nack.nonce());
     } else if (message instanceof Message.PingRequest ask) {
       out.put((byte) PING_REQUEST).putLong(ask.nonce()).putLong(ask.target().prefix());
-    } else if (message instanceof Message.Suspect accuse) {
-      writeAccusation(out.put((byte) ACCUSE), accuse.accusation());
+    } else if (message instanceof Message.Suspect suspect) {
+      writeSuspectMessage(out.put((byte) SUSPECT), suspect.suspectMessage());
     } else if (message instanceof Message.Challenge challenge) {
       VarInt.putVersion(
           out.put((byte) CHALLENGE).putLong(challenge.target().prefix()), challenge.incarnation());
@@ -126,7 +126,7 @@ public final class GossipCodec {
       case CHALLENGE -> readChallenge(in, resolver);
       case ACK -> new Message.Ack(in.getLong(), Coordinate.decode(in));
       case NACK -> new Message.Nack(in.getLong());
-      case ACCUSE -> readAccusation(in, resolver);
+      case SUSPECT -> readSuspectMessage(in, resolver);
       case STATEMENT -> readRecord(in, resolver, Message.Statement::new);
       case JOIN -> readRecord(in, resolver, Message.Join::new);
       case HAVE -> new Message.Have(readInts(in, in.get() & 0xff));
@@ -151,22 +151,22 @@ public final class GossipCodec {
     return target == null ? null : new Message.Challenge(target, incarnation);
   }
 
-  private static void writeAccusation(ByteBuffer out, SuspectMessage accusation) {
-    out.putLong(accusation.target().prefix());
-    VarInt.putVersion(out, accusation.incarnation());
-    out.putLong(accusation.accuser().prefix());
-    out.put((byte) accusation.signature().size());
-    accusation.signature().write(out);
+  private static void writeSuspectMessage(ByteBuffer out, SuspectMessage suspectMessage) {
+    out.putLong(suspectMessage.target().prefix());
+    VarInt.putVersion(out, suspectMessage.incarnation());
+    out.putLong(suspectMessage.source().prefix());
+    out.put((byte) suspectMessage.signature().size());
+    suspectMessage.signature().write(out);
   }
 
-  private static @Nullable Message readAccusation(ByteBuffer in, NodeIdResolver resolver) {
+  private static @Nullable Message readSuspectMessage(ByteBuffer in, NodeIdResolver resolver) {
     NodeId target = resolver.find(in.getLong());
     long incarnation = VarInt.getVersion(in);
-    NodeId accuser = resolver.find(in.getLong());
+    NodeId source = resolver.find(in.getLong());
     Bytes signature = Bytes.read(in, in.get() & 0xff);
-    return target == null || accuser == null
+    return target == null || source == null
         ? null
-        : new Message.Suspect(new SuspectMessage(target, incarnation, accuser, signature));
+        : new Message.Suspect(new SuspectMessage(target, incarnation, source, signature));
   }
 
   private static void writeRecord(ByteBuffer out, SignedRecord record) {

@@ -183,7 +183,7 @@ final class Meters {
     gossip(
         "rhizome.gossip.accusations.doubted",
         "Suspicions ignored for routing because their source has too many unconfirmed ones",
-        stats -> stats.swim().accusationsDoubted());
+        stats -> stats.swim().suspicionsIgnored());
     gossip(
         "rhizome.gossip.members.died",
         "Members declared dead here",

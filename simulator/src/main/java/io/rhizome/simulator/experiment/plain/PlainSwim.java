@@ -326,8 +326,8 @@ final class PlainSwim {
     applyUpdate(now, new Update(Status.DEAD, subject, incarnation), out);
   }
 
-  private void refute(long accused) {
-    incarnations[self] = accused + 1;
+  private void refute(long suspectedNode) {
+    incarnations[self] = suspectedNode + 1;
     queue.add(new Update(Status.ALIVE, self, incarnations[self]));
   }
 

@@ -30,7 +30,7 @@ final class EngineMesh implements MeshRow.Mesh {
     this.mesh = mesh;
   }
 
-  static EngineMesh found(Checkout checkout) throws IOException, InterruptedException {
+  static EngineMesh start(Checkout checkout) throws IOException, InterruptedException {
     LocalMesh mesh =
         LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
     try {

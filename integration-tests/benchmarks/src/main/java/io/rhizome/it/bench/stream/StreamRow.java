@@ -16,6 +16,6 @@ interface StreamRow extends MeshRow<EngineMesh> {
   @Override
   default EngineMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
-    return EngineMesh.found(checkout);
+    return EngineMesh.start(checkout);
   }
 }
