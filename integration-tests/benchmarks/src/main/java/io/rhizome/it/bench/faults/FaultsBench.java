@@ -57,7 +57,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         slowest: the highest latency of the requests in flight during that time.
         silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
         that drops packets. Each new mesh first serves these clients for 5 s. In a quick run, all
-        processes use only the C1 compiler, and the model of overload is three times slower. Rows:
+        processes use only the C1 compiler, except the nodes of overload. Rows:
         """
         .lines()
         .toList();

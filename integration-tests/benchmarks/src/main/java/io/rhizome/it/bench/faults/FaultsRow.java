@@ -25,6 +25,8 @@ interface FaultsRow extends MeshRow<FaultMesh> {
   @Override
   default FaultMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
-    return FaultMesh.create(checkout, kind(scale), scale.quick());
+    // The overload row has the WIDE environment and warms up the optimizing compiler itself.
+    boolean quickJit = scale.quick() && environment() != MeshEnvironment.WIDE;
+    return FaultMesh.create(checkout, environment(), quickJit);
   }
 }

@@ -11,11 +11,7 @@ enum MeshEnvironment {
   /** Network namespaces (requires root), 4 workers per holder, 10 ms per execution. */
   LINKS(4, 10),
   /** Loopback, 16 workers per holder, 20 ms per execution. */
-  WIDE(16, 20),
-  /**
-   * Like {@link #WIDE} at a third of the speed, which two cores sustain without the C2 compiler.
-   */
-  WIDE_SLOW(16, 60);
+  WIDE(16, 20);
 
   private final int workers;
   private final int serviceMillis;

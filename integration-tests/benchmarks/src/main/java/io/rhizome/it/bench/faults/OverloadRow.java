@@ -21,8 +21,6 @@ final class OverloadRow implements FaultsRow {
   /** Allows for the queued requests that finish after the last arrival. */
   private static final double MAX_GOODPUT = 1.25;
 
-  private static final Duration ALONE = Duration.ofSeconds(15);
-
   private static final int WARM_CLIENTS = 48;
   private static final int MAX_WARM_UPS = 11;
 
@@ -44,23 +42,21 @@ final class OverloadRow implements FaultsRow {
     return MeshEnvironment.WIDE;
   }
 
-  @Override
-  public MeshEnvironment kind(Scale scale) {
-    return scale.quick() ? MeshEnvironment.WIDE_SLOW : environment();
+  private static Duration alone(Scale scale) {
+    return scale.seconds(15, 6);
   }
 
   private static Duration warmUp(Scale scale) {
-    return scale.seconds(10, 3);
+    return scale.seconds(10, 5);
   }
 
-  /** Slower executions need a longer run, or the queues would inflate the goodput as they drain. */
   private static Duration length(Scale scale) {
-    return scale.seconds(30, 45);
+    return scale.seconds(30, 15);
   }
 
   @Override
   public List<String> method(Scale scale) {
-    double capacity = kind(scale).capacity();
+    double capacity = environment().capacity();
     return """
         The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
         load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
@@ -74,7 +70,7 @@ final class OverloadRow implements FaultsRow {
             warmUp(scale).toSeconds(),
             100 * JitActivity.IDLE_CORES,
             MAX_WARM_UPS,
-            ALONE.toSeconds(),
+            alone(scale).toSeconds(),
             scale.seed(),
             INTERACTIVE_SHARE * capacity,
             BATCH_SHARE * capacity,
@@ -88,8 +84,8 @@ final class OverloadRow implements FaultsRow {
     ErrorCounts errors = new ErrorCounts();
     double before = mesh.counters().ejections();
     warm(mesh, scale);
-    RequestWindow alone = alone(mesh, errors);
-    double capacity = mesh.environment().capacity();
+    RequestWindow alone = alone(mesh, scale, errors);
+    double capacity = environment().capacity();
     List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), 1, length(scale), errors);
     errors.lines().forEach(line -> System.out.println("  failed: " + line));
     Readings readings = readings(alone, found.get(0), found.get(1));
@@ -128,7 +124,7 @@ final class OverloadRow implements FaultsRow {
   private List<RequestWindow> runOpenLoop(
       FaultMesh mesh, long seed, double share, Duration length, ErrorCounts errors)
       throws InterruptedException {
-    double capacity = share * mesh.environment().capacity();
+    double capacity = share * environment().capacity();
     ArrivalSchedule arrivals =
         ArrivalSchedule.poisson(
             new Random(seed),
@@ -141,12 +137,12 @@ final class OverloadRow implements FaultsRow {
     }
   }
 
-  private static RequestWindow alone(FaultMesh mesh, ErrorCounts errors)
+  private static RequestWindow alone(FaultMesh mesh, Scale scale, ErrorCounts errors)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(FaultMesh.MODEL, REQUEST_BYTES);
     try (ClosedLoop load =
         new ClosedLoop(mesh.entryPort(), mesh.names(), 1, request, KINDS.get(0), errors)) {
-      Thread.sleep(ALONE.toMillis());
+      Thread.sleep(alone(scale).toMillis());
       return load.stop();
     }
   }
