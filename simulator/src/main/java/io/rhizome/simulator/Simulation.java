@@ -106,7 +106,7 @@ public final class Simulation {
     return Optional.ofNullable(nodes.get(host));
   }
 
-  /** Returns the latest instance of the node, if it ever started. */
+  /** Returns the latest instance of the node, unless it never started or was forgotten. */
   public Optional<SimNode> node(NodeId id) {
     return Optional.ofNullable(byId.get(id));
   }
@@ -178,6 +178,7 @@ public final class Simulation {
   /** Crashes a node permanently and removes it from its host. */
   public void forget(SimNode node) {
     node.crash();
+    byId.remove(node.id(), node);
     SimHost place = node.place();
     if (place.node == node) {
       place.node = null;

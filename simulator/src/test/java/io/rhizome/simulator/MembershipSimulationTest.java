@@ -26,6 +26,17 @@ class MembershipSimulationTest {
   private static final Duration JOIN = Duration.ofSeconds(60);
   private static final GossipConfig CONFIG = GossipConfig.defaults();
 
+  @Test
+  void keepsNoReferenceToAForgottenNode() {
+    Simulation mesh = new Simulation(1, CONFIG);
+    SimNode node = mesh.start(host(0), Simulation.stateOf(host(0)), seeds(0));
+
+    mesh.forget(node);
+
+    assertThat(mesh.nodes()).isEmpty();
+    assertThat(mesh.node(node.id())).isEmpty();
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
   void allJoinThroughOneSeed(long seed) {

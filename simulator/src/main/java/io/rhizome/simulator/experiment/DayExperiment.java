@@ -41,9 +41,12 @@ public final class DayExperiment implements Experiment {
       return new Plan(32, 0.01, 10, Duration.ofHours(1), 4, Duration.ofHours(6));
     }
 
-    /** Returns a plan of two hours with six times the replacement rate. */
+    /**
+     * Returns a plan of nine hours. The simulator's record cache must be full by the end of the
+     * second quarter, or it would count as growth.
+     */
     public static Plan quick() {
-      return new Plan(32, 0.01, 10, Duration.ofMinutes(10), 4, Duration.ofMinutes(30));
+      return new Plan(32, 0.01, 10, Duration.ofHours(1), 4, Duration.ofMinutes(135));
     }
   }
 
