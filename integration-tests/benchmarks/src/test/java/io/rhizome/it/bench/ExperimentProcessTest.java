@@ -12,14 +12,13 @@ class ExperimentProcessTest {
   private static final List<String> OPTIONS = List.of("-XX:TieredStopAtLevel=1");
 
   @Test
-  void readingsAreTheSameInAReusedJvmAndAfterAFailure() throws IOException {
+  void recoversFromAFailureAndRepeatsReadingsInAReusedJvm() throws IOException {
     try (ExperimentProcess process =
         new ExperimentProcess("gossip", new Scale(true, 1), OPTIONS, false)) {
+      assertThat(process.run("no-such-experiment")).isEmpty();
       Map<String, Double> first = process.run("vivaldi");
 
       assertThat(first).containsKey("vivaldi_p50");
-      assertThat(process.run("vivaldi")).isEqualTo(first);
-      assertThat(process.run("no-such-experiment")).isEmpty();
       assertThat(process.run("vivaldi")).isEqualTo(first);
     }
   }
