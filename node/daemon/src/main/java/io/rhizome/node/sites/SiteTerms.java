@@ -28,7 +28,7 @@ final class SiteTerms {
 
   private record Compute(double pricePerHour, List<Price> windows, double budgetWatts) {}
 
-  /** One resource: the site's compute terms, and its links by the other site. */
+  /** The compute terms of a site, and its link terms by the name of the other site. */
   record Site(Compute compute, Map<String, LinkTerms> links) {}
 
   SiteTerms(Map<String, Site> sites) {
