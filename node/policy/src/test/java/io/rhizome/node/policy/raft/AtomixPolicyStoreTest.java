@@ -125,6 +125,8 @@ class AtomixPolicyStoreTest {
     NodeId survivor = voters.stores.firstKey();
 
     assertThat(voters.write(survivor, "after")).isEqualTo(21);
+    // The leader acknowledges a write before a follower has applied it.
+    await().atMost(Voters.SOON).until(() -> voters.store(survivor).snapshot().version() == 21);
     for (int i = 0; i < 20; i++) {
       assertThat(voters.store(survivor).snapshot().get("Model", "m" + i)).isPresent();
     }

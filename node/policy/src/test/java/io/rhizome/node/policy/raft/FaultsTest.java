@@ -209,7 +209,9 @@ class FaultsTest {
     voters.start(node(3), new TreeSet<>());
     voters.write(node(3), "after");
 
-    await().atMost(Voters.SOON).until(() -> voters.store(node(3)).snapshot().version() == 11);
+    for (AtomixPolicyStore store : voters.stores.values()) {
+      await().atMost(Voters.SOON).until(() -> store.snapshot().version() == 11);
+    }
     assertThat(voters.store(node(3)).image()).isEqualTo(voters.store(node(1)).image());
   }
 

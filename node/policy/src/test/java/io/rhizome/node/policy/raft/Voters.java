@@ -136,7 +136,7 @@ final class Voters implements AutoCloseable {
         new Proof(Proof.By.OPERATOR, "somebody", Bytes.of(new byte[0]), Bytes.of(new byte[0])));
   }
 
-  /** Writes through that voter, and waits for the version. */
+  /** Writes through a voter and returns the new version, which a follower may not have yet. */
   long write(NodeId through, String name) throws Exception {
     AtomixPolicyStore store = store(through);
     return store
