@@ -57,7 +57,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         slowest: the highest latency of the requests in flight during that time.
         silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
         that drops packets. Each new mesh first serves these clients for 5 s. In a quick run, all
-        processes use only the C1 compiler, except the nodes of overload. Rows:
+        processes use only the C1 compiler, and the model of overload is five times slower. Rows:
         """
         .lines()
         .toList();
@@ -93,6 +93,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.reported("interactive_shed", "overload.interactive_shed"),
         findings.reported("batch_p99_ms", "overload.batch_p99_ms"),
         findings.reported("batch_shed", "overload.batch_shed"),
+        findings.reported("overload_idle_share", "overload.idle_share"),
+        findings.reported("overload_stolen_share", "overload.stolen_share"),
         findings.reported("crowd_cold_failed", "crowd.cold_failed"),
         findings.reported("crowd_cold_ejections", "crowd.cold_ejections"),
         findings.reported("soak_requests", "soak.requests"),

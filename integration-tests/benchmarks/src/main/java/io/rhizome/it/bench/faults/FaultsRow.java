@@ -25,8 +25,6 @@ interface FaultsRow extends MeshRow<FaultMesh> {
   @Override
   default FaultMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
-    // The overload row has the WIDE environment and warms up the optimizing compiler itself.
-    boolean quickJit = scale.quick() && environment() != MeshEnvironment.WIDE;
-    return FaultMesh.create(checkout, environment(), quickJit);
+    return FaultMesh.create(checkout, kind(scale), scale.quick());
   }
 }

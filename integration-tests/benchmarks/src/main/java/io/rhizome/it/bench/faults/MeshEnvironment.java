@@ -11,7 +11,12 @@ enum MeshEnvironment {
   /** Network namespaces (requires root), 4 workers per holder, 10 ms per execution. */
   LINKS(4, 10),
   /** Loopback, 16 workers per holder, 20 ms per execution. */
-  WIDE(16, 20);
+  WIDE(16, 20),
+  /**
+   * Like {@link #WIDE} at a fifth of the speed. Code of the C1 compiler needs three times the CPU,
+   * and latencies only show the admission control while the cores have idle time.
+   */
+  WIDE_SLOW(16, 100);
 
   private final int workers;
   private final int serviceMillis;

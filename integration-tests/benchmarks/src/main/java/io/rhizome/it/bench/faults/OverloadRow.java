@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.ReportTable;
+import io.rhizome.it.bench.CpuTicks;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
@@ -18,8 +19,8 @@ final class OverloadRow implements FaultsRow {
   private static final double BATCH_SHARE = 1.5;
   private static final List<String> KINDS = List.of("interactive", "batch");
 
-  /** Allows for the queued requests that finish after the last arrival. */
-  private static final double MAX_GOODPUT = 1.25;
+  /** Allows for the inaccuracy of the holders' timers. */
+  private static final double MAX_GOODPUT = 1.05;
 
   private static final int WARM_CLIENTS = 48;
   private static final int MAX_WARM_UPS = 11;
@@ -42,28 +43,34 @@ final class OverloadRow implements FaultsRow {
     return MeshEnvironment.WIDE;
   }
 
+  @Override
+  public MeshEnvironment kind(Scale scale) {
+    return scale.quick() ? MeshEnvironment.WIDE_SLOW : environment();
+  }
+
   private static Duration alone(Scale scale) {
     return scale.seconds(15, 6);
   }
 
   private static Duration warmUp(Scale scale) {
-    return scale.seconds(10, 5);
+    return scale.seconds(10, 3);
   }
 
   private static Duration length(Scale scale) {
-    return scale.seconds(30, 15);
+    return scale.seconds(30, 20);
   }
 
   @Override
   public List<String> method(Scale scale) {
-    double capacity = environment().capacity();
+    double capacity = kind(scale).capacity();
     return """
         The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
         load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
         Baseline: one interactive client for %d s.
         Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
         counts from the scheduled send time.
-        goodput: responses within the deadline / (capacity x time).
+        goodput: responses within the deadline that arrive in that time / (capacity x time).
+        idle_share, stolen_share: of the machine's CPU time under that load.
         """
         .formatted(
             capacity,
@@ -85,13 +92,15 @@ final class OverloadRow implements FaultsRow {
     double before = mesh.counters().ejections();
     warm(mesh, scale);
     RequestWindow alone = alone(mesh, scale, errors);
-    double capacity = environment().capacity();
+    double capacity = mesh.environment().capacity();
+    CpuTicks began = CpuTicks.read();
     List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), 1, length(scale), errors);
+    CpuTicks ended = CpuTicks.read();
     errors.lines().forEach(line -> System.out.println("  failed: " + line));
     Readings readings = readings(alone, found.get(0), found.get(1));
     double good = 0;
     for (RequestWindow ofKind : found) {
-      good += ofKind.answeredWithin(DEADLINE_NANOS);
+      good += ofKind.answeredWithin(DEADLINE_NANOS, length(scale).toNanos());
     }
     if (good > MAX_GOODPUT * capacity * length(scale).toSeconds()) {
       throw new IllegalStateException(
@@ -99,6 +108,8 @@ final class OverloadRow implements FaultsRow {
     }
     return readings
         .with("goodput", good / (capacity * length(scale).toSeconds()))
+        .with("idle_share", ended.idleShareSince(began))
+        .with("stolen_share", ended.stolenShareSince(began))
         .with("ejections", mesh.counters().ejections() - before);
   }
 
@@ -124,7 +135,7 @@ final class OverloadRow implements FaultsRow {
   private List<RequestWindow> runOpenLoop(
       FaultMesh mesh, long seed, double share, Duration length, ErrorCounts errors)
       throws InterruptedException {
-    double capacity = share * environment().capacity();
+    double capacity = share * mesh.environment().capacity();
     ArrivalSchedule arrivals =
         ArrivalSchedule.poisson(
             new Random(seed),

@@ -85,10 +85,16 @@ public final class RequestWindow {
         .count();
   }
 
-  /** Returns the number of successful requests that took at most {@code nanos}. */
-  int answeredWithin(long nanos) {
+  /**
+   * Returns the number of successful requests that took at most {@code nanos} and ended in the
+   * first {@code periodNanos} of the window. The period excludes queues that drain after the load.
+   */
+  int answeredWithin(long nanos, long periodNanos) {
     return latencies(
-            (log, i) -> log.is(i, RequestOutcome.ANSWERED) && log.end(i) - log.start(i) <= nanos)
+            (log, i) ->
+                log.is(i, RequestOutcome.ANSWERED)
+                    && log.end(i) - log.start(i) <= nanos
+                    && log.end(i) - from <= periodNanos)
         .count();
   }
 

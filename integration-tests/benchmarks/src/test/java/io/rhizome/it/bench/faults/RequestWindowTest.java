@@ -57,7 +57,8 @@ final class RequestWindowTest {
     RequestWindow all = RequestWindow.of(List.of(log));
     assertThat(all.answeredBy(2)).isEqualTo(100);
     assertThat(all.answeredBy(3)).isZero();
-    assertThat(all.answeredWithin(25 * MILLI)).isEqualTo(25);
+    assertThat(all.answeredWithin(25 * MILLI, 100 * MILLI)).isEqualTo(25);
+    assertThat(all.answeredWithin(25 * MILLI, 10 * MILLI)).as("before the drain").isEqualTo(10);
     assertThat(all.longerThan(100 * MILLI)).isEqualTo(1);
     assertThat(all.quantileMillis(RequestOutcome.ANSWERED, 0.99)).isEqualTo(99);
   }
