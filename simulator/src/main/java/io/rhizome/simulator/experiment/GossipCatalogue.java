@@ -58,7 +58,9 @@ public final class GossipCatalogue {
               config, quick ? LinksExperiment.Plan.quick() : LinksExperiment.Plan.full());
       case "restart" -> new RestartExperiment(config, RestartExperiment.Plan.full());
       case "vivaldi" -> new VivaldiExperiment(VivaldiExperiment.Plan.full());
-      case "speed" -> new SpeedExperiment(config, SpeedExperiment.Plan.full(), meter);
+      case "speed" ->
+          new SpeedExperiment(
+              config, quick ? SpeedExperiment.Plan.quick() : SpeedExperiment.Plan.full(), meter);
       default ->
           throw new IllegalArgumentException(
               "no experiment '" + name + "', one of " + String.join(", ", NAMES));

@@ -31,6 +31,11 @@ public final class SpeedExperiment implements Experiment {
     public static Plan full() {
       return new Plan(1_000, 0.01, Duration.ofMinutes(3), Duration.ofMinutes(1), 5);
     }
+
+    /** Returns a plan for quick runs, with the same warm-up and fewer windows. */
+    public static Plan quick() {
+      return new Plan(1_000, 0.01, Duration.ofMinutes(3), Duration.ofMinutes(1), 3);
+    }
   }
 
   /** Creates the experiment. */

@@ -23,13 +23,14 @@ public abstract class SimulatedBenchmark extends RowBenchmark {
     super(scale);
   }
 
-  /** Returns the rows to run. A quick run records {@code longest} as skipped and omits it. */
-  protected final List<String> shortened(List<String> rows, String longest, Findings findings) {
-    if (!scale.quick() || !rows.contains(longest)) {
+  /** Returns the rows to run. A quick run records the longest rows as skipped and omits them. */
+  protected final List<String> shortened(
+      List<String> rows, List<String> longest, Findings findings) {
+    if (!scale.quick()) {
       return rows;
     }
-    findings.skip(longest, ONLY_IN_FULL);
-    return rows.stream().filter(row -> !row.equals(longest)).toList();
+    rows.stream().filter(longest::contains).forEach(row -> findings.skip(row, ONLY_IN_FULL));
+    return rows.stream().filter(row -> !longest.contains(row)).toList();
   }
 
   /** Runs these experiments in two JVMs with these options. Each takes the next when it is free. */

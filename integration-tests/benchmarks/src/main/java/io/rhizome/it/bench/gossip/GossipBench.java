@@ -19,8 +19,8 @@ public final class GossipBench extends SimulatedBenchmark {
   /** The row that runs alone, pinned to one core. */
   private static final String ALONE = "speed";
 
-  /** The row that a quick run skips: it would take a third of the time. */
-  private static final String LONGEST = "rapid";
+  /** The rows that a quick run skips: each takes longer than any row that remains. */
+  private static final List<String> LONGEST = List.of("join", "rapid");
 
   /**
    * A thousand nodes take half a gigabyte with poor locality. Without huge pages, address

@@ -84,7 +84,7 @@ public final class RoutingBench extends SimulatedBenchmark {
   public void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException {
     List<String> simulated = rows.stream().filter(row -> !row.equals(LIVE)).toList();
-    runTogether(shortened(simulated, AT_70, findings), MEMORY, findings);
+    runTogether(shortened(simulated, List.of(AT_70), findings), MEMORY, findings);
     if (rows.contains(LIVE)) {
       findings.add(LIVE, LiveRow.run(checkout, LivePlan.of(scale.quick()), scale.seed()));
     }
