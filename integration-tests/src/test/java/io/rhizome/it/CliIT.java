@@ -139,6 +139,17 @@ final class CliIT {
   }
 
   @Test
+  void aNodeLeavesNothingInTheTemporaryDirectory(@TempDir Path temporary) throws Exception {
+    try (LocalMesh own = LocalMesh.create(CHECKOUT, 1, List.of(), PortPlan.free(1, new Random()))) {
+      own.node(1)
+          .setEnvironment(
+              "RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + temporary);
+      own.startAll();
+    }
+    assertThat(temporary).isEmptyDirectory();
+  }
+
+  @Test
   void takesFileNamesInUtf8WithoutALocale(@TempDir Path directory) throws Exception {
     // The shell makes the name, since this JVM may have no locale either.
     String script =
