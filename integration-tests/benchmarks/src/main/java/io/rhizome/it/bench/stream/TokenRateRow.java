@@ -15,15 +15,12 @@ final class TokenRateRow implements StreamRow {
   private static final int TOKENS = 200;
   private static final int STEP_MILLIS = 10;
   private static final int ENGINE_NODE = 1;
+  private static final int WARM_UPS = 20;
   private static final Duration LEAD_IN = Duration.ofSeconds(1);
 
   @Override
   public String name() {
     return "rate";
-  }
-
-  private static int maxWarmUps(Scale scale) {
-    return scale.of(20, 10);
   }
 
   private static int rounds(Scale scale) {
@@ -52,7 +49,7 @@ final class TokenRateRow implements StreamRow {
       int hop = mesh.port(EngineMesh.ENTRY);
       mesh.compilers(engine)
           .warmUpUntilIdle(
-              maxWarmUps(scale),
+              WARM_UPS,
               number -> "warm-up %d: %.0f tokens/s".formatted(number, rate(mesh, hop, LEAD_IN)));
       double[] direct = new double[rounds(scale)];
       double[] hopped = new double[rounds(scale)];
