@@ -4,6 +4,7 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.SmallDisk;
 import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,14 +18,11 @@ import java.util.Optional;
 final class DiskRow implements JobsRow {
   private static final String DIRECTORY = "jobs";
   private static final String SIZE_OPTION = "size=192m";
+  private static final Duration LENGTH = Duration.ofSeconds(20);
 
   @Override
   public String name() {
     return "disk";
-  }
-
-  private static Duration length(Scale scale) {
-    return scale.seconds(20, 8);
   }
 
   @Override
@@ -42,8 +40,8 @@ final class DiskRow implements JobsRow {
         .formatted(
             SIZE_OPTION,
             JobSizes.items(scale),
-            length(scale).toSeconds(),
-            length(scale).toSeconds(),
+            LENGTH.toSeconds(),
+            LENGTH.toSeconds(),
             JobSizes.SMALL,
             JobSizes.NODES)
         .lines()
@@ -52,6 +50,9 @@ final class DiskRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+    if (scale.quick()) {
+      return Optional.of(RowBenchmark.ONLY_IN_FULL);
+    }
     Path directory = Files.createTempDirectory("rhizome-disk-");
     try {
       SmallDisk.mount(directory, "size=1m").unmount();
@@ -72,7 +73,6 @@ final class DiskRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<SmallDisk> disks = new ArrayList<>();
     try {
-
       for (int i = 1; i <= mesh.size(); i++) {
         disks.add(SmallDisk.mount(mesh.node(i).directory().resolve(DIRECTORY), SIZE_OPTION));
       }
@@ -100,7 +100,7 @@ final class DiskRow implements JobsRow {
     RetryingSubmitter submissions = new RetryingSubmitter(mesh, job, fault.reason());
     try {
       fault.begin();
-      submissions.tryFor(length(scale));
+      submissions.tryFor(LENGTH);
     } finally {
       fault.end();
     }

@@ -16,6 +16,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
           new NodeKillRow(),
           new HangRow(),
           new JobRateRow(),
+          new JobLatencyRow(),
           new DiskRow(),
           new PartitionRow(),
           new SitesRow(),
@@ -72,9 +73,9 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.atMost("reruns", 0.01, "kill.reruns"),
         findings.atMost("hang_resume_s", 6, "hang.resume_s"),
         findings.none("partition_dup", "partition.duplicates"),
-        findings.atLeast("items_per_s", 1_000, "rate.items_per_s"),
+        findings.atLeast("items_per_s", JobRateRow.REQUIRED, "rate.items_per_s"),
         submit(findings, "submit_p99_ms", "half"),
-        findings.atMost("interactive_ratio", 1.5, "rate.half_interactive_ratio"),
+        findings.atMost("interactive_ratio", 1.5, "latency.half_interactive_ratio"),
         findings.atMost("rss_mb", 120, "idle.rss_mb"));
   }
 
@@ -97,18 +98,19 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.none("read_only_accepted_last", "disk.read_only_accepted_last"),
         findings.atMost("read_only_recover_s", BACK_SECONDS, "disk.read_only_recover_s"),
         submit(findings, "submit_required_p99_ms", "required"),
-        findings.atMost("interactive_required_ratio", 1.5, "rate.required_interactive_ratio"),
-        findings.reported("forced_p99_ms", "rate.half_forced_p99_ms"),
-        findings.reported("half_items_per_s", "rate.half_items_per_s"),
-        findings.reported("interactive_idle_p99_ms", "rate.idle_p99_ms"),
+        findings.atMost("interactive_required_ratio", 1.5, "latency.required_interactive_ratio"),
+        findings.reported("forced_p99_ms", "latency.half_forced_p99_ms"),
+        findings.reported("half_items_per_s", "latency.half_items_per_s"),
+        findings.reported("interactive_idle_p99_ms", "latency.idle_p99_ms"),
         findings.atMost("ready_delay_s", READY_SECONDS, "idle.ready_delay_s"),
         findings.atMost("store_s", 5, "idle.store_s"));
   }
 
   /** Returns the submission latency. Its threshold includes the measured forced-write time. */
   private static Figure submit(Findings findings, String figure, String rate) {
-    double forced = findings.value("rate." + rate + "_forced_p99_ms");
-    return findings.atMost(figure, SUBMIT_MILLIS + forced, "rate." + rate + "_submit_p99_ms");
+    double forced = findings.value("latency." + rate + "_forced_p99_ms");
+    double threshold = Double.isNaN(forced) ? SUBMIT_MILLIS : SUBMIT_MILLIS + forced;
+    return findings.atMost(figure, threshold, "latency." + rate + "_submit_p99_ms");
   }
 
   /** Names a reading in each of the rows that check all results. */

@@ -39,10 +39,18 @@ final class JobsBenchTest {
 
   @Test
   void addsTheForcedWriteTimeToTheSubmitThreshold() {
-    findings.add("rate", Map.of("half_submit_p99_ms", 55.0, "half_forced_p99_ms", 7.5));
+    findings.add("latency", Map.of("half_submit_p99_ms", 55.0, "half_forced_p99_ms", 7.5));
 
     assertThat(figure("submit_p99_ms").value()).isEqualTo(55);
     assertThat(figure("submit_p99_ms").atMost()).isEqualTo(57.5);
+  }
+
+  @Test
+  void aSkippedSubmitLatencyKeepsANumericThreshold() {
+    findings.skip("latency", "only in a full run");
+
+    assertThat(figure("submit_p99_ms").text()).isEqualTo("skipped");
+    assertThat(figure("submit_p99_ms").atMost()).isEqualTo(50);
   }
 
   @Test
