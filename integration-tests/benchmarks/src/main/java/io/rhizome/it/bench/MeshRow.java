@@ -27,7 +27,7 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   /** The row's method, in a few lines. */
   List<String> method(Scale scale);
 
-  /** Returns the reason to skip the row on this machine or at this scale, if any. */
+  /** Returns the reason to skip the row on this machine, if any. */
   default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
     return Optional.empty();
   }

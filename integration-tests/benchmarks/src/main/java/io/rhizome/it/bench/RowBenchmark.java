@@ -22,6 +22,11 @@ public abstract class RowBenchmark implements Benchmark {
   /** The names of all rows, in the order in which they run. */
   public abstract List<String> rows();
 
+  /** The rows that a quick run omits, unless {@code --row} selects them. */
+  protected List<String> onlyInFull() {
+    return List.of();
+  }
+
   /** Runs the given rows and adds their readings to {@code findings}. */
   public abstract void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException;
@@ -35,7 +40,9 @@ public abstract class RowBenchmark implements Benchmark {
   @Override
   public final Result run(Checkout checkout) throws IOException, InterruptedException {
     Findings findings = new Findings();
-    run(checkout, rows(), findings);
+    List<String> omitted = scale.quick() ? onlyInFull() : List.of();
+    omitted.forEach(row -> findings.skip(row, ONLY_IN_FULL));
+    run(checkout, rows().stream().filter(row -> !omitted.contains(row)).toList(), findings);
     List<Figure> closing = closingFigures(findings);
     List<Figure> further = furtherFigures(findings);
     System.out.println();

@@ -23,16 +23,6 @@ public abstract class SimulatedBenchmark extends RowBenchmark {
     super(scale);
   }
 
-  /** Returns the rows to run. A quick run records the longest rows as skipped and omits them. */
-  protected final List<String> shortened(
-      List<String> rows, List<String> longest, Findings findings) {
-    if (!scale.quick()) {
-      return rows;
-    }
-    rows.stream().filter(longest::contains).forEach(row -> findings.skip(row, ONLY_IN_FULL));
-    return rows.stream().filter(row -> !longest.contains(row)).toList();
-  }
-
   /** Runs these experiments in two JVMs with these options. Each takes the next when it is free. */
   protected final void runTogether(List<String> names, List<String> options, Findings findings)
       throws IOException, InterruptedException {

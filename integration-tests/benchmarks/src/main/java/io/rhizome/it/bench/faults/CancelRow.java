@@ -32,7 +32,7 @@ final class CancelRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return MeshEnvironment.PLAIN;
   }
 

@@ -18,7 +18,7 @@ final class CrowdRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return MeshEnvironment.PLAIN;
   }
 

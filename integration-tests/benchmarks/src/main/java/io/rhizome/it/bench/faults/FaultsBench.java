@@ -64,6 +64,11 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   }
 
   @Override
+  protected List<String> onlyInFull() {
+    return List.of("soak");
+  }
+
+  @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.none("failed", failures()),

@@ -10,21 +10,23 @@ import java.util.Optional;
 /** A row of {@code deploy/bench faults}. Rows with the same environment share a mesh. */
 interface FaultsRow extends MeshRow<FaultMesh> {
   /** Returns the environment that the row requires. */
-  MeshEnvironment environment();
+  MeshEnvironment environment(Scale scale);
 
   @Override
   default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    return environment() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
+    return environment(scale) == MeshEnvironment.LINKS
+        ? NamespaceNetwork.missing()
+        : Optional.empty();
   }
 
   @Override
   default MeshEnvironment kind(Scale scale) {
-    return environment();
+    return environment(scale);
   }
 
   @Override
   default FaultMesh createMesh(Checkout checkout, Scale scale)
       throws IOException, InterruptedException {
-    return FaultMesh.create(checkout, kind(scale), scale.quick());
+    return FaultMesh.create(checkout, environment(scale), scale.quick());
   }
 }

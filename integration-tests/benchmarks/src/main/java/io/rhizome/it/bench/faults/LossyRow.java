@@ -29,7 +29,7 @@ final class LossyRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return MeshEnvironment.LINKS;
   }
 

@@ -13,8 +13,8 @@ enum MeshEnvironment {
   /** Loopback, 16 workers per holder, 20 ms per execution. */
   WIDE(16, 20),
   /**
-   * Like {@link #WIDE} at a fifth of the speed. Code of the C1 compiler needs three times the CPU,
-   * and latencies only show the admission control while the cores have idle time.
+   * Loopback, 16 workers per holder, 100 ms per execution. The low rate leaves idle CPU in a quick
+   * run, whose latencies would otherwise measure the machine.
    */
   WIDE_SLOW(16, 100);
 

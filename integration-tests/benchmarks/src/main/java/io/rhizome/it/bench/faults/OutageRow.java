@@ -33,7 +33,7 @@ final class OutageRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return fault.environment();
   }
 

@@ -39,13 +39,8 @@ final class OverloadRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
-    return MeshEnvironment.WIDE;
-  }
-
-  @Override
-  public MeshEnvironment kind(Scale scale) {
-    return scale.quick() ? MeshEnvironment.WIDE_SLOW : environment();
+  public MeshEnvironment environment(Scale scale) {
+    return scale.quick() ? MeshEnvironment.WIDE_SLOW : MeshEnvironment.WIDE;
   }
 
   private static Duration alone(Scale scale) {
@@ -62,7 +57,7 @@ final class OverloadRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    double capacity = kind(scale).capacity();
+    double capacity = environment(scale).capacity();
     return """
         The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
         load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
@@ -70,7 +65,7 @@ final class OverloadRow implements FaultsRow {
         Load: Poisson arrivals (seed %d), %.0f/s interactive and %.0f/s batch, for %d s. Latency
         counts from the scheduled send time.
         goodput: responses within the deadline that arrive in that time / (capacity x time).
-        idle_share, stolen_share: of the machine's CPU time under that load.
+        idle_share, stolen_share: CPU time under that load that was idle, or withheld by a hypervisor.
         """
         .formatted(
             capacity,

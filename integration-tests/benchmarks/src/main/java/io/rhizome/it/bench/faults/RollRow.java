@@ -14,7 +14,7 @@ final class RollRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return MeshEnvironment.PLAIN;
   }
 

@@ -2,11 +2,9 @@
 package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -25,15 +23,8 @@ final class SoakRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment() {
+  public MeshEnvironment environment(Scale scale) {
     return MeshEnvironment.LINKS;
-  }
-
-  @Override
-  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    return scale.quick()
-        ? Optional.of(RowBenchmark.ONLY_IN_FULL)
-        : FaultsRow.super.skipReason(scale);
   }
 
   @Override

@@ -19,9 +19,6 @@ public final class GossipBench extends SimulatedBenchmark {
   /** The row that runs alone, pinned to one core. */
   private static final String ALONE = "speed";
 
-  /** The rows that a quick run skips: each takes longer than any row that remains. */
-  private static final List<String> LONGEST = List.of("join", "rapid");
-
   /**
    * A thousand nodes take half a gigabyte with poor locality. Without huge pages, address
    * translation takes a third of the time, and a small young generation is collected too often.
@@ -120,11 +117,16 @@ public final class GossipBench extends SimulatedBenchmark {
       runAlone(ALONE, options(ONE_THREAD), findings);
     }
     List<String> together = rows.stream().filter(row -> !row.equals(ALONE)).toList();
-    runTogether(shortened(together, LONGEST, findings), options(SERIAL), findings);
+    runTogether(together, options(SERIAL), findings);
   }
 
   private static List<String> options(List<String> collector) {
     return Stream.concat(MEMORY.stream(), collector.stream()).toList();
+  }
+
+  @Override
+  protected List<String> onlyInFull() {
+    return List.of("join", "rapid");
   }
 
   @Override

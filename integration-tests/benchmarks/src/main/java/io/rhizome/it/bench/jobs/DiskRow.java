@@ -4,7 +4,6 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.SmallDisk;
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,9 +49,6 @@ final class DiskRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    if (scale.quick()) {
-      return Optional.of(RowBenchmark.ONLY_IN_FULL);
-    }
     Path directory = Files.createTempDirectory("rhizome-disk-");
     try {
       SmallDisk.mount(directory, "size=1m").unmount();

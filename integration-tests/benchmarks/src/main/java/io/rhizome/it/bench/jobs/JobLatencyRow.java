@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.jobs;
 
-import static io.rhizome.it.bench.jobs.JobRateRow.REQUIRED;
+import static io.rhizome.it.bench.jobs.JobRateRow.REQUIRED_PER_SECOND;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.faults.RequestOutcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Measures submission latency and the effect of jobs on interactive requests. These tails depend on
@@ -48,14 +46,14 @@ final class JobLatencyRow implements JobsRow {
         submit, forced: p99 over all rounds.
         """
         .formatted(
-            JobSizes.PACED, WARM_UP.toSeconds(), MAX_WARM_UPS, ROUNDS, LENGTH.toSeconds(), REQUIRED)
+            JobSizes.PACED,
+            WARM_UP.toSeconds(),
+            MAX_WARM_UPS,
+            ROUNDS,
+            LENGTH.toSeconds(),
+            REQUIRED_PER_SECOND)
         .lines()
         .toList();
-  }
-
-  @Override
-  public Optional<String> skipReason(Scale scale) {
-    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : Optional.empty();
   }
 
   @Override
@@ -76,7 +74,8 @@ final class JobLatencyRow implements JobsRow {
           return "paced warm-up " + number;
         });
     TailLatencies half = new TailLatencies(mesh, "half", rate, rate);
-    TailLatencies required = new TailLatencies(mesh, "required", REQUIRED * SHARE, REQUIRED);
+    TailLatencies required =
+        new TailLatencies(mesh, "required", REQUIRED_PER_SECOND * SHARE, REQUIRED_PER_SECOND);
     double[] idles = new double[ROUNDS];
     for (int i = 0; i < idles.length; i++) {
       idles[i] =

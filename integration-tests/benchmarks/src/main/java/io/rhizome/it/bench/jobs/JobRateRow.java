@@ -12,7 +12,7 @@ import java.util.List;
 /** Measures job throughput. */
 final class JobRateRow implements JobsRow {
   /** The required throughput, in items per second. */
-  static final double REQUIRED = 1_000;
+  static final double REQUIRED_PER_SECOND = 1_000;
 
   private static final int ENTRY = 1;
 
@@ -77,7 +77,7 @@ final class JobRateRow implements JobsRow {
     warm(
         mesh,
         "beside",
-        REQUIRED / 2,
+        REQUIRED_PER_SECOND / 2,
         maxWarmUps(scale),
         number -> {
           String job = "warm-" + number;

@@ -65,6 +65,11 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   }
 
   @Override
+  protected List<String> onlyInFull() {
+    return List.of("latency", "disk", "sites");
+  }
+
+  @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
@@ -73,7 +78,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.atMost("reruns", 0.01, "kill.reruns"),
         findings.atMost("hang_resume_s", 6, "hang.resume_s"),
         findings.none("partition_dup", "partition.duplicates"),
-        findings.atLeast("items_per_s", JobRateRow.REQUIRED, "rate.items_per_s"),
+        findings.atLeast("items_per_s", JobRateRow.REQUIRED_PER_SECOND, "rate.items_per_s"),
         submit(findings, "submit_p99_ms", "half"),
         findings.atMost("interactive_ratio", 1.5, "latency.half_interactive_ratio"),
         findings.atMost("rss_mb", 120, "idle.rss_mb"));

@@ -3,7 +3,6 @@ package io.rhizome.it.bench.jobs;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.faults.NamespaceNetwork;
 import io.rhizome.v1.JobInfo;
@@ -44,7 +43,7 @@ final class SitesRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : NamespaceNetwork.missing();
+    return NamespaceNetwork.missing();
   }
 
   @Override

@@ -84,10 +84,15 @@ public final class RoutingBench extends SimulatedBenchmark {
   public void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException {
     List<String> simulated = rows.stream().filter(row -> !row.equals(LIVE)).toList();
-    runTogether(shortened(simulated, List.of(AT_70), findings), MEMORY, findings);
+    runTogether(simulated, MEMORY, findings);
     if (rows.contains(LIVE)) {
       findings.add(LIVE, LiveRow.run(checkout, LivePlan.of(scale.quick()), scale.seed()));
     }
+  }
+
+  @Override
+  protected List<String> onlyInFull() {
+    return List.of(AT_70);
   }
 
   @Override

@@ -2,7 +2,6 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
@@ -11,10 +10,9 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 
-/** The speed of an image model. A few images per second are too few samples for a quick run. */
+/** The speed of an image model. */
 final class Resnet50Row implements ServeRow {
   private static final int VALUES = 3 * RandomModels.IMAGE_SIDE * RandomModels.IMAGE_SIDE;
 
@@ -29,11 +27,6 @@ final class Resnet50Row implements ServeRow {
     lines.add("ResNet-50 with random weights, written by this benchmark; one image, as FP32;");
     lines.addAll(SpeedComparison.method(scale));
     return lines;
-  }
-
-  @Override
-  public Optional<String> skipReason(Scale scale) {
-    return scale.quick() ? Optional.of(RowBenchmark.ONLY_IN_FULL) : Optional.empty();
   }
 
   @Override
