@@ -250,12 +250,25 @@ public final class DispatchDriver {
     for (Attempt attempt : List.copyOf(pending)) {
       if (attempt.number == step.attempt()) {
         remove(attempt);
+        recordAbandoned(attempt);
         NodeId peer = attempt.peer();
         if (step.silent() && peer != null) {
           port.onDoubt(peer, false);
         }
         attempt.cancel();
       }
+    }
+  }
+
+  /**
+   * Records how long a direct attempt went unanswered. An attempt that lasted until the deadline is
+   * left out, since it may have been loading the model or streaming.
+   */
+  private void recordAbandoned(Attempt attempt) {
+    Step.Forward step = attempt.forward;
+    long now = port.view().nowNanos();
+    if (step != null && step.target() == null && !dispatch.isLate(now)) {
+      peers.onAbandoned(now, step.to(), now - attempt.sentNanos, request.bytes());
     }
   }
 

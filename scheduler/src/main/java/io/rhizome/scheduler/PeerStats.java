@@ -59,6 +59,18 @@ final class PeerStats {
     }
   }
 
+  /** Records a request that was abandoned without a response, this long after it was sent. */
+  synchronized void onAbandoned(long nowNanos, long elapsed, long bytes) {
+    long network = Math.max(0, elapsed - load.queueNanos());
+    network -= Math.min(network, load.serviceNanos());
+    if (bytes < LARGE_BYTES) {
+      roundTrip.onAbandoned(nowNanos, network);
+    } else if (network > roundTrip.lastNanos() && network < transferNanosPerKib * bytes / KIB) {
+      // The last measured bandwidth explains the delay, so that estimate is still valid.
+      transferredAtNanos = nowNanos;
+    }
+  }
+
   /** Records the round-trip time of a load probe. */
   synchronized void onProbeReply(long nowNanos, long elapsed) {
     roundTrip.onProbe(nowNanos, elapsed);

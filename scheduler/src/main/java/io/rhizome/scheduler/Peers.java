@@ -65,6 +65,11 @@ public final class Peers {
     of(peer).onEnded();
   }
 
+  /** Records that a request to a holder timed out or lost to a hedge, this long after sending. */
+  void onAbandoned(long nowNanos, NodeId holder, long elapsedNanos, long bytes) {
+    of(holder).onAbandoned(nowNanos, elapsedNanos, bytes);
+  }
+
   /**
    * Records the report that came with a response or rejection.
    *

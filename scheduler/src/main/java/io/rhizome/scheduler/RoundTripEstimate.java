@@ -25,6 +25,9 @@ final class RoundTripEstimate {
   /** A link is slow if requests take twice as long as a probe, plus this allowance for jitter. */
   private static final long JITTER_NANOS = 5_000_000L;
 
+  /** An abandoned request is assumed to have been halfway through its round trip. */
+  private static final long ABANDONED_FACTOR = 2;
+
   private static final long MAX_RETEST_FACTOR = 4;
   private static final double SMOOTHING = 0.2;
   private static final long UNKNOWN = -1;
@@ -50,6 +53,19 @@ final class RoundTripEstimate {
       lifetimeNanos = MIN_LIFETIME_NANOS;
     }
     requestAtNanos = nowNanos;
+  }
+
+  /**
+   * Records a request that was abandoned after at least this round-trip time. Hedges and time-outs
+   * abandon the slowest requests, so the completed ones alone make a lossy link look fast.
+   *
+   * <p>Counts only on a link that is known to be slow. Elsewhere, a slow execution is the likelier
+   * cause.
+   */
+  void onAbandoned(long nowNanos, long minNanos) {
+    if (isSlow(requestNanos) && isSlow(minNanos)) {
+      onRequest(nowNanos, Math.max(requestNanos, ABANDONED_FACTOR * minNanos));
+    }
   }
 
   /**

@@ -247,6 +247,32 @@ class PeersTest {
     assertThat(view(2 * SECOND, A).rttNanos()).isEqualTo(40 * MILLI);
   }
 
+  @Test
+  void anAbandonedRequestIsNotBlamedOnAFastLink() {
+    report(0, A, MILLI, SMALL, IDLE);
+    report(0, A, 2 * MILLI, MIB, IDLE);
+    assertThat(rttAfterFastProbe(0)).isEqualTo(MILLI);
+
+    peers.onAbandoned(3 * SECOND, A, 500 * MILLI, SMALL);
+    peers.onAbandoned(3 * SECOND, A, 500 * MILLI, MIB);
+
+    assertThat(rttAfterFastProbe(3 * SECOND)).isEqualTo(MILLI);
+    assertThat(view(3 * SECOND, A).estimate(MIB).totalNanos()).isLessThan(2 * MILLI + MILLI / 4);
+  }
+
+  @Test
+  void anAbandonedRetestRenewsASlowEstimateUnlessItWasShort() {
+    report(0, A, 80 * MILLI, SMALL, IDLE);
+    long expired = SECOND + 1;
+    assertThat(rttAfterFastProbe(expired)).isEqualTo(MILLI);
+
+    peers.onAbandoned(expired, A, 3 * MILLI, SMALL);
+    assertThat(rttAfterFastProbe(expired)).isEqualTo(MILLI);
+
+    peers.onAbandoned(expired, A, 30 * MILLI, SMALL);
+    assertThat(rttAfterFastProbe(expired + 2 * SECOND)).isEqualTo(80 * MILLI);
+  }
+
   private long rttAfterFastProbe(long now) {
     peers.onLoad(now, now - MILLI, A, MODEL, IDLE);
     return view(now, A).rttNanos();
