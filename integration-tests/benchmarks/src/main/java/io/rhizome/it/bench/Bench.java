@@ -30,6 +30,7 @@ import java.util.Optional;
  */
 public final class Bench {
   private static final String PAGE = "docs/benchmarks.md";
+  private static final double NOTABLE_STOLEN_SHARE = 0.01;
 
   private Bench() {}
 
@@ -123,8 +124,15 @@ public final class Bench {
     System.out.println("Method of " + benchmark.name() + ":");
     benchmark.method().forEach(line -> System.out.println("  " + line));
     System.out.println();
+    CpuTicks began = CpuTicks.read();
     Result result = benchmark.run(checkout);
+    double stolen = CpuTicks.read().stolenShareSince(began);
     System.out.println();
+    if (stolen >= NOTABLE_STOLEN_SHARE) {
+      System.out.printf(
+          "a hypervisor withheld %.0f%% of the CPU time, which lengthens measured times%n",
+          100 * stolen);
+    }
     for (Figure figure : result.allFigures()) {
       if (!figure.meetsThresholds()) {
         System.out.println(
