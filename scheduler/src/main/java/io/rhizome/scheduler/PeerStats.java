@@ -61,6 +61,7 @@ final class PeerStats {
 
   /** Records a request that was abandoned without a response, this long after it was sent. */
   synchronized void onAbandoned(long nowNanos, long elapsed, long bytes) {
+    // Subtract in two steps: a peer may report any times, and their sum could overflow.
     long network = Math.max(0, elapsed - load.queueNanos());
     network -= Math.min(network, load.serviceNanos());
     if (bytes < LARGE_BYTES) {

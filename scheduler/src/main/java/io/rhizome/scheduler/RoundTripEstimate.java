@@ -25,7 +25,7 @@ final class RoundTripEstimate {
   /** A link is slow if requests take twice as long as a probe, plus this allowance for jitter. */
   private static final long JITTER_NANOS = 5_000_000L;
 
-  /** An abandoned request is assumed to have been halfway through its round trip. */
+  /** An abandoned request counts as this multiple of its wait, since its full time is unknown. */
   private static final long ABANDONED_FACTOR = 2;
 
   private static final long MAX_RETEST_FACTOR = 4;
