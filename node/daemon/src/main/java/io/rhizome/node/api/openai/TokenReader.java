@@ -1,53 +1,237 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
-import java.nio.charset.StandardCharsets;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.ArrayDeque;
+import java.util.Deque;
 
 /**
- * Reads the token counts in an engine's response, for all supported APIs. Matches JSON members by
- * name; generated text cannot match, because its quotes are escaped.
+ * Reads the token counts in an engine's response, for all supported APIs. The response is one JSON
+ * object, one object a line, or server-sent events, and may be split at any byte.
  *
- * <p>If a stream reports a count several times, the largest value is used.
+ * <p>A count is read only at its position, because tool arguments are plain JSON in some APIs and
+ * may have members of the same names:
+ *
+ * <pre>
+ * usage.*                         OpenAI, Anthropic
+ * response.usage.*                OpenAI's Responses API, streamed
+ * message.usage.*                 Anthropic, streamed
+ * prompt_eval_count, eval_count   Ollama
+ * </pre>
+ *
+ * <p>If a stream reports a count several times, the largest value is used. The reader keeps a few
+ * dozen bytes, and accepts any input: it does not validate JSON. Not thread-safe.
  */
 final class TokenReader {
-  private static final Pattern NUMBER =
-      Pattern.compile(
-          "\"(?:(prompt_tokens|input_tokens|prompt_eval_count)|(cache_read_input_tokens)"
-              + "|completion_tokens|output_tokens|eval_count)\"\\s{0,4}:\\s{0,4}(\\d{1,9})");
+  /** Longer than any name that is looked for, so that a truncated name matches none. */
+  private static final int MAX_NAME_LENGTH = 32;
 
-  /** The longest match. */
-  private static final int MAX_CARRIED = 43;
+  /** Larger counts are read as this. The sum of three fits an {@code int}. */
+  private static final int MAX_COUNT = 500_000_000;
 
-  private String carried = "";
+  private static final String EVENT_DATA = "data:";
+
+  private enum State {
+    /** Outside JSON, on a line at which an object may still begin. */
+    LINE_START,
+    /** On a line that holds no object, such as an event's name or a comment. */
+    OTHER_LINE,
+    /** In an object, outside strings and counts. */
+    STRUCTURE,
+    STRING,
+    /** After a backslash in a string. */
+    ESCAPE,
+    /** In the digits of a count. */
+    COUNT
+  }
+
+  /** The meaning of a JSON value, given by its position. */
+  private enum Position {
+    ROOT,
+    /** The message or response that an event wraps. */
+    WRAPPED,
+    USAGE,
+    INPUT,
+    CACHE_READ,
+    CACHE_WRITTEN,
+    OUTPUT,
+    OTHER;
+
+    boolean isObject() {
+      return this == ROOT || this == WRAPPED || this == USAGE;
+    }
+
+    boolean isCount() {
+      return !isObject() && this != OTHER;
+    }
+
+    /** Returns the position of a member of the object at this position. */
+    Position member(String name) {
+      return switch (name) {
+        case "usage" -> this == USAGE ? OTHER : USAGE;
+        case "message", "response" -> this == ROOT ? WRAPPED : OTHER;
+        case "prompt_eval_count" -> this == ROOT ? INPUT : OTHER;
+        case "eval_count" -> this == ROOT ? OUTPUT : OTHER;
+        case "prompt_tokens", "input_tokens" -> this == USAGE ? INPUT : OTHER;
+        case "completion_tokens", "output_tokens" -> this == USAGE ? OUTPUT : OTHER;
+        case "cache_read_input_tokens" -> this == USAGE ? CACHE_READ : OTHER;
+        case "cache_creation_input_tokens" -> this == USAGE ? CACHE_WRITTEN : OTHER;
+        default -> OTHER;
+      };
+    }
+  }
+
+  private State state = State.LINE_START;
+
+  /** The open objects that can hold a count, innermost first. There are at most three. */
+  private final Deque<Position> open = new ArrayDeque<>();
+
+  /** The number of other open objects and arrays, inside the innermost of {@link #open}. */
+  private long skippedDepth;
+
+  /** The start of the latest string. A colon after it makes it a member's name. */
+  private final StringBuilder name = new StringBuilder(MAX_NAME_LENGTH);
+
+  /** The position of the next value. */
+  private Position next = Position.OTHER;
+
+  /** The number of characters of {@link #EVENT_DATA} that the current line began with. */
+  private int prefixLength;
+
+  private long count;
   private int input = -1;
   private int output = -1;
 
   /** Anthropic's API leaves cached tokens out of the input; OpenAI's includes them. */
-  private int cachedInput;
+  private int cacheRead;
+
+  private int cacheWritten;
 
   /** Reads the next bytes of the answer. */
   void read(byte[] chunk) {
-    // ISO 8859-1 makes each byte one character, so characters that are cut in two do no harm.
-    String text = carried + new String(chunk, StandardCharsets.ISO_8859_1);
-    Matcher number = NUMBER.matcher(text);
-    while (number.find()) {
-      int tokens = Integer.parseInt(number.group(3));
-      if (number.group(2) != null) {
-        cachedInput = Math.max(cachedInput, tokens);
-      } else if (number.group(1) == null) {
-        output = Math.max(output, tokens);
-      } else {
-        input = Math.max(input, tokens);
+    // No byte of a UTF-8 sequence is an ASCII character, so the text needs no decoding.
+    for (byte each : chunk) {
+      read((char) (each & 0xff));
+    }
+  }
+
+  private void read(char c) {
+    // A line break ends a string or an event that was cut off, so the next line is read again.
+    if (c == '\n' && (prefixLength > 0 || (state != State.STRUCTURE && state != State.COUNT))) {
+      startLine();
+      return;
+    }
+    switch (state) {
+      case LINE_START -> readLineStart(c);
+      case OTHER_LINE -> {}
+      case STRUCTURE -> readStructure(c);
+      case STRING -> readString(c);
+      case ESCAPE -> state = State.STRING;
+      case COUNT -> readCount(c);
+    }
+  }
+
+  private void startLine() {
+    state = State.LINE_START;
+    prefixLength = 0;
+    skippedDepth = 0;
+    open.clear();
+  }
+
+  private void readLineStart(char c) {
+    boolean inPrefix = prefixLength > 0 && prefixLength < EVENT_DATA.length();
+    if (prefixLength < EVENT_DATA.length() && c == EVENT_DATA.charAt(prefixLength)) {
+      prefixLength++;
+    } else if (c == '{' && !inPrefix) {
+      open.push(Position.ROOT);
+      next = Position.OTHER;
+      state = State.STRUCTURE;
+    } else if (inPrefix || !isSpace(c)) {
+      state = State.OTHER_LINE;
+    }
+  }
+
+  private void readStructure(char c) {
+    if (isSpace(c)) {
+      return;
+    }
+    Position position = next;
+    next = Position.OTHER;
+    switch (c) {
+      case '"' -> {
+        name.setLength(0);
+        state = State.STRING;
+      }
+      case ':' -> next = skippedDepth > 0 ? Position.OTHER : open.element().member(name.toString());
+      case '{', '[' -> {
+        if (c == '{' && position.isObject()) {
+          open.push(position);
+        } else {
+          skippedDepth++;
+        }
+      }
+      case '}', ']' -> close();
+      default -> {
+        if (position.isCount() && isDigit(c)) {
+          next = position;
+          count = Character.digit(c, 10);
+          state = State.COUNT;
+        }
       }
     }
-    carried = text.substring(Math.max(0, text.length() - MAX_CARRIED));
+  }
+
+  private void close() {
+    if (skippedDepth > 0) {
+      skippedDepth--;
+      return;
+    }
+    open.pop();
+    if (open.isEmpty()) {
+      state = State.LINE_START;
+    }
+  }
+
+  private void readString(char c) {
+    if (c == '"') {
+      state = State.STRUCTURE;
+      return;
+    }
+    if (c == '\\') {
+      state = State.ESCAPE;
+    }
+    if (skippedDepth == 0 && name.length() < MAX_NAME_LENGTH) {
+      name.append(c);
+    }
+  }
+
+  private void readCount(char c) {
+    if (isDigit(c)) {
+      count = Math.min(MAX_COUNT, count * 10 + (c - '0'));
+      return;
+    }
+    int tokens = (int) count;
+    switch (next) {
+      case INPUT -> input = Math.max(input, tokens);
+      case CACHE_READ -> cacheRead = Math.max(cacheRead, tokens);
+      case CACHE_WRITTEN -> cacheWritten = Math.max(cacheWritten, tokens);
+      default -> output = Math.max(output, tokens);
+    }
+    next = Position.OTHER;
+    state = State.STRUCTURE;
+    readStructure(c);
+  }
+
+  private static boolean isDigit(char c) {
+    return c >= '0' && c <= '9';
+  }
+
+  private static boolean isSpace(char c) {
+    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
   }
 
   /** The input tokens, or -1 if the engine reported none. */
   int input() {
-    return input < 0 ? input : input + cachedInput;
+    return input < 0 ? input : input + cacheRead + cacheWritten;
   }
 
   /** The output tokens, or -1 if the engine reported none. */

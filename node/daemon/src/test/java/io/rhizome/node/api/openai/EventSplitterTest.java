@@ -77,7 +77,7 @@ class EventSplitterTest {
     for (String answer :
         new String[] {
           "{\"usage\":{\"prompt_tokens\": 5,\"total_tokens\":12,\n\"completion_tokens\" : 7}}",
-          "{\"usage\":{\"input_tokens\":5,\"output_tokens\":1}}{\"output_tokens\":7}",
+          "{\"usage\":{\"input_tokens\":5,\"output_tokens\":1}}{\"usage\":{\"output_tokens\":7}}",
           "{\"done\":true,\"prompt_eval_count\":5,\"eval_count\":7,\"eval_duration\":9}",
         }) {
       TokenReader tokens = new TokenReader();
