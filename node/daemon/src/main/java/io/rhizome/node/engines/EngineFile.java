@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import static java.util.Objects.requireNonNullElse;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.store.NewerFormatException;
+import java.nio.file.StandardCopyOption;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.store.DurableFiles;
@@ -15,36 +21,56 @@ import java.util.SortedMap;
  * because it contains API keys. Blocks on disk.
  */
 final class EngineFile {
+  private static final Logger log = LoggerFactory.getLogger(EngineFile.class);
+
+  /** The format that this release writes. A file without a number has this format, too. */
+  private static final int FORMAT = 1;
+
   private static final JsonMapper JSON =
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
   private final Path file;
 
-  private record Entries(List<Entry> engines) {}
+  private record Entries(long format, List<Entry> engines) {}
 
-  private record Entry(String url, SortedMap<String, String> names, String site, String key) {}
+  private record Entry(String url, SortedMap<String, String> names, String site, String key) {
+    EngineSettings settings() {
+      return new EngineSettings(EngineAddress.parse(url), names, requireNonNullElse(site, ""), requireNonNullElse(key, ""));
+    }
+  }
 
   EngineFile(Path file) {
     this.file = file;
   }
 
-  /** The engines of the last run; {@link IOException} names a file that cannot be read. */
+  /**
+   * Returns the engines of the last run. A damaged file, or one of a newer format, is renamed and
+   * counts as empty, so that the node starts and the next write loses nothing.
+   */
   List<EngineSettings> read() throws IOException {
     if (!Files.exists(file)) {
       return List.of();
     }
+    byte[] bytes = Files.readAllBytes(file);
     try {
-      return JSON.readValue(file.toFile(), Entries.class).engines().stream()
-          .map(
-              entry ->
-                  new EngineSettings(
-                      EngineAddress.parse(entry.url()), entry.names(), entry.site(), entry.key()))
-          .toList();
+      JsonNode root = JSON.readTree(bytes);
+      NewerFormatException.refuseAbove(FORMAT, root.path("format").asLong());
+      return JSON.treeToValue(root, Entries.class).engines().stream().map(Entry::settings).toList();
+    } catch (NewerFormatException e) {
+      setAside(String.valueOf(e.getMessage()));
     } catch (IOException | RuntimeException e) {
-      throw new IOException(
-          file + " cannot be read; move it away and attach its engines again: " + e.getMessage(),
-          e);
+      // The parser's message may quote an API key.
+      setAside("it is not a valid list of engines");
     }
+    return List.of();
+  }
+
+  private void setAside(String why) throws IOException {
+    Path aside = file.resolveSibling(file.getFileName() + ".unread");
+    Files.move(file, aside, StandardCopyOption.REPLACE_EXISTING);
+    log.warn(
+        "{} cannot be understood: {}. It is kept as {}; attach its engines again with `rhizome engine add`",
+        file, why, aside.getFileName());
   }
 
   void write(List<EngineSettings> engines) throws IOException {
@@ -56,6 +82,6 @@ final class EngineFile {
                         engine.address().toString(), engine.names(), engine.site(), engine.key()))
             .toList();
     DurableFiles.replacePrivate(
-        file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(entries)));
+        file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(FORMAT, entries)));
   }
 }

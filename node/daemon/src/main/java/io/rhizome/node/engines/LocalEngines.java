@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import java.util.stream.Stream;
 import io.netty.channel.EventLoopGroup;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -36,7 +36,11 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   private final Ports ports;
   private final EngineFile file;
   private final List<EngineSettings> configured;
-  private final List<AttachedEngine> engines = new CopyOnWriteArrayList<>();
+
+  /** Serializes changes. It is not this object's lock, which event loops take. */
+  private final Object changing = new Object();
+
+  private volatile List<AttachedEngine> engines = List.of();
   private volatile List<Residency> advertised = List.of();
   private volatile long seenVersion = -1;
   private final GpuYield gpuYield;
@@ -71,8 +75,8 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     this.http = new EngineHttp(ports.loops(), ports.blocking());
     this.started = new StartedEngines(http, ports.clock());
     this.configured = urls.stream().map(EngineSettings::of).toList();
-    configured.forEach(settings -> put(newEngine(settings)));
-    file.read().forEach(settings -> put(newEngine(settings)));
+    configured.forEach(settings -> engines = with(newEngine(settings)));
+    file.read().forEach(settings -> engines = with(newEngine(settings)));
   }
 
   /**
@@ -88,10 +92,13 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     return new AttachedEngine(settings, http, ports.clock());
   }
 
-  /** Adds an engine, in place of one with the same address. */
-  private void put(AttachedEngine engine) {
-    engines.removeIf(other -> other.settings.address().equals(engine.settings.address()));
-    engines.add(engine);
+  /** Returns the engines with this one, in place of one with the same address. */
+  private List<AttachedEngine> with(AttachedEngine engine) {
+    return Stream.concat(without(engine.settings.address()).stream(), Stream.of(engine)).toList();
+  }
+
+  private List<AttachedEngine> without(EngineAddress address) {
+    return engines.stream().filter(engine -> !engine.settings.address().equals(address)).toList();
   }
 
   /**
@@ -115,9 +122,8 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       throw new EngineException("cannot attach " + address + ": " + report.problem() + remedy);
     }
     requireNames(names, report);
-    synchronized (this) {
-      put(engine);
-      save();
+    synchronized (changing) {
+      replaceEngines(with(engine));
     }
     advertise();
     return status(engine);
@@ -151,26 +157,29 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   /** Detaches an engine; requests that it has go on. Blocks on disk. */
   public void detach(String url) throws EngineException, IOException {
     EngineAddress address = parse(url);
-    synchronized (this) {
+    synchronized (changing) {
       if (configured.stream().anyMatch(settings -> settings.address().equals(address))) {
         throw new EngineException(
             address + " is in the setting 'engines': remove it there and restart the node");
       }
-      if (!engines.removeIf(engine -> engine.settings.address().equals(address))) {
+      List<AttachedEngine> others = without(address);
+ if (others.size() == engines.size()) {
         throw new EngineException(
             "no engine is attached here as %s; `rhizome engine ls` lists them".formatted(address));
       }
-      save();
+      replaceEngines(others);
     }
     advertise();
   }
 
-  private void save() throws IOException {
+  /** Writes the list first, so that a change that cannot be stored has no effect. */
+  private void replaceEngines(List<AttachedEngine> next) throws IOException {
     file.write(
-        engines.stream()
+        next.stream()
             .map(engine -> engine.settings)
             .filter(settings -> !configured.contains(settings))
             .toList());
+    engines = next;
   }
 
   /** The attached engines, for operators. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import java.nio.file.Files;
 import static io.rhizome.node.engines.ScriptedServer.answer;
 import static io.rhizome.node.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -122,6 +123,44 @@ class LocalEnginesTest {
     after.detach(url);
     assertThat(after.models()).isEmpty();
     assertThat(engines().list()).isEmpty();
+  }
+
+  @Test
+  void changesNothingIfTheListCannotBeWritten() throws Exception {
+    LocalEngines engines = engines();
+    String kept = engine("kept").address().toString();
+    String other = engine("other").address().toString();
+    engines.attach(kept, Map.of(), "", "");
+    Files.createDirectories(dir.resolve(".engines.json.tmp/in-the-way"));
+
+    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", "")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", "")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.detach(kept)).isInstanceOf(IOException.class);
+
+    assertThat(engines.list()).extracting(engine -> engine.url() + engine.site()).containsExactly(kept);
+    assertThat(ask(engines, "hi")).isEqualTo("chunk kept");
+  }
+
+  @Test
+  void readsAListWithoutAFormatNumber() throws Exception {
+    Files.writeString(
+        dir.resolve("engines.json"),
+        """
+        {"engines": [{"url": "http://127.0.0.1:11434", "names": {}, "site": "lab", "key": ""}]}
+        """);
+
+    assertThat(engines().list()).extracting(EngineStatus::site).containsExactly("lab");
+  }
+
+  @Test
+  void setsAsideAListThatItCannotRead() throws Exception {
+    for (String text : List.of("", "null", "[]", "{\"engines\":[", "{\"engines\":[{}]}", "{\"format\":9,\"engines\":[]}")) {
+      Files.writeString(dir.resolve("engines.json"), text);
+
+      assertThat(engines().list()).isEmpty();
+      assertThat(dir.resolve("engines.json.unread")).hasContent(text);
+      assertThat(dir.resolve("engines.json")).doesNotExist();
+    }
   }
 
   @Test
