@@ -5,6 +5,7 @@ import io.rhizome.node.text.Excerpt;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /**
  * The normalized base URL of an engine.
@@ -17,6 +18,11 @@ record EngineAddress(boolean secure, String host, int port, String path) {
   private static final int HTTP_PORT = 80;
   private static final int HTTPS_PORT = 443;
   private static final int MAX_PORT = 65535;
+
+  /** Hosts that mean another machine on each machine: loopback, and the host of a container. */
+  private static final Pattern THIS_MACHINE =
+      Pattern.compile(
+          "localhost|127(\\.\\d+){3}|0\\.0\\.0\\.0|::1?|host\\.(docker|containers)\\.internal");
 
   /**
    * Reads a URL such as {@code http://127.0.0.1:11434}. A {@code /v1} at its end, as clients of
@@ -58,15 +64,15 @@ record EngineAddress(boolean secure, String host, int port, String path) {
   }
 
   /**
-   * Returns the URL that identifies the engine across nodes: {@code machine} replaces a loopback
-   * host.
+   * Returns the URL that identifies the engine across nodes: {@code machine} replaces a host that
+   * stands for this machine.
    */
   String seenFrom(String machine) {
     return new EngineAddress(secure, isOfThisMachine() ? machine : host, port, path).toString();
   }
 
   boolean isOfThisMachine() {
-    return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
+    return THIS_MACHINE.matcher(host).matches();
   }
 
   /** The normalized URL. */

@@ -2,19 +2,20 @@
 package io.rhizome.node.engines;
 
 import static java.util.Objects.requireNonNullElse;
-import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.store.NewerFormatException;
-import java.nio.file.StandardCopyOption;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.NewerFormatException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.SortedMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the engines that operators attached, as JSON. Only the node's user may read the file,
@@ -35,7 +36,11 @@ final class EngineFile {
 
   private record Entry(String url, SortedMap<String, String> names, String site, String key) {
     EngineSettings settings() {
-      return new EngineSettings(EngineAddress.parse(url), names, requireNonNullElse(site, ""), requireNonNullElse(key, ""));
+      return new EngineSettings(
+          EngineAddress.parse(url),
+          names,
+          requireNonNullElse(site, ""),
+          requireNonNullElse(key, ""));
     }
   }
 
@@ -70,7 +75,9 @@ final class EngineFile {
     Files.move(file, aside, StandardCopyOption.REPLACE_EXISTING);
     log.warn(
         "{} cannot be understood: {}. It is kept as {}; attach its engines again with `rhizome engine add`",
-        file, why, aside.getFileName());
+        file,
+        why,
+        aside.getFileName());
   }
 
   void write(List<EngineSettings> engines) throws IOException {
@@ -82,6 +89,7 @@ final class EngineFile {
                         engine.address().toString(), engine.names(), engine.site(), engine.key()))
             .toList();
     DurableFiles.replacePrivate(
-        file, JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(FORMAT, entries)));
+        file,
+        JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(FORMAT, entries)));
   }
 }

@@ -10,8 +10,9 @@ import java.util.HexFormat;
 
 /**
  * Encodes the models of engines as gossip advertisements. The manifest digest is replaced by a
- * marker and a digest of the engine's address and model name, so two nodes that attach one engine
- * advertise the same value.
+ * marker and a digest of the engine's site, address and model name, so two nodes that attach one
+ * engine advertise the same value. The site counts because different sites reuse private addresses
+ * and host names.
  */
 public final class EngineResidency {
   /** All models of engines have this version: engines do not count theirs. */
@@ -57,10 +58,12 @@ public final class EngineResidency {
   /**
    * The advertisement of a model.
    *
+   * @param site the site of the engine; empty if the mesh has no sites
    * @param engine the address of the engine, the same wherever it is attached
    */
-  static Residency of(String meshName, String engine, EngineModel model) {
-    byte[] identity = (engine + "\n" + model.ownName()).getBytes(StandardCharsets.UTF_8);
+  static Residency of(String meshName, String site, String engine, EngineModel model) {
+    String place = site.isEmpty() ? engine : site + "\n" + engine;
+    byte[] identity = (place + "\n" + model.ownName()).getBytes(StandardCharsets.UTF_8);
     byte[] digest = Digest.sha256(identity).bytes();
     ByteBuffer.wrap(digest).put(MARK);
     Residency.State state = model.loaded() ? Residency.State.READY : Residency.State.EVICTED;

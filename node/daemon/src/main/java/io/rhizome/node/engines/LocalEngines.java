@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import java.util.stream.Stream;
 import io.netty.channel.EventLoopGroup;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -25,6 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The engines attached to this node. Probes them, advertises their models, and sends each request
@@ -163,7 +163,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
             address + " is in the setting 'engines': remove it there and restart the node");
       }
       List<AttachedEngine> others = without(address);
- if (others.size() == engines.size()) {
+      if (others.size() == engines.size()) {
         throw new EngineException(
             "no engine is attached here as %s; `rhizome engine ls` lists them".formatted(address));
       }
@@ -198,7 +198,9 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
             (name, model) ->
                 models.add(
                     new EngineStatus.Model(
-                        name, model, hidden(engine, residency(engine, name, model), members))));
+                        name,
+                        model,
+                        hidden(engine, residency(engine, name, model, members), members))));
     return new EngineStatus(
         engine.settings.address().toString(),
         report.kind() == null ? "" : report.kind().toString(),
@@ -341,7 +343,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
           .models()
           .forEach(
               (name, model) -> {
-                Residency held = residency(engine, name, model);
+                Residency held = residency(engine, name, model, members);
                 if (hidden(engine, held, members).isEmpty()) {
                   offered.merge(name, held, LocalEngines::loadedOne);
                 }
@@ -354,12 +356,20 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     }
   }
 
-  private Residency residency(AttachedEngine engine, String name, EngineModel model) {
+  private Residency residency(
+      AttachedEngine engine, String name, EngineModel model, MembershipView members) {
+    String site = engine.settings.site();
     String address = engine.settings.address().seenFrom(ports.machine().get());
-    Residency held = EngineResidency.of(name, address, model);
+    Residency held =
+        EngineResidency.of(name, site.isEmpty() ? ownSite(members) : site, address, model);
     return engine.known().report().kind() == EngineKind.OPEN_INFERENCE
         ? EngineResidency.asOpenInference(held)
         : held;
+  }
+
+  private static String ownSite(MembershipView members) {
+    Member self = members.members().get(members.self());
+    return self == null ? "" : self.state().labels().getOrDefault("site", "");
   }
 
   /** The reason why a model is not offered to the mesh by this node; empty if it is. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import java.nio.file.Files;
 import static io.rhizome.node.engines.ScriptedServer.answer;
 import static io.rhizome.node.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,6 +17,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,11 +133,15 @@ class LocalEnginesTest {
     engines.attach(kept, Map.of(), "", "");
     Files.createDirectories(dir.resolve(".engines.json.tmp/in-the-way"));
 
-    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", "")).isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", "")).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", ""))
+        .isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", ""))
+        .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> engines.detach(kept)).isInstanceOf(IOException.class);
 
-    assertThat(engines.list()).extracting(engine -> engine.url() + engine.site()).containsExactly(kept);
+    assertThat(engines.list())
+        .extracting(engine -> engine.url() + engine.site())
+        .containsExactly(kept);
     assertThat(ask(engines, "hi")).isEqualTo("chunk kept");
   }
 
@@ -154,7 +158,14 @@ class LocalEnginesTest {
 
   @Test
   void setsAsideAListThatItCannotRead() throws Exception {
-    for (String text : List.of("", "null", "[]", "{\"engines\":[", "{\"engines\":[{}]}", "{\"format\":9,\"engines\":[]}")) {
+    for (String text :
+        List.of(
+            "",
+            "null",
+            "[]",
+            "{\"engines\":[",
+            "{\"engines\":[{}]}",
+            "{\"format\":9,\"engines\":[]}")) {
       Files.writeString(dir.resolve("engines.json"), text);
 
       assertThat(engines().list()).isEmpty();
@@ -220,6 +231,30 @@ class LocalEnginesTest {
     members = new MembershipView(SELF, 3, new TreeMap<>());
     engines.tick();
     assertThat(engines.models()).isEqualTo(offered);
+  }
+
+  @Test
+  void offersAnEngineWhoseAddressAnotherSiteUsesToo() throws Exception {
+    LocalEngines engines = engines();
+    String url = engine("one").address().toString();
+    engines.attach(url, Map.of(), "berlin", "");
+    members = membersWith(engines.models());
+
+    moveTo("boston");
+    engines.attach(url, Map.of(), "", "");
+    assertThat(engines.models()).hasSize(1);
+
+    moveTo("berlin");
+    engines.tick();
+    assertThat(engines.models()).isEmpty();
+  }
+
+  private void moveTo(String site) {
+    Endpoint at = new Endpoint("10.0.0.2", 7700);
+    NodeState state = new NodeState(at, at, "", new TreeMap<>(Map.of("site", site)), List.of());
+    SortedMap<NodeId, Member> all = new TreeMap<>(members.members());
+    all.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
+    members = new MembershipView(SELF, members.version() + 1, all);
   }
 
   private static MembershipView membersWith(List<Residency> models) {
