@@ -80,7 +80,7 @@ final class BatchLineRun implements StreamReply {
   @Override
   public void fail(ServingError error) {
     chargeTokens();
-    outcome.complete(InferenceItemRunner.outcome(error));
+    outcome.complete(ItemOutcomes.of(error));
   }
 
   private void chargeTokens() {

@@ -14,7 +14,6 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.runtime.Timers;
-import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ModelNames;
@@ -26,10 +25,8 @@ import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -42,15 +39,6 @@ import java.util.function.Supplier;
  * times out.
  */
 final class InferenceItemRunner implements ItemRunner {
-  /** Errors that a retry would not fix. */
-  private static final Set<ErrorCode> FINAL =
-      EnumSet.of(
-          ErrorCode.INVALID,
-          ErrorCode.UNSUITABLE,
-          ErrorCode.TOO_LARGE,
-          ErrorCode.MODEL_FAILED,
-          ErrorCode.INTERNAL);
-
   /** Each attempt gets four times the time-out of the previous one. */
   private static final int TIMEOUT_SHIFT = 2;
 
@@ -158,7 +146,7 @@ final class InferenceItemRunner implements ItemRunner {
   private CompletableFuture<Outcome> run(BatchLine line, Request request) {
     Optional<ServingError> refusal = tokens.refusal(request.client().tenant());
     if (refusal.isPresent()) {
-      return CompletableFuture.completedFuture(outcome(refusal.get()));
+      return CompletableFuture.completedFuture(ItemOutcomes.of(refusal.get()));
     }
     BatchLineRun run = new BatchLineRun(line, request, maxBytes - FRAME_BYTES, tokens);
     EngineRequest message =
@@ -167,11 +155,6 @@ final class InferenceItemRunner implements ItemRunner {
     run.read(
         stream.apply(new InboundStream(message, request, Long.MAX_VALUE, timers.get(), null), run));
     return run.outcome;
-  }
-
-  /** The outcome of an item whose request ended with this error. */
-  static Outcome outcome(ServingError error) {
-    return FINAL.contains(error.code()) ? new Failed(error.message()) : new Later(error.message());
   }
 
   private static byte[] named(ModelInferRequest item, Target target) {
@@ -202,7 +185,7 @@ final class InferenceItemRunner implements ItemRunner {
 
     @Override
     public void fail(ServingError error) {
-      outcome.complete(InferenceItemRunner.outcome(error));
+      outcome.complete(ItemOutcomes.of(error));
     }
   }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Separates errors that are worth a retry at another engine from client errors, which are forwarded
  * unchanged.
  */
-final class EngineErrors {
+public final class EngineErrors {
   private static final int MAX_EXCERPT = 300;
   private static final Pattern SECONDS = Pattern.compile("\\d{1,4}");
 
@@ -28,7 +28,23 @@ final class EngineErrors {
   private static final Pattern REQUEST_AT_FAULT =
       Pattern.compile("Failed to parse (messages|tools)|not_supported_error");
 
+  /** Follows the name of an engine that broke off, for example because it crashed. */
+  static final String CLOSED_EARLY = " closed the connection before the end of its answer";
+
+  /** Matches the failures of an engine that got the request and was not overloaded. */
+  private static final Pattern FAULT =
+      Pattern.compile(" answered (?!429|503)[45]\\d\\d |" + CLOSED_EARLY);
+
   private EngineErrors() {}
+
+  /**
+   * Returns whether a request's error says that an engine got the request and failed on it. The
+   * error's code does not tell that from an absent engine or a lost node. Its message does, because
+   * it quotes each attempt, also those at other nodes and at nodes of older releases.
+   */
+  public static boolean reportsFault(String message) {
+    return FAULT.matcher(message).find();
+  }
 
   /**
    * The failure that an error answer stands for; empty if the client is to get the answer.

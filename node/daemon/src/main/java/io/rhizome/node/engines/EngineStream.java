@@ -196,7 +196,7 @@ final class EngineStream implements Subscriber<HttpObject>, EngineCall {
     if (error instanceof UnprocessedRequestException) {
       fail(Kind.REFUSED, engine + " cannot be reached: " + reason(error));
     } else {
-      fail(Kind.BROKEN, engine + " closed the connection before the end of its answer");
+      fail(Kind.BROKEN, engine + EngineErrors.CLOSED_EARLY);
     }
   }
 

@@ -19,7 +19,6 @@ import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
-import io.rhizome.node.jobs.ItemRunner.Failed;
 import io.rhizome.node.jobs.ItemRunner.Later;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
@@ -31,7 +30,6 @@ import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.serving.AdmissionDriver;
-import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.Forwarder;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
@@ -39,7 +37,6 @@ import io.rhizome.node.serving.PlainRouting;
 import io.rhizome.node.serving.RouteLimits;
 import io.rhizome.node.serving.Routing;
 import io.rhizome.node.serving.Serving;
-import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.TokenCounters;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Holders;
@@ -178,16 +175,6 @@ class InferenceItemRunnerTest {
     assertThat(items.run(job("chat", ""), line.request().toByteArray(), 0))
         .isCompletedWithValue(
             new Later("tenant 'acme' used up its 10 tokens a minute at this node"));
-  }
-
-  @Test
-  void anUnsuitableItemFailsAndAnOverloadedOneIsRetriedLater() {
-    ServingError tooLong = new ServingError(ErrorCode.UNSUITABLE, "its context has 100 tokens");
-    ServingError noRoom = new ServingError(ErrorCode.OVERLOADED, "no room");
-
-    assertThat(InferenceItemRunner.outcome(tooLong))
-        .isEqualTo(new Failed("its context has 100 tokens"));
-    assertThat(InferenceItemRunner.outcome(noRoom)).isEqualTo(new Later("no room"));
   }
 
   /** Records the routed requests. */

@@ -18,6 +18,9 @@ public interface ItemRunner {
   /** A temporary failure, for example because all holders are unreachable or overloaded. */
   record Later(String why) implements Outcome {}
 
+  /** An engine got the item and failed on it. The item fails if that happens a few times. */
+  record Faulted(String why) implements Outcome {}
+
   /**
    * Runs an item.
    *

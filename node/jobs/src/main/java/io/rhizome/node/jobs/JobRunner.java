@@ -25,6 +25,7 @@ public final class JobRunner implements AutoCloseable {
   private final JobContext context;
   private final ItemRunner items;
   private final ItemMemory memory = new ItemMemory();
+  private final ItemFaults faults = new ItemFaults();
   private final ClaimQueue claims;
   private final List<Thread> threads = new ArrayList<>();
   private final Semaphore wake = new Semaphore(0);
@@ -96,7 +97,7 @@ public final class JobRunner implements AutoCloseable {
     }
     ClaimQueue.Claim claim = claimed.get();
     JobId job = claim.slice().job();
-    SliceRun run = new SliceRun(context, items, memory, store, claim);
+    SliceRun run = new SliceRun(context, items, memory, faults, store, claim);
     try {
       run.run()
           .ifPresentOrElse(

@@ -3,6 +3,7 @@ package io.rhizome.node.jobs;
 
 import io.rhizome.node.jobs.ItemRunner.Answered;
 import io.rhizome.node.jobs.ItemRunner.Failed;
+import io.rhizome.node.jobs.ItemRunner.Faulted;
 import io.rhizome.node.jobs.ItemRunner.Later;
 import io.rhizome.node.jobs.ItemRunner.Outcome;
 import java.io.IOException;
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  * event loops. Large items run one at a time to bound memory.
  *
  * <p>If nodes crashed repeatedly while running the slice, its items run one by one, and the item
- * that causes the crashes fails. Not thread-safe.
+ * that causes the crashes fails. An item also fails after an engine has failed on it {@value
+ * #MAX_FAULTS} times. Its last attempt runs alone, so that an item that crashes the engine does not
+ * fail the items beside it. Not thread-safe.
  */
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -34,9 +37,15 @@ final class SliceRun {
 
   static final int MAX_CLAIMS = 5;
 
+  static final int MAX_FAULTS = 3;
+
+  /** The pause after an attempt with a fault, in which the engine may recover. */
+  private static final long FAULT_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final JobContext context;
   private final ItemRunner runner;
   private final ItemMemory memory;
+  private final ItemFaults faults;
   private final JobStore store;
   private final JournalEntry entry;
   private final Slice slice;
@@ -49,6 +58,7 @@ final class SliceRun {
   private int inFlight;
   private int reservedKib;
   private String retryReason = "";
+  private long pauseNanos;
 
   private record Ended(
       int item, int share, @Nullable Outcome outcome, @Nullable Throwable failure) {}
@@ -57,11 +67,13 @@ final class SliceRun {
       JobContext context,
       ItemRunner runner,
       ItemMemory memory,
+      ItemFaults faults,
       JobStore store,
       ClaimQueue.Claim claim) {
     this.context = context;
     this.runner = runner;
     this.memory = memory;
+    this.faults = faults;
     this.store = store;
     this.entry = claim.entry();
     this.slice = claim.slice();
@@ -86,6 +98,8 @@ final class SliceRun {
       failFirst();
     }
     for (int i = 0; i < TRIES && !isDone(); i++) {
+      awaitOutcome(pauseNanos);
+      pauseNanos = 0;
       attempt(i);
     }
     if (!results.isEmpty()) {
@@ -147,7 +161,8 @@ final class SliceRun {
 
   private void startItem(int item, byte[] request, int tries)
       throws JobException, IOException, InterruptedException {
-    int share = memory.share(slice.job(), request.length);
+    boolean alone = faults.count(entry.job(), item) == MAX_FAULTS - 1;
+    int share = alone ? ItemMemory.MAX_KIB : memory.share(slice.job(), request.length);
     while ((oneByOne && inFlight > 0)
         || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
       if (inFlight > 0) {
@@ -211,6 +226,16 @@ final class SliceRun {
       retryReason = wait.why();
       return;
     }
+    if (outcome instanceof Faulted fault) {
+      if (faults.add(entry.job(), end.item()) < MAX_FAULTS) {
+        retryReason = fault.why();
+        pauseNanos = FAULT_PAUSE_NANOS;
+        return;
+      }
+      outcome =
+          new Failed("an engine failed on this item " + MAX_FAULTS + " times: " + fault.why());
+    }
+    faults.forget(entry.job(), end.item());
     ItemResult result;
     if (outcome instanceof Answered answered) {
       memory.onAnswer(slice.job(), answered.answer().length);

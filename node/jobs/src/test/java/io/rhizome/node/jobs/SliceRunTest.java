@@ -4,6 +4,8 @@ package io.rhizome.node.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.jobs.ItemRunner.Answered;
+import io.rhizome.node.jobs.ItemRunner.Faulted;
+import io.rhizome.node.jobs.ItemRunner.Later;
 import io.rhizome.node.jobs.ItemRunner.Outcome;
 import io.rhizome.node.jobs.JobStatus.State;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +126,52 @@ final class SliceRunTest {
         .extracting(ItemResult::failed)
         .containsExactly(false, true, false);
     assertThat(one.jobs.results(SPEC.id(), 1, 1).get(0).error()).contains("5 nodes stopped");
+  }
+
+  @Test
+  void failsAnItemAfterThreeFaultsAndDoesNotCountItsWaits() throws Exception {
+    Outcome crash = new Faulted("the engine crashed");
+    Outcome away = new Later("no engine");
+    var script = new ConcurrentLinkedQueue<>(List.of(crash, away, away, away, crash, away, crash));
+    TestNode one =
+        node(
+            "a",
+            new MemoryJobStore("a"),
+            (job, item, tries) ->
+                item[0] == 1
+                    ? CompletableFuture.completedFuture(script.remove())
+                    : echo(job, item, tries));
+    submit(one, 3);
+    one.runner.start();
+
+    assertThat(awaitDone(one).failed()).isEqualTo(1);
+    assertThat(script).isEmpty();
+    assertThat(one.jobs.results(SPEC.id(), 1, 1).get(0).error())
+        .isEqualTo("an engine failed on this item 3 times: the engine crashed");
+  }
+
+  @Test
+  void anItemThatCrashesItsEngineDoesNotFailTheItemsBesideIt() throws Exception {
+    var running = new ConcurrentLinkedQueue<CompletableFuture<Outcome>>();
+    TestNode one =
+        node(
+            "a",
+            new MemoryJobStore("a"),
+            (job, item, tries) -> {
+              CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+              running.add(outcome);
+              if (item[0] == 1) {
+                running.forEach(each -> each.complete(new Faulted("the engine crashed")));
+              }
+              return outcome.completeOnTimeout(new Answered(item), 200, TimeUnit.MILLISECONDS);
+            });
+    submit(one, 2);
+    one.runner.start();
+
+    awaitDone(one);
+    assertThat(one.jobs.results(SPEC.id(), 0, 2))
+        .extracting(ItemResult::failed)
+        .containsExactly(false, true);
   }
 
   @Test

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.batch;
+
+import io.rhizome.node.engines.EngineErrors;
+import io.rhizome.node.jobs.ItemRunner.Failed;
+import io.rhizome.node.jobs.ItemRunner.Faulted;
+import io.rhizome.node.jobs.ItemRunner.Later;
+import io.rhizome.node.jobs.ItemRunner.Outcome;
+import io.rhizome.node.serving.ServingError;
+
+/** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
+final class ItemOutcomes {
+  private ItemOutcomes() {}
+
+  /** Returns the outcome of an item whose request ended with this error. */
+  static Outcome of(ServingError error) {
+    String why = error.message();
+    return switch (error.code()) {
+      case INVALID, UNSUITABLE, TOO_LARGE, MODEL_FAILED, INTERNAL -> new Failed(why);
+      case UNAVAILABLE, MAY_HAVE_RUN ->
+          EngineErrors.reportsFault(why) ? new Faulted(why) : new Later(why);
+      default -> new Later(why);
+    };
+  }
+}
