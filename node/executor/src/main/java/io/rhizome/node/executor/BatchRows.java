@@ -49,22 +49,42 @@ final class BatchRows {
             "output '%s' has shape %s for %d rows".formatted(output.name(), output.shape(), all));
       }
     }
-    List<ByteBuffer> rest = new ArrayList<>();
-    outputs.forEach(output -> rest.add(output.data().duplicate().order(ByteOrder.LITTLE_ENDIAN)));
+    List<ByteBuffer> rest = views(outputs);
     List<List<Tensor>> split = new ArrayList<>();
     for (List<Tensor> request : requests) {
-      List<Tensor> own = new ArrayList<>();
-      for (int i = 0; i < outputs.size(); i++) {
-        own.add(next(outputs.get(i), rest.get(i), count(request)));
-      }
-      split.add(own);
+      split.add(next(outputs, rest, count(request)));
     }
     return split;
+  }
+
+  /** Cuts a request's inputs into parts of at most that many rows, without copying them. */
+  static List<List<Tensor>> parts(List<Tensor> inputs, long mostRows) {
+    List<ByteBuffer> rest = views(inputs);
+    List<List<Tensor>> parts = new ArrayList<>();
+    for (long left = count(inputs); left > 0; left -= mostRows) {
+      parts.add(next(inputs, rest, Math.min(left, mostRows)));
+    }
+    return parts;
   }
 
   /** The number of rows of a request. */
   static long count(List<Tensor> inputs) {
     return inputs.get(0).shape().get(0);
+  }
+
+  private static List<ByteBuffer> views(List<Tensor> tensors) {
+    return tensors.stream()
+        .map(tensor -> tensor.data().duplicate().order(ByteOrder.LITTLE_ENDIAN))
+        .toList();
+  }
+
+  /** Takes the next rows of each tensor from its remaining bytes. */
+  private static List<Tensor> next(List<Tensor> tensors, List<ByteBuffer> rest, long rows) {
+    List<Tensor> taken = new ArrayList<>();
+    for (int i = 0; i < tensors.size(); i++) {
+      taken.add(next(tensors.get(i), rest.get(i), rows));
+    }
+    return taken;
   }
 
   private static Tensor next(Tensor output, ByteBuffer rest, long rows) {

@@ -64,7 +64,7 @@ final class BatchTrial {
     }
     List<String> outputs = resident.manifest().outputs().stream().map(TensorSpec::name).toList();
     long start = nanos(resident);
-    resident.run(zeros, outputs);
+    resident.run(zeros, outputs, StopSignal.never());
     return nanos(resident) - start;
   }
 

@@ -5,13 +5,18 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.store.Datatype;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.CharacterCodingException;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Reads and writes BYTES tensors: each element is its length in 4 bytes and then its content. */
 public final class ByteStrings {
+  /** Text is validated in pieces of this many characters. */
+  private static final int CHECKED_CHARS = 512;
+
   private ByteStrings() {}
 
   /** The elements of a checked tensor, as views of its bytes. */
@@ -26,20 +31,31 @@ public final class ByteStrings {
     return elements;
   }
 
-  /** The elements of a checked tensor as text; {@code INVALID_ARGUMENT} if one is not UTF-8. */
-  public static List<String> texts(Tensor tensor) throws InferenceException {
-    List<String> texts = new ArrayList<>();
-    for (ByteBuffer element : elements(tensor)) {
-      try {
-        texts.add(StandardCharsets.UTF_8.newDecoder().decode(element).toString());
-      } catch (CharacterCodingException e) {
+  /** As {@link #elements}; {@code INVALID_ARGUMENT} if one is not UTF-8. Copies no element. */
+  public static List<ByteBuffer> utf8Elements(Tensor tensor) throws InferenceException {
+    List<ByteBuffer> elements = elements(tensor);
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    CharBuffer discarded = CharBuffer.allocate(CHECKED_CHARS);
+    for (int i = 0; i < elements.size(); i++) {
+      ByteBuffer rest = elements.get(i).duplicate();
+      CoderResult result;
+      do {
+        result = decoder.decode(rest, discarded.clear(), true);
+      } while (result.isOverflow());
+      if (result.isError()) {
         throw new InferenceException(
             Code.INVALID_ARGUMENT,
-            "input '%s': element %d is not valid UTF-8".formatted(tensor.name(), texts.size()),
-            e);
+            "input '%s': element %d is not valid UTF-8".formatted(tensor.name(), i));
       }
     }
-    return texts;
+    return elements;
+  }
+
+  /** The elements of a checked tensor as text; {@code INVALID_ARGUMENT} if one is not UTF-8. */
+  public static List<String> texts(Tensor tensor) throws InferenceException {
+    return utf8Elements(tensor).stream()
+        .map(element -> StandardCharsets.UTF_8.decode(element).toString())
+        .toList();
   }
 
   /** A tensor of these elements. */

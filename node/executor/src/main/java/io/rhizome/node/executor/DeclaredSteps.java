@@ -6,8 +6,9 @@ import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.tasks.Classifier;
 import io.rhizome.node.executor.tasks.ImageSteps;
+import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.ModelTask;
-import io.rhizome.node.executor.tasks.PreparedRequest;
+import io.rhizome.node.executor.tasks.RowCost;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -33,12 +34,6 @@ final class DeclaredSteps implements AutoCloseable {
   private final Manifest manifest;
   private final @Nullable ModelTask task;
   private final @Nullable Classifier classifier;
-
-  /** Runs a model on its own tensors. */
-  @FunctionalInterface
-  interface Model {
-    List<Tensor> run(List<Tensor> inputs) throws InferenceException;
-  }
 
   private DeclaredSteps(
       Manifest manifest, @Nullable ModelTask task, @Nullable Classifier classifier) {
@@ -133,7 +128,7 @@ final class DeclaredSteps implements AutoCloseable {
    *
    * @param wanted the names of the requested outputs; empty for all
    */
-  List<Tensor> run(List<Tensor> inputs, List<String> wanted, Model model)
+  List<Tensor> run(List<Tensor> inputs, List<String> wanted, ModelCalls model)
       throws InferenceException {
     if (task == null || !areEncoded(inputs)) {
       return classify(model.run(inputs), wanted);
@@ -148,9 +143,14 @@ final class DeclaredSteps implements AutoCloseable {
                 .formatted(input.name(), elements, MAX_ELEMENTS));
       }
     }
-    try (PreparedRequest prepared = task.prepare(inputs)) {
-      return classify(prepared.answer(model.run(prepared.tensors())), wanted);
-    }
+    return classify(task.run(inputs, model), wanted);
+  }
+
+  /** Returns the cost of a row of the model's own inputs. */
+  RowCost rowCost(List<Tensor> tensors) {
+    return task == null || tensors.get(0).data().remaining() == 0
+        ? RowCost.UNKNOWN
+        : task.rowCost(tensors);
   }
 
   /** Adds the classification to checked outputs, if it is wanted. */

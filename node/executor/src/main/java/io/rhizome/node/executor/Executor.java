@@ -75,8 +75,8 @@ public interface Executor extends AutoCloseable {
    * Runs one request: {@link Responses#onStarted} if it gets to run, zero or more {@link
    * Responses#onResponse} and then exactly one of {@code onCompleted} and {@code onFailed}.
    *
-   * @return a cancellation handle; queued work is dropped at once, running work when its native
-   *     call returns
+   * @return a cancellation handle; queued work is dropped at once, running work at its next ONNX
+   *     operator or its next part
    */
   Cancellable infer(Inference request, Responses responses);
 

@@ -14,6 +14,11 @@ interface LoadedModel extends AutoCloseable {
    */
   List<Tensor> run(List<Tensor> inputs) throws InferenceException;
 
+  /** As {@link #run(List)}. An engine that can abort a call does so when the signal is raised. */
+  default List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    return run(inputs);
+  }
+
   /**
    * Returns an input shape that the model should accept, for trial runs.
    *

@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * processes), {@code echo} and {@code timer}.
  *
  * <p>At most {@code workers + queueCapacity} requests are in flight; further ones fail immediately
- * with {@code OVERLOADED}. Deadlines are checked when a worker starts a request and when the model
- * returns. A caller that must respond sooner cancels. {@code echo} runs on the calling thread
- * unless its manifest declares steps, because only workers decode images.
+ * with {@code OVERLOADED}. Deadlines are checked when a worker starts a request, between its parts
+ * and when the model returns. A caller that must respond sooner cancels. {@code echo} runs on the
+ * calling thread unless its manifest declares steps, because only workers decode images.
  *
  * <p>Queued requests still run if their model is unloaded. NaN values are not rejected.
  */
@@ -61,6 +61,7 @@ public final class LocalExecutor implements Executor {
       new ImageMemory(Runtime.getRuntime().maxMemory() / IMAGE_SHARE);
   private final GpuMonitor gpus;
   private final DeviceMemory memory;
+  private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
   private final AtomicInteger inFlight = new AtomicInteger();
   private volatile boolean closed;
@@ -114,6 +115,7 @@ public final class LocalExecutor implements Executor {
     this.config = config;
     this.gpus = gpus;
     this.memory = new DeviceMemory(gpus);
+    this.working = new WorkingMemory(() -> memory.free(Device.CPU));
     this.engines = List.copyOf(engines);
     this.workers = threads(config.workers(), "rhizome-executor-");
     this.loader = threads(1, "rhizome-loader-");
@@ -202,7 +204,7 @@ public final class LocalExecutor implements Executor {
     try {
       model = engine.load(manifest, directory, device);
       boolean inline = engine.runsInline() && steps.isEmpty();
-      ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device);
+      ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device, working);
       if (!(model instanceof ModelServer)) {
         WarmUp.run(resident);
         long taken = memory.usedBytes(device) - before;

@@ -27,6 +27,9 @@ final class OnnxModel implements LoadedModel {
 
   private static final long CHANNELS = 3;
 
+  /** A call's outputs are copied to the heap, and may take a third of it. */
+  private static final long MAX_OUTPUT_BYTES = Runtime.getRuntime().maxMemory() / 3;
+
   private final OrtEnvironment environment;
   private final OrtSession session;
   private final Map<String, NodeInfo> inputs;
@@ -52,6 +55,11 @@ final class OnnxModel implements LoadedModel {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    return run(inputs, StopSignal.never());
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
     Map<String, OnnxTensor> arguments = new LinkedHashMap<>();
     try {
       List<ByteBuffer> copies = ScratchMemory.copies(inputs);
@@ -59,7 +67,8 @@ final class OnnxModel implements LoadedModel {
         Tensor input = inputs.get(i);
         arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));
       }
-      try (OrtSession.Result result = session.run(arguments, outputs)) {
+      try (OrtSession.Result result = call(arguments, stop)) {
+        requireFitsInHeap(result);
         List<Tensor> tensors = new ArrayList<>(outputs.size());
         for (Map.Entry<String, OnnxValue> output : result) {
           tensors.add(OnnxTensors.read(output.getKey(), output.getValue()));
@@ -70,6 +79,42 @@ final class OnnxModel implements LoadedModel {
       throw new InferenceException(OnnxErrors.code(e, Code.MODEL_FAILED), OnnxErrors.brief(e), e);
     } finally {
       arguments.values().forEach(OnnxTensor::close);
+    }
+  }
+
+  /** The runtime looks for an abort before each operator. */
+  private OrtSession.Result call(Map<String, OnnxTensor> arguments, StopSignal stop)
+      throws OrtException {
+    try (OrtSession.RunOptions options = new OrtSession.RunOptions()) {
+      stop.setAbort(() -> abort(options));
+      try {
+        return session.run(arguments, outputs, options);
+      } finally {
+        stop.setAbort(null);
+      }
+    }
+  }
+
+  private static void abort(OrtSession.RunOptions options) {
+    try {
+      options.setTerminate(true);
+    } catch (OrtException e) {
+      log.warn("an ONNX call cannot be aborted: {}", OnnxErrors.brief(e));
+    }
+  }
+
+  private static void requireFitsInHeap(OrtSession.Result result) throws InferenceException {
+    long bytes = 0;
+    for (Map.Entry<String, OnnxValue> output : result) {
+      if (output.getValue().getInfo() instanceof TensorInfo tensor) {
+        bytes += tensor.getNumElements() * tensor.type.size;
+      }
+    }
+    if (bytes > MAX_OUTPUT_BYTES) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "the model's outputs take %d bytes, at most %d are allowed: send a smaller input, or raise RHIZOME_HEAP"
+              .formatted(bytes, MAX_OUTPUT_BYTES));
     }
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import java.util.List;
@@ -18,12 +17,19 @@ final class ResidentModel {
   private final LoadedModel model;
   private final boolean inline;
   private final Device device;
+  private final WorkingMemory memory;
   private volatile int mostRows = 1;
   private final AtomicInteger references = new AtomicInteger(1);
   private final CompletableFuture<Void> idle = new CompletableFuture<>();
 
   ResidentModel(
-      Manifest manifest, DeclaredSteps steps, LoadedModel model, boolean inline, Device device) {
+      Manifest manifest,
+      DeclaredSteps steps,
+      LoadedModel model,
+      boolean inline,
+      Device device,
+      WorkingMemory memory) {
+    this.memory = memory;
     this.manifest = manifest;
     this.steps = steps;
     this.model = model;
@@ -90,18 +96,9 @@ final class ResidentModel {
    *
    * @param wanted the names of the requested outputs; empty for all
    */
-  List<Tensor> run(List<Tensor> inputs, List<String> wanted) throws InferenceException {
-    return steps.run(inputs, wanted, this::runModel);
-  }
-
-  private List<Tensor> runModel(List<Tensor> inputs) throws InferenceException {
-    List<Tensor> outputs = model.run(inputs);
-    String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
-    if (mismatch != null) {
-      throw new InferenceException(
-          Code.MODEL_FAILED, "the model does not match its manifest: " + mismatch);
-    }
-    return outputs;
+  List<Tensor> run(List<Tensor> inputs, List<String> wanted, StopSignal stop)
+      throws InferenceException {
+    return steps.run(inputs, wanted, new RequestCalls(this, memory, stop));
   }
 
   /** Frees the model. No request may run during or after this call. */

@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
  * QUEUED    -- cancel, close ----------------------> ENDED     CANCELLED, CLOSED
  * RUNNING   -- deadline passed before it ran ------> ENDED     DEADLINE_EXCEEDED
  * RUNNING   -- cancel -----------------------------> ABANDONED
+ * RUNNING   -- deadline passed between parts ------> ENDED     DEADLINE_EXCEEDED
  * RUNNING   -- the model returns ------------------> ENDED     response, or its failure
- * ABANDONED -- the model returns ------------------> ENDED     CANCELLED
+ * ABANDONED -- the model stops or returns ---------> ENDED     CANCELLED
  * </pre>
  *
  * <p>The thread that moves the task to ENDED releases its slot and then invokes the callbacks. So
@@ -51,6 +52,7 @@ final class Task implements Runnable, Cancellable {
   private final Inference request;
   private final List<Tensor> inputs;
   private final Responses responses;
+  private volatile @Nullable StopSignal stop;
 
   Task(
       Owner owner,
@@ -91,16 +93,16 @@ final class Task implements Runnable, Cancellable {
 
   /** Runs the started task without batching, unless it has since been cancelled or expired. */
   void runAlone() {
-    if (state.get() == State.ABANDONED || isExpired()) {
+    if (isUnwanted()) {
       end(null, deadlineExceeded("while the request waited"));
       return;
     }
     List<Tensor> outputs = null;
     InferenceException failure = null;
     try {
-      outputs = runModel(inputs);
+      outputs = runModel(inputs, List.of(this));
     } catch (InferenceException e) {
-      failure = e;
+      failure = isExpired() ? deadlineExceeded("while the model ran") : e;
     } catch (OutOfMemoryError e) {
       failure = new InferenceException(Code.OUT_OF_MEMORY, "not enough memory to run", e);
     } catch (RuntimeException | Error e) {
@@ -114,9 +116,27 @@ final class Task implements Runnable, Cancellable {
     }
   }
 
-  /** Runs the model on the given rows, with this request's output selection. */
-  List<Tensor> runModel(List<Tensor> rows) throws InferenceException {
-    return resident.run(rows, request.outputs());
+  /**
+   * Runs the model on the given rows, with this request's output selection. Stops early once all
+   * the tasks that the rows belong to are cancelled or expired.
+   */
+  List<Tensor> runModel(List<Tensor> rows, List<Task> tasks) throws InferenceException {
+    StopSignal shared = new StopSignal(() -> areUnwanted(tasks));
+    tasks.forEach(task -> task.stop = shared);
+    return resident.run(rows, request.outputs(), shared);
+  }
+
+  private static boolean areUnwanted(List<Task> tasks) {
+    for (Task task : tasks) {
+      if (!task.isUnwanted()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean isUnwanted() {
+    return state.get() == State.ABANDONED || isExpired();
   }
 
   /** Completes the started task with the model's outputs. */
@@ -130,8 +150,13 @@ final class Task implements Runnable, Cancellable {
 
   @Override
   public void cancel() {
-    if (!drop(Code.CANCELLED, "cancelled while it waited")) {
-      state.compareAndSet(State.RUNNING, State.ABANDONED);
+    if (drop(Code.CANCELLED, "cancelled while it waited")) {
+      return;
+    }
+    state.compareAndSet(State.RUNNING, State.ABANDONED);
+    StopSignal running = stop;
+    if (running != null) {
+      running.abortIfRaised();
     }
   }
 

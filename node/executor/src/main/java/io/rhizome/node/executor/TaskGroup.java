@@ -27,7 +27,7 @@ record TaskGroup(List<Task> tasks) implements Runnable {
     List<List<Tensor>> outputs;
     try {
       List<List<Tensor>> inputs = begun.stream().map(Task::inputs).toList();
-      outputs = BatchRows.split(begun.get(0).runModel(BatchRows.join(inputs)), inputs);
+      outputs = BatchRows.split(begun.get(0).runModel(BatchRows.join(inputs), begun), inputs);
     } catch (InferenceException | RuntimeException | Error e) {
       log.debug("a batch of {} requests failed; running each alone", begun.size(), e);
       return false;

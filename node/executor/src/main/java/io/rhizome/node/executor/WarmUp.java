@@ -148,7 +148,8 @@ final class WarmUp {
   private static void trial(ResidentModel resident, Sizes sizes, List<Tensor> inputs)
       throws InferenceException {
     try {
-      resident.run(inputs, resident.manifest().outputs().stream().map(TensorSpec::name).toList());
+      List<String> all = resident.manifest().outputs().stream().map(TensorSpec::name).toList();
+      resident.run(inputs, all, StopSignal.never());
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;

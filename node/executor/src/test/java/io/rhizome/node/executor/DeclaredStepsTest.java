@@ -126,8 +126,9 @@ class DeclaredStepsTest {
   void releasesImageMemoryOnEveryOutcome() throws Exception {
     Manifest manifest = manifest("FP32[-1,1,256,256]", "decode(gray) resize(256,256)", "");
     DeclaredSteps steps = DeclaredSteps.of(manifest, Path.of(""), new ImageMemory(700 << 10));
+    WorkingMemory memory = new WorkingMemory(() -> 0);
     ResidentModel echo =
-        new ResidentModel(manifest, steps, inputs -> rename(inputs), false, Device.CPU);
+        new ResidentModel(manifest, steps, inputs -> rename(inputs), false, Device.CPU, memory);
     ResidentModel broken =
         new ResidentModel(
             manifest,
@@ -136,11 +137,14 @@ class DeclaredStepsTest {
               throw new InferenceException(Code.MODEL_FAILED, "no");
             },
             false,
-            Device.CPU);
+            Device.CPU,
+            memory);
 
     for (int i = 0; i < 3; i++) {
-      assertThat(echo.run(List.of(images(png(0))), List.of()).get(0).shape()).endsWith(256L, 256L);
-      assertThatThrownBy(() -> broken.run(List.of(images(png(0))), List.of())).hasMessage("no");
+      assertThat(echo.run(List.of(images(png(0))), List.of(), StopSignal.never()).get(0).shape())
+          .endsWith(256L, 256L);
+      assertThatThrownBy(() -> broken.run(List.of(images(png(0))), List.of(), StopSignal.never()))
+          .hasMessage("no");
     }
   }
 

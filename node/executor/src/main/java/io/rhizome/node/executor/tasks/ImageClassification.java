@@ -44,15 +44,18 @@ final class ImageClassification implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    return images
-        .prepare(inputs)
-        .answering(outputs -> List.of(classifier.classify(outputs.get(output))));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return List.of(classifier.classify(images.run(inputs, model).get(output)));
   }
 
   @Override
   public OptionalLong costClass(long rowBytes) {
     return images.costClass(rowBytes);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return images.rowCost(tensors);
   }
 
   @Override

@@ -31,6 +31,9 @@ public final class ImageSteps implements ModelTask {
 
   private static final String IMAGE = "image";
 
+  /** The tensor bytes of one model call: six colour images of 224 by 224 pixels. */
+  private static final long BYTES_PER_CALL = 4 << 20;
+
   private final TensorSpec encoded;
   private final TensorSpec input;
   private final Preprocess steps;
@@ -74,52 +77,32 @@ public final class ImageSteps implements ModelTask {
   }
 
   @Override
-  public Request prepare(List<Tensor> inputs) throws InferenceException {
-    try {
-      return new Request(
-          input.name(), steps.decode(ByteStrings.elements(inputs.get(0)), memory), given -> given);
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return run(inputs, model, (sizes, outputs) -> outputs);
+  }
+
+  /** Converts the model's outputs, given the original image sizes. */
+  @FunctionalInterface
+  interface Answer {
+    List<Tensor> of(List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
+  }
+
+  /** Decodes the images, runs the model and converts its outputs. */
+  List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer answer) throws InferenceException {
+    try (DecodedImages images = steps.decode(ByteStrings.elements(inputs.get(0)), memory)) {
+      Tensor pixels = new Tensor(input.name(), Datatype.FP32, images.shape(), images.elements());
+      return answer.of(images.sizes(), model.run(List.of(pixels)));
     } catch (ImageException e) {
       String message = "input '" + encoded.name() + "': " + e.getMessage();
       throw new InferenceException(Code.INVALID_ARGUMENT, message, e);
     }
   }
 
-  /** Decoded images, and the function that converts the model's outputs. */
-  static final class Request implements PreparedRequest {
-    private final String input;
-    private final DecodedImages images;
-    private final Answer answer;
-
-    private Request(String input, DecodedImages images, Answer answer) {
-      this.input = input;
-      this.images = images;
-      this.answer = answer;
-    }
-
-    /** Returns a request with the same images and another output conversion. */
-    Request answering(Answer other) {
-      return new Request(input, images, other);
-    }
-
-    /** Returns the original image sizes. */
-    List<ImageSize> sizes() {
-      return images.sizes();
-    }
-
-    @Override
-    public List<Tensor> tensors() {
-      return List.of(new Tensor(input, Datatype.FP32, images.shape(), images.elements()));
-    }
-
-    @Override
-    public List<Tensor> answer(List<Tensor> outputs) throws InferenceException {
-      return answer.of(outputs);
-    }
-
-    @Override
-    public void close() {
-      images.close();
-    }
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    Tensor pixels = tensors.get(0);
+    long imageBytes = pixels.data().remaining() / Math.max(1, pixels.shape().get(0));
+    return new RowCost(RowCost.rowsWithin(BYTES_PER_CALL, imageBytes), 0);
   }
 
   @Override

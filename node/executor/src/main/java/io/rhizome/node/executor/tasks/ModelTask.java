@@ -12,12 +12,19 @@ import java.util.OptionalLong;
  */
 public interface ModelTask extends AutoCloseable {
   /**
-   * Prepares one request.
+   * Answers one request. Blocks.
    *
    * @param inputs the task's inputs, checked against the manifest and in its order
    * @throws InferenceException {@code INVALID_ARGUMENT} names the input and element that is wrong
    */
-  PreparedRequest prepare(List<Tensor> inputs) throws InferenceException;
+  List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException;
+
+  /**
+   * Returns the cost of a row, which bounds the memory and time of one model call.
+   *
+   * @param tensors the model's own inputs, in the manifest's order
+   */
+  RowCost rowCost(List<Tensor> tensors);
 
   /** Returns minimal valid inputs for the warm-up. */
   List<Tensor> example();

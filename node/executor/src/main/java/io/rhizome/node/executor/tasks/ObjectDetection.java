@@ -72,11 +72,11 @@ final class ObjectDetection implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    ImageSteps.Request prepared = images.prepare(inputs);
-    List<ImageSize> sizes = prepared.sizes();
-    return prepared.answering(
-        outputs -> List.of(answer(sizes, outputs.get(scores), outputs.get(boxes))));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return images.run(
+        inputs,
+        model,
+        (sizes, outputs) -> List.of(answer(sizes, outputs.get(scores), outputs.get(boxes))));
   }
 
   private Tensor answer(List<ImageSize> sizes, Tensor scores, Tensor boxes) {
@@ -132,6 +132,11 @@ final class ObjectDetection implements ModelTask {
   @Override
   public OptionalLong costClass(long rowBytes) {
     return images.costClass(rowBytes);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return images.rowCost(tensors);
   }
 
   @Override

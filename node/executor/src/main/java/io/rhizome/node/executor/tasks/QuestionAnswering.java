@@ -11,6 +11,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,15 +28,12 @@ final class QuestionAnswering implements ModelTask {
   private static final int WINDOW_TOKENS = 384;
   private static final int MAX_ANSWER_TOKENS = 15;
 
-  /** The limit on windows per request beyond one per text. All windows run as one batch. */
-  private static final int MAX_MORE_WINDOWS = 32;
+  /** The longest text. All its tokens are in memory while its windows run. */
+  private static final int MAX_TEXT_TOKENS = 16_384;
 
   private final TextTokenizer tokenizer;
   private final int starts;
   private final int ends;
-
-  /** A window of the text with the given index. */
-  private record Window(int text, Tokens tokens) {}
 
   /** A passage of a text, between two of its tokens; the score is a probability. */
   private record Passage(String text, double score) {
@@ -66,62 +64,71 @@ final class QuestionAnswering implements ModelTask {
 
   static QuestionAnswering load(TaskFiles files, Manifest manifest) throws IOException {
     return new QuestionAnswering(
-        TextTokenizer.loadUntruncated(files, manifest.inputs()),
+        TextTokenizer.load(files, manifest.inputs()),
         FloatTensors.find(manifest.outputs(), STARTS, 2),
         FloatTensors.find(manifest.outputs(), ENDS, 2));
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    String question = ByteStrings.texts(inputs.get(0)).get(0);
-    List<String> texts = ByteStrings.texts(inputs.get(1));
-    int length = Math.min(WINDOW_TOKENS, tokenizer.limit());
-    int overlap = length / 3;
-    List<Window> windows = new ArrayList<>();
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    TextTokenizer.Beginning question =
+        tokenizer.beginning(ByteStrings.utf8Elements(inputs.get(0)).get(0), WINDOW_TOKENS);
+    List<ByteBuffer> texts = ByteStrings.utf8Elements(inputs.get(1));
+    List<Passage> best = new ArrayList<>(Collections.nCopies(texts.size(), Passage.NONE));
+    TextParts parts = new TextParts(tokenizer, model, (rows, out) -> keepBest(rows, out, best));
     for (int i = 0; i < texts.size(); i++) {
-      Tokens whole = tokenizer.encode(question, texts.get(i));
-      int around = whole.countAround(1);
-      if (around + overlap >= length) {
-        throw new InferenceException(
-            Code.INVALID_ARGUMENT,
-            "input 'question': %d tokens including special tokens, at most %d are allowed"
-                .formatted(around, length - overlap - 1));
-      }
-      tokenizer.requireBatchFits(texts.size(), Math.min(length, whole.count()));
-      for (Tokens part : whole.windows(1, length, overlap)) {
-        windows.add(new Window(i, part));
-      }
-      if (windows.size() > i + 1 + MAX_MORE_WINDOWS) {
-        throw new InferenceException(
-            Code.INVALID_ARGUMENT,
-            "input 'text': too long, %d windows of %d tokens up to element %d: send shorter texts, or fewer at once"
-                .formatted(windows.size(), length, i));
+      TextTokenizer.Beginning text = tokenizer.beginning(texts.get(i), MAX_TEXT_TOKENS);
+      for (Tokens window : windows(question, text, i)) {
+        parts.add(new TextParts.Row(i, text.text(), window));
       }
     }
-    return PreparedRequest.of(
-        tokenizer.tensors(windows.stream().map(Window::tokens).toList()),
-        outputs -> answers(texts, windows, outputs.get(starts), outputs.get(ends)));
+    parts.flush();
+    return answers(best);
   }
 
-  private static List<Tensor> answers(
-      List<String> texts, List<Window> windows, Tensor starts, Tensor ends) {
-    int length = Math.toIntExact(starts.shape().get(1));
-    FloatBuffer startLogits = FloatTensors.elements(starts);
-    FloatBuffer endLogits = FloatTensors.elements(ends);
-    List<Passage> best = new ArrayList<>(Collections.nCopies(texts.size(), Passage.NONE));
+  private List<Tokens> windows(
+      TextTokenizer.Beginning question, TextTokenizer.Beginning text, int element)
+      throws InferenceException {
+    int length = Math.min(WINDOW_TOKENS, tokenizer.limit());
+    int overlap = length / 3;
+    Tokens whole = tokenizer.encode(question.text(), text.text());
+    int around = whole.countAround(1);
+    if (around + overlap >= length) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "input 'question': %s%d tokens including special tokens, at most %d are allowed"
+              .formatted(question.whole() ? "" : "over ", around, length - overlap - 1));
+    }
+    if (!text.whole() || whole.count() - around > MAX_TEXT_TOKENS) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "input 'text': element %d is too long, at most %d tokens are allowed: send it as several texts"
+              .formatted(element, MAX_TEXT_TOKENS));
+    }
+    return whole.windows(1, length, overlap);
+  }
+
+  /** Replaces the best passage of each text if one of these windows has a better one. */
+  private void keepBest(List<TextParts.Row> windows, List<Tensor> outputs, List<Passage> best) {
+    int length = Math.toIntExact(outputs.get(starts).shape().get(1));
+    FloatBuffer startLogits = FloatTensors.elements(outputs.get(starts));
+    FloatBuffer endLogits = FloatTensors.elements(outputs.get(ends));
     for (int row = 0; row < windows.size(); row++) {
-      Window window = windows.get(row);
+      TextParts.Row window = windows.get(row);
       Passage found =
           best(
-              texts.get(window.text()),
+              window.text(),
               window.tokens(),
               FloatTensors.row(startLogits, row, length),
               FloatTensors.row(endLogits, row, length));
-      if (found.score() > best.get(window.text()).score()) {
-        best.set(window.text(), found);
+      if (found.score() > best.get(window.element()).score()) {
+        best.set(window.element(), found);
       }
     }
-    float[] scores = new float[texts.size()];
+  }
+
+  private static List<Tensor> answers(List<Passage> best) {
+    float[] scores = new float[best.size()];
     for (int i = 0; i < scores.length; i++) {
       scores[i] = (float) best.get(i).score();
     }
@@ -169,6 +176,11 @@ final class QuestionAnswering implements ModelTask {
       }
     }
     return Scale.SOFTMAX.apply(logits);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return tokenizer.rowCost(tensors);
   }
 
   @Override

@@ -2,7 +2,6 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
@@ -132,13 +131,13 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    List<Tokens> batch = tokenizer.encodeAll(ByteStrings.texts(inputs.get(0)));
-    return PreparedRequest.of(
-        tokenizer.tensors(batch), outputs -> List.of(embeddings(outputs.get(output), batch)));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return List.of(
+        tokenizer.run(
+            inputs.get(0), model, (rows, outputs) -> embeddings(outputs.get(output), rows)));
   }
 
-  private Tensor embeddings(Tensor vectors, List<Tokens> batch) {
+  private Tensor embeddings(Tensor vectors, List<TextParts.Row> batch) {
     List<Long> shape = vectors.shape();
     int size = Math.toIntExact(shape.get(shape.size() - 1));
     int rows = pooling == Pooling.NONE ? 1 : Math.toIntExact(shape.get(1));
@@ -146,7 +145,7 @@ final class SentenceEmbedding implements ModelTask {
     List<float[]> embeddings = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
       FloatBuffer tokens = elements.slice(i * rows * size, rows * size);
-      double[] pooled = pool(pooling, tokens, batch.get(i).count(), size);
+      double[] pooled = pool(pooling, tokens, batch.get(i).tokens().count(), size);
       double length = normalised ? length(pooled) : 1;
       float[] embedding = new float[size];
       for (int j = 0; j < size; j++) {
@@ -189,6 +188,11 @@ final class SentenceEmbedding implements ModelTask {
   @Override
   public OptionalLong costClass(long rowBytes) {
     return TextTokenizer.costClass(rowBytes);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return tokenizer.rowCost(tensors);
   }
 
   @Override

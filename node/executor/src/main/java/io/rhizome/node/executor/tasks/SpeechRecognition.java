@@ -45,6 +45,9 @@ final class SpeechRecognition implements ModelTask {
   /** The limit on a request's total audio, with each recording padded to the longest. */
   private static final int MAX_REQUEST_SECONDS = 240;
 
+  /** The padded audio of one model call, unless a single recording is longer. */
+  private static final int SECONDS_PER_CALL = 20;
+
   private static final int DEFAULT_RATE = 16_000;
 
   private final TensorSpec input;
@@ -104,10 +107,11 @@ final class SpeechRecognition implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
     List<float[]> recordings = new ArrayList<>();
     for (int i = 0; i < files.size(); i++) {
+      model.requireWanted();
       try {
         float[] samples = Recording.read(files.get(i), rate, MAX_SECONDS);
         if ((long) samples.length * files.size() > (long) MAX_REQUEST_SECONDS * rate) {
@@ -123,8 +127,13 @@ final class SpeechRecognition implements ModelTask {
             e);
       }
     }
-    return PreparedRequest.of(
-        List.of(padded(recordings)), outputs -> List.of(transcribe(outputs.get(output))));
+    return List.of(transcribe(model.run(List.of(padded(recordings))).get(output)));
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    long samples = tensors.get(0).shape().get(1);
+    return new RowCost(RowCost.rowsWithin((long) SECONDS_PER_CALL * rate, samples), 0);
   }
 
   /** Scales samples to a mean of 0 and a deviation of 1; silence stays silence. */

@@ -22,6 +22,9 @@ public final class TaskFiles {
   /** The file that names the model's architecture. */
   public static final String CONFIG = "config.json";
 
+  /** The file with the token limit of a sentence-transformers model. */
+  public static final String SENTENCE_CONFIG = "sentence_bert_config.json";
+
   static final String TOKENIZER = "tokenizer.json";
   static final String TOKENIZER_CONFIG = "tokenizer_config.json";
 

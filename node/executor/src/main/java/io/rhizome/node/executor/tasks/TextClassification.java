@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Manifest;
@@ -43,15 +42,19 @@ final class TextClassification implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    List<Tokens> batch = tokenizer.encodeAll(ByteStrings.texts(inputs.get(0)));
-    return PreparedRequest.of(
-        tokenizer.tensors(batch), outputs -> List.of(classifier.classify(outputs.get(output))));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    Tensor logits = tokenizer.run(inputs.get(0), model, (rows, outputs) -> outputs.get(output));
+    return List.of(classifier.classify(logits));
   }
 
   @Override
   public OptionalLong costClass(long rowBytes) {
     return TextTokenizer.costClass(rowBytes);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return tokenizer.rowCost(tensors);
   }
 
   @Override

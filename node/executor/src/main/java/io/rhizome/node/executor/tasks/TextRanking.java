@@ -2,7 +2,6 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
@@ -50,12 +49,11 @@ final class TextRanking implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    String query = ByteStrings.texts(inputs.get(0)).get(0);
-    List<Tokens> batch = tokenizer.encodeAll(query, ByteStrings.texts(inputs.get(1)));
-    return PreparedRequest.of(
-        tokenizer.tensors(batch),
-        outputs -> List.of(scores(FloatTensors.elements(outputs.get(output)))));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    Tensor logits =
+        tokenizer.runPairs(
+            inputs.get(0), inputs.get(1), model, (rows, outputs) -> outputs.get(output));
+    return List.of(scores(FloatTensors.elements(logits)));
   }
 
   /** Applies a sigmoid, unless the repository asks for raw logits. */
@@ -66,6 +64,11 @@ final class TextRanking implements ModelTask {
       scores[i] = rawLogits ? logit : (float) (1 / (1 + Math.exp(-logit)));
     }
     return FloatTensors.ofScores(TaskOutputs.SCORE, scores);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return tokenizer.rowCost(tensors);
   }
 
   @Override

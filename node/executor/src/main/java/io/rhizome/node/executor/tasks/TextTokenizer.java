@@ -7,11 +7,15 @@ import ai.djl.huggingface.tokenizers.jni.CharSpan;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -28,12 +32,22 @@ final class TextTokenizer implements AutoCloseable {
           TaskFiles.CONFIG,
           TaskFiles.TOKENIZER,
           TaskFiles.TOKENIZER_CONFIG,
-          "sentence_bert_config.json");
+          TaskFiles.SENTENCE_CONFIG);
 
   /** The name of the text input. */
   static final String TEXT = "text";
 
-  private static final int DEFAULT_LIMIT = 512;
+  /** The padded tokens of one model call. Four texts of 512 tokens take about 100 MiB in MiniLM. */
+  private static final int TOKENS_PER_CALL = 2_048;
+
+  /** The number of attention heads of a model that does not state it. */
+  private static final int DEFAULT_HEADS = 12;
+
+  /** The most tokens that change if a word is cut in two. WordPiece reads 100 characters. */
+  private static final int EDGE_TOKENS = 100;
+
+  /** A long text is decoded and counted in pieces of this many characters. */
+  private static final int PIECE_CHARS = 4_096;
 
   /**
    * Text beyond this many characters per allowed token is skipped: it would be truncated anyway.
@@ -46,9 +60,6 @@ final class TextTokenizer implements AutoCloseable {
    */
   private static final int BUCKET_BYTES = 32;
 
-  /** The most bytes that a request's padded tokens may take as the model's inputs. */
-  private static final long MAX_REQUEST_BYTES = 16L << 20;
-
   /** The span of a special token. */
   private static final CharSpan EMPTY_SPAN = new CharSpan(0, 0);
 
@@ -56,13 +67,37 @@ final class TextTokenizer implements AutoCloseable {
   private final List<TensorSpec> inputs;
   private final long padding;
   private final int limit;
+  private final int heads;
 
-  private TextTokenizer(
-      HuggingFaceTokenizer tokenizer, List<TensorSpec> inputs, long padding, int limit) {
-    this.tokenizer = tokenizer;
+  static {
+    // Otherwise DJL asks the cloud's metadata service about this machine, to report its use.
+    System.getProperties().putIfAbsent("OPT_OUT_TRACKING", "true");
+  }
+
+  /** The beginning of a text, and whether that is all of it. */
+  record Beginning(String text, boolean whole) {}
+
+  /** Converts the model's outputs for one part to a tensor with one row for each text. */
+  @FunctionalInterface
+  interface PartAnswer {
+    Tensor of(List<TextParts.Row> rows, List<Tensor> outputs) throws InferenceException;
+  }
+
+  private TextTokenizer(TaskFiles files, List<TensorSpec> inputs) throws IOException {
+    JsonNode config = files.config().json();
+    long declared = inputs.get(0).shape().get(1);
     this.inputs = inputs;
-    this.padding = padding;
-    this.limit = limit;
+    this.padding = config.path("pad_token_id").asLong(0);
+    this.limit = (int) Math.min(TokenLimit.of(files), declared == -1 ? Long.MAX_VALUE : declared);
+    this.heads =
+        config.path("num_attention_heads").asInt(config.path("n_heads").asInt(DEFAULT_HEADS));
+    // The library's truncation keeps all that it cuts off, for a pair in every combination.
+    this.tokenizer =
+        HuggingFaceTokenizer.builder()
+            .optTokenizerPath(files.file(TaskFiles.TOKENIZER))
+            .optTruncation(false)
+            .optPadding(false)
+            .build();
   }
 
   /**
@@ -85,49 +120,7 @@ final class TextTokenizer implements AutoCloseable {
    * the tokenizer file.
    */
   static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs) throws IOException {
-    return load(files, inputs, true);
-  }
-
-  /** Loads a tokenizer that leaves truncation to the caller. */
-  static TextTokenizer loadUntruncated(TaskFiles files, List<TensorSpec> inputs)
-      throws IOException {
-    return load(files, inputs, false);
-  }
-
-  private static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs, boolean truncate)
-      throws IOException {
-    int limit = limit(files, inputs);
-    HuggingFaceTokenizer tokenizer =
-        HuggingFaceTokenizer.builder()
-            .optTokenizerPath(files.file(TaskFiles.TOKENIZER))
-            .optMaxLength(limit)
-            .optTruncation(truncate)
-            .optPadding(false)
-            .build();
-    long padding = files.config().json().path("pad_token_id").asLong(0);
-    return new TextTokenizer(tokenizer, inputs, padding, limit);
-  }
-
-  /** Determines the token limit as sentence-transformers and transformers do. */
-  private static int limit(TaskFiles files, List<TensorSpec> inputs) throws IOException {
-    JsonNode own = files.json("sentence_bert_config.json").path("max_seq_length");
-    int limit = own.asInt(0);
-    if (limit < 1) {
-      limit =
-          Math.min(
-              positive(files.json(TaskFiles.TOKENIZER_CONFIG).path("model_max_length")),
-              positive(files.config().json().path("max_position_embeddings")));
-    }
-    if (limit == Integer.MAX_VALUE) {
-      limit = DEFAULT_LIMIT;
-    }
-    long declared = inputs.get(0).shape().get(1);
-    return declared == -1 ? limit : Math.toIntExact(Math.min(limit, declared));
-  }
-
-  /** Reads a limit. Tokenizers without one declare 10^30. */
-  private static int positive(JsonNode number) {
-    return number.canConvertToInt() && number.asInt() > 0 ? number.asInt() : Integer.MAX_VALUE;
+    return new TextTokenizer(files, inputs);
   }
 
   /** The most tokens that the model takes at once. */
@@ -135,47 +128,56 @@ final class TextTokenizer implements AutoCloseable {
     return limit;
   }
 
-  /**
-   * Tokenizes and truncates each text. Fails with {@code INVALID_ARGUMENT} if the batch is too
-   * large.
-   */
-  List<Tokens> encodeAll(List<String> texts) throws InferenceException {
-    return encodeAll(texts, text -> tokens(tokenizer.encode(beginning(text))));
+  /** Truncates each text, runs the model in parts and joins their answers. */
+  Tensor run(Tensor texts, ModelCalls model, PartAnswer answer) throws InferenceException {
+    return run(texts, text -> tokens(tokenizer.encode(text)), model, answer);
   }
 
-  /**
-   * Tokenizes each text paired with {@code first}. Fails with {@code INVALID_ARGUMENT} if the batch
-   * is too large.
-   */
-  List<Tokens> encodeAll(String first, List<String> texts) throws InferenceException {
-    return encodeAll(texts, text -> encode(first, text));
-  }
-
-  private List<Tokens> encodeAll(List<String> texts, Function<String, Tokens> encoding)
+  /** As {@link #run}, with each text after the query. Truncates the longer of the two first. */
+  Tensor runPairs(Tensor query, Tensor texts, ModelCalls model, PartAnswer answer)
       throws InferenceException {
-    List<Tokens> batch = new ArrayList<>();
-    for (String text : texts) {
-      Tokens tokens = encoding.apply(text);
-      requireBatchFits(texts.size(), tokens.count());
-      batch.add(tokens);
-    }
-    return batch;
+    String first = beginning(ByteStrings.utf8Elements(query).get(0), limit).text();
+    return run(texts, text -> encode(first, text), model, answer);
   }
 
-  /** Refuses a batch that would take too much memory, given the length of one of its texts. */
-  void requireBatchFits(int texts, int tokens) throws InferenceException {
-    long bytes = (long) texts * tokens * inputs.size() * Long.BYTES;
-    if (bytes > MAX_REQUEST_BYTES) {
-      throw new InferenceException(
-          Code.INVALID_ARGUMENT,
-          "input '%s': %d texts of up to %d tokens take %d bytes, at most %d per request are allowed: send fewer"
-              .formatted(TEXT, texts, tokens, bytes, MAX_REQUEST_BYTES));
+  private Tensor run(
+      Tensor texts, Function<String, Tokens> encoding, ModelCalls model, PartAnswer answer)
+      throws InferenceException {
+    List<ByteBuffer> elements = ByteStrings.utf8Elements(texts);
+    JoinedOutputs joined = new JoinedOutputs(elements.size());
+    TextParts parts =
+        new TextParts(
+            this, model, (rows, outputs) -> joined.add(List.of(answer.of(rows, outputs))));
+    for (int i = 0; i < elements.size(); i++) {
+      String text = beginning(elements.get(i), limit).text();
+      parts.add(new TextParts.Row(i, text, encoding.apply(text).truncate(limit)));
     }
+    parts.flush();
+    return joined.join().get(0);
   }
 
-  /** Tokenizes a pair, truncating the longer text first. */
+  /** Returns how many texts share a model call if the longest has that many tokens. */
+  long rowsPerCall(int tokens) {
+    List<Long> shape = inputs.get(0).shape();
+    return shape.get(0) != -1
+        ? shape.get(0)
+        : RowCost.rowsWithin(TOKENS_PER_CALL, Math.max(tokens, shape.get(1)));
+  }
+
+  /**
+   * Implements {@link ModelTask#rowCost}. Attention dominates the memory: each head has a score for
+   * each pair of tokens, before and after the softmax.
+   */
+  RowCost rowCost(List<Tensor> tensors) {
+    long tokens = tensors.get(0).shape().get(1);
+    return new RowCost(
+        RowCost.rowsWithin(TOKENS_PER_CALL, tokens),
+        (long) (2.0 * Float.BYTES * heads * tokens * tokens));
+  }
+
+  /** Tokenizes a pair without truncating it. */
   Tokens encode(String first, String second) {
-    return tokens(tokenizer.encode(beginning(first), beginning(second)));
+    return tokens(tokenizer.encode(first, second));
   }
 
   /** Buckets texts by length, for {@link ModelTask#costClass}. */
@@ -188,8 +190,27 @@ final class TextTokenizer implements AutoCloseable {
     return Tokens.tensors(batch, inputs, padding);
   }
 
-  private String beginning(String text) {
-    return text.substring(0, Math.min(text.length(), Math.multiplyExact(limit, CHARS_PER_TOKEN)));
+  /**
+   * Decodes enough of a text for that many tokens. The rest costs no time or memory. It reads a
+   * quarter more, because the tokens at the edge of a piece differ from those of the whole text.
+   *
+   * @param utf8 valid UTF-8
+   */
+  Beginning beginning(ByteBuffer utf8, int tokens) {
+    ByteBuffer rest = utf8.duplicate();
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    CharBuffer piece = CharBuffer.allocate(Math.min(PIECE_CHARS, rest.remaining()));
+    StringBuilder text = new StringBuilder();
+    long missing = (long) tokens + tokens / 4 + EDGE_TOKENS;
+    while (rest.hasRemaining() && missing > 0 && text.length() < (long) tokens * CHARS_PER_TOKEN) {
+      decoder.decode(rest, piece.clear(), true);
+      String decoded = piece.flip().toString();
+      text.append(decoded);
+      if (rest.hasRemaining()) {
+        missing -= tokenizer.encode(decoded, false, false).getIds().length;
+      }
+    }
+    return new Beginning(text.toString(), !rest.hasRemaining());
   }
 
   private static Tokens tokens(Encoding encoding) {

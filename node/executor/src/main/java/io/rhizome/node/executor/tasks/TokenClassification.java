@@ -70,22 +70,20 @@ final class TokenClassification implements ModelTask {
   }
 
   @Override
-  public PreparedRequest prepare(List<Tensor> inputs) throws InferenceException {
-    List<String> texts = ByteStrings.texts(inputs.get(0));
-    List<Tokens> batch = tokenizer.encodeAll(texts);
-    return PreparedRequest.of(
-        tokenizer.tensors(batch), outputs -> List.of(answer(texts, batch, outputs.get(output))));
+  public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    return List.of(
+        tokenizer.run(inputs.get(0), model, (rows, outputs) -> answer(rows, outputs.get(output))));
   }
 
-  private Tensor answer(List<String> texts, List<Tokens> batch, Tensor logits) {
+  private Tensor answer(List<TextParts.Row> rows, Tensor logits) {
     int length = Math.toIntExact(logits.shape().get(1));
     FloatBuffer elements = FloatTensors.elements(logits);
     List<String> answers = new ArrayList<>();
-    for (int i = 0; i < texts.size(); i++) {
+    for (int i = 0; i < rows.size(); i++) {
       int first = i * length;
-      answers.add(json(texts.get(i), entities(batch.get(i), elements, first)));
+      answers.add(json(rows.get(i).text(), entities(rows.get(i).tokens(), elements, first)));
     }
-    return ByteStrings.ofTexts(TaskOutputs.ENTITIES, List.of((long) texts.size()), answers);
+    return ByteStrings.ofTexts(TaskOutputs.ENTITIES, List.of((long) rows.size()), answers);
   }
 
   /** Finds the entities of a text whose scores begin at that row. */
@@ -138,6 +136,11 @@ final class TokenClassification implements ModelTask {
   @Override
   public OptionalLong costClass(long rowBytes) {
     return TextTokenizer.costClass(rowBytes);
+  }
+
+  @Override
+  public RowCost rowCost(List<Tensor> tensors) {
+    return tokenizer.rowCost(tensors);
   }
 
   @Override

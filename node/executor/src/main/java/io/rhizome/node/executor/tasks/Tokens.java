@@ -6,6 +6,7 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,26 +34,52 @@ record Tokens(List<Token> all) {
   }
 
   /**
-   * Splits the last text into windows. Each window also contains all other tokens.
+   * Drops tokens from the end of the texts, so that {@code limit} remain. Of a pair, the longer
+   * text is cut first, and keeps the odd token if both are cut.
+   */
+  Tokens truncate(int limit) {
+    if (count() <= limit) {
+      return this;
+    }
+    int[] keep = {count() - countAround(0), count() - countAround(1)};
+    int room = Math.max(0, limit - (count() - keep[0] - keep[1]));
+    int shorter = keep[0] > keep[1] ? 1 : 0;
+    keep[shorter] = Math.min(keep[shorter], room / 2);
+    keep[1 - shorter] = room - keep[shorter];
+    List<Token> kept = new ArrayList<>();
+    for (Token token : all) {
+      if (token.text() < 0 || keep[(int) token.text()]-- > 0) {
+        kept.add(token);
+      }
+    }
+    return new Tokens(kept);
+  }
+
+  /**
+   * Splits the last text into windows. Each window also contains all other tokens. A window is
+   * built when it is read.
    *
    * @param length the maximum tokens per window; must exceed the number of other tokens
    * @param overlap the number of tokens that consecutive windows share
    */
   List<Tokens> windows(int text, int length, int overlap) {
-    int first = 0;
-    while (first < count() && get(first).text() != text) {
-      first++;
-    }
+    int first = (int) all.stream().takeWhile(token -> token.text() != text).count();
     int end = first + count() - countAround(text);
     int capacity = length - countAround(text);
-    List<Tokens> windows = new ArrayList<>();
-    int from = first;
-    while (from + capacity < end) {
-      windows.add(window(first, from, from + capacity, end));
-      from += capacity - overlap;
-    }
-    windows.add(window(first, from, end, end));
-    return windows;
+    int step = capacity - overlap;
+    int windows = 1 + (Math.max(0, end - first - capacity) + step - 1) / step;
+    return new AbstractList<>() {
+      @Override
+      public Tokens get(int index) {
+        int from = first + index * step;
+        return window(first, from, Math.min(from + capacity, end), end);
+      }
+
+      @Override
+      public int size() {
+        return windows;
+      }
+    };
   }
 
   /** Keeps the tokens before {@code first}, in {@code [from, to)}, and from {@code end} on. */

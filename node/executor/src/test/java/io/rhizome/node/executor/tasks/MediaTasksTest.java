@@ -40,13 +40,14 @@ class MediaTasksTest {
     write("config.json", config("ResNetForImageClassification"));
     write("preprocessor_config.json", PROCESSOR.formatted("{\"height\":4,\"width\":6}"));
 
-    try (PreparedRequest request =
-        load(IMAGES, "logits:FP32[-1,2]").prepare(List.of(element("image", photo())))) {
-      assertThat(request.tensors().get(0).shape()).containsExactly(1L, 3L, 4L, 6L);
-      List<Tensor> answer = request.answer(List.of(floats("logits", List.of(1L, 2L), 0, 3)));
-      assertThat(ByteStrings.texts(answer.get(0)))
-          .containsExactly("0.952574:1:dog", "0.047426:0:cat");
-    }
+    ModelCalls model =
+        expecting(List.of(1L, 3L, 4L, 6L), List.of(floats("logits", List.of(1L, 2L), 0, 3)));
+
+    List<Tensor> answer =
+        load(IMAGES, "logits:FP32[-1,2]").run(List.of(element("image", photo())), model);
+
+    assertThat(ByteStrings.texts(answer.get(0)))
+        .containsExactly("0.952574:1:dog", "0.047426:0:cat");
   }
 
   @Test
@@ -67,20 +68,21 @@ class MediaTasksTest {
         "preprocessor_config.json",
         PROCESSOR.formatted("{\"shortest_edge\":18,\"longest_edge\":100}"));
 
-    try (PreparedRequest request =
+    ModelCalls model =
+        expecting(
+            List.of(1L, 3L, 18L, 24L),
+            List.of(
+                floats("logits", List.of(1L, 2L, 3L), 0, 9, 0, 0, 0, 9),
+                floats("pred_boxes", List.of(1L, 2L, 4L), .5f, .5f, .5f, .5f, 0, 0, 1, 1)));
+
+    List<Tensor> answer =
         load(IMAGES, "logits:FP32[-1,2,3] pred_boxes:FP32[-1,2,4]")
-            .prepare(List.of(element("image", photo())))) {
-      assertThat(request.tensors().get(0).shape()).containsExactly(1L, 3L, 18L, 24L);
-      List<Tensor> answer =
-          request.answer(
-              List.of(
-                  floats("logits", List.of(1L, 2L, 3L), 0, 9, 0, 0, 0, 9),
-                  floats("pred_boxes", List.of(1L, 2L, 4L), .5f, .5f, .5f, .5f, 0, 0, 1, 1)));
-      assertThat(ByteStrings.texts(answer.get(0)))
-          .containsExactly(
-              "[{\"label\":\"dog\",\"score\":0.999753,"
-                  + "\"box\":{\"xmin\":12,\"ymin\":9,\"xmax\":36,\"ymax\":27}}]");
-    }
+            .run(List.of(element("image", photo())), model);
+
+    assertThat(ByteStrings.texts(answer.get(0)))
+        .containsExactly(
+            "[{\"label\":\"dog\",\"score\":0.999753,"
+                + "\"box\":{\"xmin\":12,\"ymin\":9,\"xmax\":36,\"ymax\":27}}]");
   }
 
   @Test
@@ -88,18 +90,19 @@ class MediaTasksTest {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"],\"pad_token_id\":0}");
     write("vocab.json", "{\"<pad>\":0,\"<s>\":1,\"|\":2,\"A\":3,\"B\":4}");
 
-    try (PreparedRequest request =
-        load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,5]")
-            .prepare(List.of(element("audio", wav(8_000, 800))))) {
-      assertThat(request.tensors().get(0).shape()).containsExactly(1L, 1_600L);
-      float[] scores = new float[5 * 8];
-      int[] heard = {1, 3, 3, 0, 3, 2, 4, 0};
-      for (int moment = 0; moment < heard.length; moment++) {
-        scores[5 * moment + heard[moment]] = 1;
-      }
-      List<Tensor> answer = request.answer(List.of(floats("logits", List.of(1L, 8L, 5L), scores)));
-      assertThat(ByteStrings.texts(answer.get(0))).containsExactly("AA B");
+    float[] scores = new float[5 * 8];
+    int[] heard = {1, 3, 3, 0, 3, 2, 4, 0};
+    for (int moment = 0; moment < heard.length; moment++) {
+      scores[5 * moment + heard[moment]] = 1;
     }
+    ModelCalls model =
+        expecting(List.of(1L, 1_600L), List.of(floats("logits", List.of(1L, 8L, 5L), scores)));
+
+    List<Tensor> answer =
+        load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,5]")
+            .run(List.of(element("audio", wav(8_000, 800))), model);
+
+    assertThat(ByteStrings.texts(answer.get(0))).containsExactly("AA B");
   }
 
   @Test
@@ -109,17 +112,18 @@ class MediaTasksTest {
     ModelTask task =
         load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,2]");
 
-    assertThatThrownBy(() -> task.prepare(List.of(element("audio", wav(1_000, 61_000)))))
+    assertThatThrownBy(
+            () -> task.run(List.of(element("audio", wav(1_000, 61_000))), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
         .hasMessage(
             "input 'audio': element 0: a recording of 61 s, at most 60 are allowed: send it in"
                 + " parts");
     byte[] minute = wav(100, 6_000);
     Tensor five = ByteStrings.tensor("audio", List.of(5L), Collections.nCopies(5, minute));
-    assertThatThrownBy(() -> task.prepare(List.of(five)))
+    assertThatThrownBy(() -> task.run(List.of(five), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("5 recordings of up to 60 s, at most 240 s per request are allowed");
-    assertThatThrownBy(() -> task.prepare(List.of(element("audio", photo()))))
+    assertThatThrownBy(() -> task.run(List.of(element("audio", photo())), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("neither WAV, AIFF nor AU");
   }
@@ -138,6 +142,14 @@ class MediaTasksTest {
       assertThat(resampled[i])
           .isCloseTo((float) Math.sin(2 * Math.PI * 440 * i / 16_000), offset(0.002f));
     }
+  }
+
+  /** Returns a model that checks the shape of its input, and answers with these outputs. */
+  private static ModelCalls expecting(List<Long> shape, List<Tensor> outputs) {
+    return tensors -> {
+      assertThat(tensors.get(0).shape()).isEqualTo(shape);
+      return outputs;
+    };
   }
 
   private static String config(String architecture) {

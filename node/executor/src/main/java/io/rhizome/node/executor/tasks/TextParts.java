@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.tasks;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Tensor;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs a request's tokenized texts in order, a part at a time. Only one part's tokens and model
+ * outputs are in memory. Each part is padded to its own longest row. Not thread-safe.
+ */
+final class TextParts {
+  /**
+   * One row of a model call.
+   *
+   * @param element the index of the text in its request
+   * @param text the beginning of the text, to which the tokens' offsets refer
+   */
+  record Row(int element, String text, Tokens tokens) {}
+
+  /** Receives the model's outputs for each part. */
+  @FunctionalInterface
+  interface Listener {
+    void ran(List<Row> rows, List<Tensor> outputs) throws InferenceException;
+  }
+
+  private final TextTokenizer tokenizer;
+  private final ModelCalls model;
+  private final Listener listener;
+  private final List<Row> rows = new ArrayList<>();
+  private int longest;
+
+  TextParts(TextTokenizer tokenizer, ModelCalls model, Listener listener) {
+    this.tokenizer = tokenizer;
+    this.model = model;
+    this.listener = listener;
+  }
+
+  /** Adds a row. First runs the earlier rows if it does not fit in their part. */
+  void add(Row row) throws InferenceException {
+    model.requireWanted();
+    if (rows.size() >= tokenizer.rowsPerCall(Math.max(longest, row.tokens().count()))) {
+      flush();
+    }
+    rows.add(row);
+    longest = Math.max(longest, row.tokens().count());
+  }
+
+  /** Runs the rows that have not run yet. There must be at least one. */
+  void flush() throws InferenceException {
+    List<Tokens> batch = rows.stream().map(Row::tokens).toList();
+    listener.ran(List.copyOf(rows), model.run(tokenizer.tensors(batch)));
+    rows.clear();
+    longest = 0;
+  }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.tasks;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/** Determines how many tokens a model reads, as sentence-transformers and transformers do. */
+final class TokenLimit {
+  private static final int DEFAULT = 512;
+  private static final int NONE = Integer.MAX_VALUE;
+
+  /** The families that number positions from the padding token's id plus one. */
+  private static final Pattern OFFSET_POSITIONS =
+      Pattern.compile("roberta|camembert|mpnet|longformer|data2vec-?text|\\b(ibert|luke|xmod|esm)");
+
+  private TokenLimit() {}
+
+  /** Returns the limit, including special tokens. */
+  static int of(TaskFiles files) throws IOException {
+    ModelConfig config = files.config();
+    int positions = positions(config);
+    int own = positive(files.json(TaskFiles.SENTENCE_CONFIG).path("max_seq_length"));
+    if (own != NONE) {
+      // Rotary and relative positions work beyond the number that the configuration states.
+      return hasPositionTable(config) ? Math.min(own, positions) : own;
+    }
+    int tokenizer = positive(files.json(TaskFiles.TOKENIZER_CONFIG).path("model_max_length"));
+    int limit = Math.min(tokenizer, positions);
+    return limit == NONE ? DEFAULT : limit;
+  }
+
+  /** Returns the usable positions. RoBERTa declares 514, of which it uses 512. */
+  private static int positions(ModelConfig config) {
+    int declared = positive(config.json().path("max_position_embeddings"));
+    if (declared == NONE || !hasOffsetPositions(config)) {
+      return declared;
+    }
+    return declared - config.json().path("pad_token_id").asInt(1) - 1;
+  }
+
+  private static boolean hasOffsetPositions(ModelConfig config) {
+    String family = config.json().path("model_type").asText() + " " + config.architecture();
+    return OFFSET_POSITIONS.matcher(family.toLowerCase(Locale.ROOT)).find();
+  }
+
+  private static boolean hasPositionTable(ModelConfig config) {
+    JsonNode kind = config.json().path("position_embedding_type");
+    return kind.isTextual()
+        ? kind.asText().equals("absolute")
+        : hasOffsetPositions(config)
+            || config.json().path("model_type").asText().matches("bert|distilbert");
+  }
+
+  /** Reads a limit. Tokenizers without one declare 10^30. */
+  private static int positive(JsonNode number) {
+    return number.canConvertToInt() && number.asInt() > 0 ? number.asInt() : NONE;
+  }
+}
