@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -12,6 +13,7 @@ import io.grpc.Status;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 public final class AccessGuard implements ServerInterceptor {
   /** The caller of an authorized call. */
   static final Context.Key<Caller> CALLER = Context.key("rhizome-caller");
+
+  /** The credentials of an authorized call. */
+  static final Context.Key<ClientCredentials> CREDENTIALS = Context.key("rhizome-credentials");
 
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> API_KEY = key("x-api-key");
@@ -53,14 +58,15 @@ public final class AccessGuard implements ServerInterceptor {
     if (permission.isEmpty() || operators.isByOperator(call.getMethodDescriptor(), headers)) {
       return operators.interceptCall(call, headers, next);
     }
+    ClientCredentials credentials =
+        new ClientCredentials(
+            authenticator,
+            call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+            KeyText.fromHeaders(headers.get(AUTHORIZATION), headers.get(API_KEY)),
+            certificate(call));
     Caller caller;
     try {
-      caller =
-          authenticator.require(
-              permission.get(),
-              call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-              KeyText.fromHeaders(headers.get(AUTHORIZATION), headers.get(API_KEY)),
-              certificate(call));
+      caller = credentials.require(permission.get());
     } catch (AccessException e) {
       if (operators.wouldCheck(call.getMethodDescriptor(), headers)) {
         return operators.interceptCall(call, headers, next);
@@ -68,7 +74,12 @@ public final class AccessGuard implements ServerInterceptor {
       refuse(call, e);
       return new ServerCall.Listener<>() {};
     }
-    return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+    boolean unary = call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
+    return Contexts.interceptCall(
+        Context.current().withValues(CALLER, caller, CREDENTIALS, credentials),
+        call,
+        headers,
+        unary ? next : ReauthorizedCall.around(next, credentials, permission.get()));
   }
 
   /** Returns the hash of the client certificate's public key; null without a certificate. */

@@ -3,6 +3,7 @@ package io.rhizome.node.api.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -14,10 +15,12 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Access;
+import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.api.LastResponse;
 import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.Identity;
@@ -26,6 +29,7 @@ import io.rhizome.node.identity.Roster;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
 import io.rhizome.node.protocol.inference.RepositoryModelLoadRequest;
 import io.rhizome.node.protocol.inference.ServerLiveRequest;
 import io.rhizome.node.protocol.inference.ServerLiveResponse;
@@ -44,6 +48,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -61,6 +66,7 @@ class AccessGuardTest {
   @TempDir Path dir;
   private final TestPolicy policy = new TestPolicy(0);
   private final AtomicReference<@Nullable Caller> inferred = new AtomicReference<>();
+  private final List<String> streamEvents = new CopyOnWriteArrayList<>();
   private Server server;
   private ManagedChannel channel;
 
@@ -113,9 +119,41 @@ class AccessGuardTest {
     }
 
     @Override
+    public StreamObserver<ModelInferRequest> modelStreamInfer(
+        StreamObserver<ModelStreamInferResponse> out) {
+      return new Echo(out, streamEvents);
+    }
+
+    @Override
     public void modelInfer(ModelInferRequest request, StreamObserver<ModelInferResponse> out) {
       inferred.set(AccessGuard.CALLER.get());
       out.onNext(ModelInferResponse.getDefaultInstance());
+      out.onCompleted();
+    }
+  }
+
+  private static final class Echo implements StreamObserver<ModelInferRequest> {
+    private final StreamObserver<ModelStreamInferResponse> out;
+    private final List<String> events;
+
+    Echo(StreamObserver<ModelStreamInferResponse> out, List<String> events) {
+      this.out = out;
+      this.events = events;
+    }
+
+    @Override
+    public void onNext(ModelInferRequest request) {
+      events.add(request.getId());
+      out.onNext(ModelStreamInferResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      events.add("cancelled");
+    }
+
+    @Override
+    public void onCompleted() {
       out.onCompleted();
     }
   }
@@ -175,6 +213,28 @@ class AccessGuardTest {
     assertThat(inferred.get()).isEqualTo(new Caller("acme", "eu", Role.CLIENT));
     refused(
         Status.Code.PERMISSION_DENIED, () -> admin(key).status(StatusRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void anOpenStreamEndsAtItsFirstMessageAfterItsKeyIsDeleted() {
+    String key = policy.key("acme", Role.CLIENT);
+    CompletableFuture<ModelStreamInferResponse> ended =
+        LastResponse.of(
+            (String first, StreamObserver<ModelStreamInferResponse> responses) -> {
+              StreamObserver<ModelInferRequest> requests =
+                  GRPCInferenceServiceGrpc.newStub(channel)
+                      .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(key)))
+                      .modelStreamInfer(responses);
+              requests.onNext(ModelInferRequest.newBuilder().setId(first).build());
+              await().until(() -> streamEvents.contains(first));
+              policy.delete(ApiKey.KIND, key.split("[.]", -1)[1]);
+              requests.onNext(ModelInferRequest.newBuilder().setId("after").build());
+            },
+            "before");
+
+    assertThatThrownBy(() -> ended.get(10, TimeUnit.SECONDS))
+        .hasMessageContaining("UNAUTHENTICATED: this API key is not valid");
+    await().untilAsserted(() -> assertThat(streamEvents).containsExactly("before", "cancelled"));
   }
 
   @Test
