@@ -5,15 +5,12 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferRequestedOutputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +26,12 @@ public final class InferenceCodec {
   private static final InferParameter NO_CLASSES =
       InferParameter.newBuilder().setInt64Param(0).build();
 
+  /**
+   * Bounds the typed contents that a node of release 0.2 forwards. Later entry nodes convert large
+   * contents themselves, within their request limit.
+   */
+  private static final int MAX_CONVERTED_BYTES = 32 << 20;
+
   private InferenceCodec() {}
 
   /** A parsed request. */
@@ -39,34 +42,22 @@ public final class InferenceCodec {
    * model.
    */
   public static Decoded decode(byte[] message) throws MalformedException {
-    ModelInferRequest request;
-    try {
-      request = RawMessages.inferRequest(message);
-    } catch (IOException e) {
-      throw new MalformedException("ModelInferRequest: " + e.getMessage(), e);
-    }
-    int raw = request.getRawInputContentsCount();
-    if (raw != 0 && raw != request.getInputsCount()) {
-      throw new MalformedException(
-          "raw_input_contents: "
-              + raw
-              + " entries for "
-              + request.getInputsCount()
-              + " inputs; give one for each, or none");
-    }
+    return decode(parse(message));
+  }
+
+  /** Returns a request with raw contents for all inputs. */
+  public static ModelInferRequest parse(byte[] message) throws MalformedException {
+    return InferMessage.parse(message).toRaw(Math.max(MAX_CONVERTED_BYTES, message.length));
+  }
+
+  /** Returns the tensors of a request from {@link #parse}. */
+  public static Decoded decode(ModelInferRequest request) throws MalformedException {
     List<Tensor> inputs = new ArrayList<>(request.getInputsCount());
     for (int i = 0; i < request.getInputsCount(); i++) {
       InferInputTensor input = request.getInputs(i);
-      if (raw != 0 && input.hasContents()) {
-        throw new MalformedException(
-            "input '" + input.getName() + "': contents and raw_input_contents exclude each other");
-      }
-      Datatype datatype = datatype(input);
-      ByteBuffer data =
-          raw != 0
-              ? request.getRawInputContents(i).asReadOnlyByteBuffer()
-              : TypedContents.toRaw(input.getName(), datatype, input.getContents());
-      inputs.add(new Tensor(input.getName(), datatype, input.getShapeList(), data));
+      ByteBuffer data = request.getRawInputContents(i).asReadOnlyByteBuffer();
+      inputs.add(
+          new Tensor(input.getName(), InferMessage.datatype(input), input.getShapeList(), data));
     }
     List<String> outputs = new ArrayList<>(request.getOutputsCount());
     for (InferRequestedOutputTensor output : request.getOutputsList()) {
@@ -84,21 +75,6 @@ public final class InferenceCodec {
       throw new MalformedException(
           "output '%s': the parameter %s (class_count) is not supported; push the model with --postprocess 'softmax topk(K)', which adds the output '%s'"
               .formatted(output.getName(), CLASSES, Manifest.CLASSIFICATION));
-    }
-  }
-
-  private static Datatype datatype(InferInputTensor input) throws MalformedException {
-    try {
-      return Datatype.valueOf(input.getDatatype());
-    } catch (IllegalArgumentException e) {
-      throw new MalformedException(
-          "input '"
-              + input.getName()
-              + "': unknown datatype '"
-              + input.getDatatype()
-              + "'; known: "
-              + List.of(Datatype.values()),
-          e);
     }
   }
 

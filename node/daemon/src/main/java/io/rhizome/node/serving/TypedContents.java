@@ -2,111 +2,135 @@
 package io.rhizome.node.serving;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.store.Datatype;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Converts typed contents ({@code fp32_contents} and so on) to the raw little-endian form. The
- * protocol defines the field for each datatype, and has none for 16-bit floats.
+ * Converts the typed contents of one input ({@code fp32_contents} and so on) to the raw
+ * little-endian form. The protocol defines the field for each datatype, and has none for 16-bit
+ * floats.
+ *
+ * <p>The conversion reads the encoded message. Protobuf's own parser would build lists that take up
+ * to twenty times the message's size, before any limit could apply.
  */
 final class TypedContents {
-  private TypedContents() {}
+  private final String input;
+  private final Datatype datatype;
+  private final ByteString encoded;
 
-  static ByteBuffer toRaw(String input, Datatype datatype, InferTensorContents contents)
-      throws MalformedException {
+  /** Creates the conversion of an encoded {@code InferTensorContents}. */
+  TypedContents(String input, Datatype datatype, ByteString encoded) {
+    this.input = input;
+    this.datatype = datatype;
+    this.encoded = encoded;
+  }
+
+  /** Returns the size of the raw form, without allocating it. */
+  long rawBytes() throws IOException, MalformedException {
+    return convert(null);
+  }
+
+  /** Returns the raw form. The caller has checked {@link #rawBytes} against its limit. */
+  ByteString toRaw() throws IOException, MalformedException {
+    ByteBuffer raw = ByteBuffer.allocate(Math.toIntExact(rawBytes()));
+    convert(raw.order(ByteOrder.LITTLE_ENDIAN));
+    return UnsafeByteOperations.unsafeWrap(raw.array());
+  }
+
+  /** Reads all elements, writes them to {@code raw} if it is given, and returns their size. */
+  private long convert(@Nullable ByteBuffer raw) throws IOException, MalformedException {
+    int field = field();
+    CodedInputStream in = encoded.newCodedInput();
+    in.enableAliasing(true);
+    long bytes = 0;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      boolean wanted = WireFormat.getTagFieldNumber(tag) == field;
+      if (wanted && WireFormat.getTagWireType(tag) == wireType()) {
+        bytes += convertElement(in, raw);
+      } else if (wanted && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
+        int outerLimit = in.pushLimit(in.readRawVarint32());
+        while (in.getBytesUntilLimit() > 0) {
+          bytes += convertElement(in, raw);
+        }
+        in.popLimit(outerLimit);
+      } else if (!in.skipField(tag)) {
+        throw new IOException("stray end-group tag");
+      }
+    }
+    return bytes;
+  }
+
+  private int field() throws MalformedException {
     return switch (datatype) {
-      case BOOL -> {
-        ByteBuffer raw = allocate(contents.getBoolContentsCount());
-        contents.getBoolContentsList().forEach(v -> raw.put((byte) (v ? 1 : 0)));
-        yield raw.flip();
-      }
-      case INT8, INT16, INT32 -> {
-        ByteBuffer raw = allocate((long) contents.getIntContentsCount() * datatype.elementBytes());
-        for (int i = 0; i < contents.getIntContentsCount(); i++) {
-          putInt(input, datatype, raw, contents.getIntContents(i), true);
-        }
-        yield raw.flip();
-      }
-      case UINT8, UINT16, UINT32 -> {
-        ByteBuffer raw = allocate((long) contents.getUintContentsCount() * datatype.elementBytes());
-        for (int i = 0; i < contents.getUintContentsCount(); i++) {
-          putInt(input, datatype, raw, contents.getUintContents(i), false);
-        }
-        yield raw.flip();
-      }
-      case INT64 -> {
-        ByteBuffer raw = allocate((long) contents.getInt64ContentsCount() * Long.BYTES);
-        contents.getInt64ContentsList().forEach(raw::putLong);
-        yield raw.flip();
-      }
-      case UINT64 -> {
-        ByteBuffer raw = allocate((long) contents.getUint64ContentsCount() * Long.BYTES);
-        contents.getUint64ContentsList().forEach(raw::putLong);
-        yield raw.flip();
-      }
-      case FP32 -> {
-        ByteBuffer raw = allocate((long) contents.getFp32ContentsCount() * Float.BYTES);
-        for (int i = 0; i < contents.getFp32ContentsCount(); i++) {
-          raw.putFloat(contents.getFp32Contents(i));
-        }
-        yield raw.flip();
-      }
-      case FP64 -> {
-        ByteBuffer raw = allocate((long) contents.getFp64ContentsCount() * Double.BYTES);
-        for (int i = 0; i < contents.getFp64ContentsCount(); i++) {
-          raw.putDouble(contents.getFp64Contents(i));
-        }
-        yield raw.flip();
-      }
-      case BYTES -> {
-        long size = 0;
-        for (ByteString element : contents.getBytesContentsList()) {
-          size += Integer.BYTES + (long) element.size();
-        }
-        ByteBuffer raw = allocate(size);
-        for (ByteString element : contents.getBytesContentsList()) {
-          raw.putInt(element.size());
-          element.copyTo(raw);
-        }
-        yield raw.flip();
-      }
+      case BOOL -> InferTensorContents.BOOL_CONTENTS_FIELD_NUMBER;
+      case INT8, INT16, INT32 -> InferTensorContents.INT_CONTENTS_FIELD_NUMBER;
+      case UINT8, UINT16, UINT32 -> InferTensorContents.UINT_CONTENTS_FIELD_NUMBER;
+      case INT64 -> InferTensorContents.INT64_CONTENTS_FIELD_NUMBER;
+      case UINT64 -> InferTensorContents.UINT64_CONTENTS_FIELD_NUMBER;
+      case FP32 -> InferTensorContents.FP32_CONTENTS_FIELD_NUMBER;
+      case FP64 -> InferTensorContents.FP64_CONTENTS_FIELD_NUMBER;
+      case BYTES -> InferTensorContents.BYTES_CONTENTS_FIELD_NUMBER;
       case FP16, BF16 ->
           throw new MalformedException(
-              "input '"
-                  + input
-                  + "': "
-                  + datatype
-                  + " has no typed contents; use raw_input_contents");
+              "input '%s': %s has no typed contents; use raw_input_contents"
+                  .formatted(input, datatype));
     };
   }
 
-  private static ByteBuffer allocate(long bytes) throws MalformedException {
-    if (bytes > Integer.MAX_VALUE - 8) {
-      throw new MalformedException("contents of " + bytes + " bytes are too large");
-    }
-    return ByteBuffer.allocate((int) bytes).order(ByteOrder.LITTLE_ENDIAN);
+  /** The encoding of one element. */
+  private int wireType() {
+    return switch (datatype) {
+      case FP32 -> WireFormat.WIRETYPE_FIXED32;
+      case FP64 -> WireFormat.WIRETYPE_FIXED64;
+      case BYTES -> WireFormat.WIRETYPE_LENGTH_DELIMITED;
+      default -> WireFormat.WIRETYPE_VARINT;
+    };
   }
 
-  private static void putInt(
-      String input, Datatype datatype, ByteBuffer raw, int value, boolean signed)
-      throws MalformedException {
-    int bytes = datatype.elementBytes();
-    if (bytes < Integer.BYTES) {
-      int bits = bytes * Byte.SIZE;
-      int min = signed ? -(1 << (bits - 1)) : 0;
-      int max = signed ? (1 << (bits - 1)) - 1 : (1 << bits) - 1;
-      if (value < min || value > max) {
-        throw new MalformedException(
-            "input '" + input + "': " + value + " does not fit " + datatype);
+  private long convertElement(CodedInputStream in, @Nullable ByteBuffer raw)
+      throws IOException, MalformedException {
+    if (datatype == Datatype.BYTES) {
+      ByteString element = in.readBytes();
+      if (raw != null) {
+        element.copyTo(raw.putInt(element.size()));
+      }
+      return Integer.BYTES + (long) element.size();
+    }
+    long bits =
+        switch (datatype) {
+          case FP32 -> in.readRawLittleEndian32();
+          case FP64 -> in.readRawLittleEndian64();
+          case BOOL -> in.readBool() ? 1 : 0;
+          case INT8 -> within(in.readInt32(), Byte.MIN_VALUE, Byte.MAX_VALUE);
+          case INT16 -> within(in.readInt32(), Short.MIN_VALUE, Short.MAX_VALUE);
+          case UINT8 -> within(in.readUInt32(), 0, 0xff);
+          case UINT16 -> within(in.readUInt32(), 0, 0xffff);
+          default -> in.readRawVarint64();
+        };
+    if (raw != null) {
+      switch (datatype.elementBytes()) {
+        case Byte.BYTES -> raw.put((byte) bits);
+        case Short.BYTES -> raw.putShort((short) bits);
+        case Integer.BYTES -> raw.putInt((int) bits);
+        default -> raw.putLong(bits);
       }
     }
-    switch (bytes) {
-      case Byte.BYTES -> raw.put((byte) value);
-      case Short.BYTES -> raw.putShort((short) value);
-      default -> raw.putInt(value);
+    return datatype.elementBytes();
+  }
+
+  private int within(int value, int min, int max) throws MalformedException {
+    if (value < min || value > max) {
+      throw new MalformedException(
+          "input '%s': %d does not fit %s".formatted(input, value, datatype));
     }
+    return value;
   }
 }

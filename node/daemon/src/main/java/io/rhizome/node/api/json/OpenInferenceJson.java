@@ -9,7 +9,6 @@ import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
@@ -42,8 +41,8 @@ public final class OpenInferenceJson {
   public static EngineRequest request(
       String model, byte[] message, int maxBytes, InFlightBytes.Hold hold)
       throws IOException, MalformedException, RefusedException {
-    List<Tensor> inputs = InferenceCodec.decode(message).inputs();
-    ModelInferRequest request = RawMessages.inferRequest(message);
+    ModelInferRequest request = InferenceCodec.parse(message);
+    List<Tensor> inputs = InferenceCodec.decode(request).inputs();
     ModelInferResponse.Builder tensors =
         ModelInferResponse.newBuilder()
             .setId(request.getId())
