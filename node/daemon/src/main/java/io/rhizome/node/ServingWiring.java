@@ -83,7 +83,6 @@ final class ServingWiring {
   ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
       throws IOException {
     this.local = local;
-    engines = openEngines(cluster, local);
     inFlight =
         new InFlightBytes(
             HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
@@ -92,6 +91,7 @@ final class ServingWiring {
     routing =
         PolicyRouting.watching(
             policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
+    engines = openEngines(cluster, local, routing);
     sites = openSite(cluster, policy, local.executor(), routing);
     serving =
         new Serving(
@@ -191,8 +191,8 @@ final class ServingWiring {
     return new LocalModels(executor, admission, source, models);
   }
 
-  private static LocalEngines openEngines(ClusterWiring cluster, LocalModels local)
-      throws IOException {
+  private static LocalEngines openEngines(
+      ClusterWiring cluster, LocalModels local, PolicyRouting routing) throws IOException {
     return cluster.shutdown.add(
         LocalEngines.open(
             cluster.config.engines(),
@@ -205,6 +205,8 @@ final class ServingWiring {
                 cluster.advertisement::setEngineModels,
                 local.executor()::gpus,
                 local::hasRequestOnGpu,
+                routing::hasLocationRules,
+                () -> cluster.admitted.current().meshKey().orElseThrow(),
                 System::nanoTime)));
   }
 

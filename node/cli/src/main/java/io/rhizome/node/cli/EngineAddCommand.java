@@ -8,6 +8,8 @@ import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.AttachedModel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -47,8 +49,21 @@ final class EngineAddCommand implements Callable<Integer> {
   @Option(
       names = "--site",
       paramLabel = "SITE",
-      description = "The engine's site (default: the node's site).")
+      description =
+          "The engine's site. Location rules exclude an engine off the node's machine without one.")
   String site = "";
+
+  @Option(
+      names = "--only",
+      paramLabel = "MODEL",
+      description = "Offer only this model of the engine; repeatable (default: all that it lists).")
+  List<String> only = new ArrayList<>();
+
+  @Option(
+      names = "--path",
+      paramLabel = "PATH",
+      description = "Allow this path below /v1/ besides the known inference paths; repeatable.")
+  List<String> paths = new ArrayList<>();
 
   @Option(
       names = "--key-file",
@@ -64,10 +79,17 @@ final class EngineAddCommand implements Callable<Integer> {
             .setUrl(url)
             .putAllNames(names)
             .setSite(site)
+            .addAllOnly(only)
+            .addAllPaths(paths)
             .setKey(keyFile == null ? "" : ApiKeyFile.read("--key-file", keyFile))
             .build();
     try (NodeClient client = target.connect()) {
       AttachedEngine engine = client.engines(operator).attachEngine(request).getEngine();
+      if (engine.getOnlyCount() != only.size()) {
+        throw new IOException(
+            "%s runs a release without --only and now offers all models of %s; upgrade it and repeat this command, or detach the engine with `rhizome engine rm`"
+                .formatted(client.address(), engine.getUrl()));
+      }
       spec.commandLine().getOut().println(describe(engine, client.address()));
       return 0;
     }
@@ -78,6 +100,7 @@ final class EngineAddCommand implements Callable<Integer> {
     String kind = engine.getKind().isEmpty() ? "" : " (" + engine.getKind() + ")";
     String models =
         engine.getModelsList().stream()
+            .filter(model -> engine.getOnlyCount() == 0 || model.getHidden().isEmpty())
             .map(AttachedModel::getName)
             .collect(Collectors.joining(", "));
     String state = engine.getProblem().isEmpty() ? "no model yet" : engine.getProblem();

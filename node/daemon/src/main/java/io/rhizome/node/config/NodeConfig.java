@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param cell {@code mesh.cell}; an optional group name without any effect
  * @param labels {@code labels}; custom labels; region, site and tier are set at admission instead
  * @param executor model execution settings
- * @param engines {@code engines}; URLs of engines, in addition to those attached at run time
+ * @param engines {@code engines}; engines in addition to those attached at run time
  * @param request per-request limits
  * @param transfer model download limits
  * @param power the machine's rated power draw
@@ -65,7 +65,7 @@ public record NodeConfig(
     String cell,
     SortedMap<String, String> labels,
     Workers executor,
-    List<String> engines,
+    List<EngineEntry> engines,
     RequestLimits request,
     Transfer transfer,
     Power power,
@@ -282,7 +282,7 @@ public record NodeConfig(
             settings.device("executor.device"),
             settings.optionalPath("executor.onnxLibraries", base),
             settings.optionalPath("executor.llamaServer", base)),
-        settings.urls("engines", "a list of URLs of engines such as http://127.0.0.1:11434"),
+        settings.engines("engines"),
         new RequestLimits(
             settings.duration("request.defaultTimeout", Duration.ofSeconds(30)),
             largestRequest(settings),

@@ -249,7 +249,7 @@ final class Settings {
     return value(key, "", "", "a URL such as http://collector:4318", Settings::parseUrl);
   }
 
-  private static @Nullable String parseUrl(String text) {
+  static @Nullable String parseUrl(String text) {
     try {
       URI url = new URI(text);
       boolean http = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
@@ -276,9 +276,17 @@ final class Settings {
     return endpoints;
   }
 
-  /** A list of http or https URLs. */
-  List<String> urls(String key, String expected) {
-    return texts(key, text -> parseUrl(text) != null, expected);
+  List<EngineEntry> engines(String key) {
+    String expected = "a list of URLs of engines such as http://127.0.0.1:11434";
+    List<EngineEntry> entries = new ArrayList<>();
+    for (String text : texts(key, any -> true, expected)) {
+      try {
+        entries.add(EngineEntry.parse(text));
+      } catch (IllegalArgumentException e) {
+        problem(key, "'" + key + "' must be " + expected + ": " + e.getMessage());
+      }
+    }
+    return entries;
   }
 
   /** Reads a list of strings and validates each entry. */

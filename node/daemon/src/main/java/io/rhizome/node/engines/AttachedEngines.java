@@ -5,7 +5,6 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;
 import java.util.List;
-import java.util.Set;
 
 /** The engines of this node as the request path sees them. Thread-safe; does not block. */
 public interface AttachedEngines {
@@ -26,10 +25,9 @@ public interface AttachedEngines {
         }
 
         @Override
-        public EngineCall call(String model, EngineRequest request, EngineReply reply) {
-          String why = "this node has no engine for model '" + model + "'";
-          reply.onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, why, 0));
-          return EngineCall.NONE;
+        public EngineCall call(
+            String model, EngineRequest request, Requester requester, EngineReply reply) {
+          return EngineFailure.noEngine(model).report(reply);
         }
       };
 
@@ -44,11 +42,6 @@ public interface AttachedEngines {
   /** The load of the engines that serve a model. */
   Load load(String model);
 
-  /** The sites of the engines that serve a model, where they are not the node's own. */
-  default Set<String> sites(String model) {
-    return Set.of();
-  }
-
   /** The names that the engines use for a model of the mesh. */
   default List<String> ownNames(String model) {
     return List.of();
@@ -60,7 +53,7 @@ public interface AttachedEngines {
    *
    * @param model its name in the mesh
    */
-  EngineCall call(String model, EngineRequest request, EngineReply reply);
+  EngineCall call(String model, EngineRequest request, Requester requester, EngineReply reply);
 
   /** Sends a request to a server that the executor started for a stored model. */
   default EngineCall callServer(
@@ -69,6 +62,6 @@ public interface AttachedEngines {
       ModelServer.Instance instance,
       EngineRequest request,
       EngineReply reply) {
-    return NONE.call(model, request, reply);
+    return EngineFailure.noEngine(model).report(reply);
   }
 }

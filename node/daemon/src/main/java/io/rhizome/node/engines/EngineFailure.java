@@ -21,4 +21,14 @@ public record EngineFailure(Kind kind, String message, long retryNanos) {
     /** The caller cancelled it. */
     CANCELLED
   }
+
+  static EngineFailure noEngine(String model) {
+    return new EngineFailure(Kind.REFUSED, "this node has no engine for model '" + model + "'", 0);
+  }
+
+  /** Ends a request that no engine has received, and returns its call. */
+  EngineCall report(EngineReply reply) {
+    reply.onFailed(this);
+    return EngineCall.NONE;
+  }
 }

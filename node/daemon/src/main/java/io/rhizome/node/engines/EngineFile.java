@@ -34,13 +34,21 @@ final class EngineFile {
 
   private record Entries(long format, List<Entry> engines) {}
 
-  private record Entry(String url, SortedMap<String, String> names, String site, String key) {
+  private record Entry(
+      String url,
+      SortedMap<String, String> names,
+      String site,
+      String key,
+      List<String> only,
+      List<String> paths) {
     EngineSettings settings() {
       return new EngineSettings(
           EngineAddress.parse(url),
           names,
           requireNonNullElse(site, ""),
-          requireNonNullElse(key, ""));
+          requireNonNullElse(key, ""),
+          new EngineScope(
+              requireNonNullElse(only, List.of()), requireNonNullElse(paths, List.of())));
     }
   }
 
@@ -86,7 +94,12 @@ final class EngineFile {
             .map(
                 engine ->
                     new Entry(
-                        engine.address().toString(), engine.names(), engine.site(), engine.key()))
+                        engine.address().toString(),
+                        engine.names(),
+                        engine.site(),
+                        engine.key(),
+                        engine.scope().only(),
+                        engine.scope().paths()))
             .toList();
     DurableFiles.replacePrivate(
         file,

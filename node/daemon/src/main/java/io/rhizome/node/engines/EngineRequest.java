@@ -21,6 +21,9 @@ import java.util.regex.Pattern;
 public record EngineRequest(String method, String path, Map<String, String> headers, byte[] body) {
   private static final Pattern MODEL_IN_PATH = Pattern.compile("(/v2/models/)[^/?]+(.*)");
 
+  /** OpenAI's first API, which LocalAI still has, names the model in the path and in the body. */
+  private static final Pattern ENGINE_IN_PATH = Pattern.compile("(/v1/engines/)[^/?]+(/.*)");
+
   public EngineRequest {
     headers = Map.copyOf(headers);
   }
@@ -32,11 +35,18 @@ public record EngineRequest(String method, String path, Map<String, String> head
   EngineRequest withModel(String name) throws MalformedException {
     Matcher inPath = MODEL_IN_PATH.matcher(path);
     if (inPath.matches()) {
-      String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
-      return new EngineRequest(method, inPath.group(1) + encoded + inPath.group(2), headers, body);
+      return new EngineRequest(method, withName(inPath, name), headers, body);
     }
-    return body.length == 0
-        ? this
-        : new EngineRequest(method, path, headers, RequestBody.read(headers, body).withModel(name));
+    Matcher inBoth = ENGINE_IN_PATH.matcher(path);
+    return new EngineRequest(
+        method,
+        inBoth.matches() ? withName(inBoth, name) : path,
+        headers,
+        body.length == 0 ? body : RequestBody.read(headers, body).withModel(name));
+  }
+
+  private static String withName(Matcher path, String name) {
+    String encoded = URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+    return path.group(1) + encoded + path.group(2);
   }
 }

@@ -8,7 +8,8 @@ import java.util.List;
  *
  * @param kind what it is, for people
  * @param problem why it is not ready, and the remedy; empty if it is
- * @param site the place of the engine; empty for that of the node
+ * @param site the place of the engine; empty if its operator named none
+ * @param scope the models and paths that the mesh may use
  * @param running the requests that it has from this node
  */
 public record EngineStatus(
@@ -17,6 +18,7 @@ public record EngineStatus(
     EngineState state,
     String problem,
     String site,
+    EngineScope scope,
     int running,
     List<Model> models) {
   public EngineStatus {

@@ -2,9 +2,11 @@
 package io.rhizome.node.engines;
 
 import io.netty.channel.EventLoopGroup;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.config.EngineEntry;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.text.Excerpt;
@@ -15,15 +17,15 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +33,9 @@ import java.util.stream.Stream;
  * to the engine that answers soonest.
  */
 public final class LocalEngines implements AttachedEngines, AutoCloseable {
+  private static final String SITE_UNKNOWN =
+      "the engine is not on the node's machine and has no site; name it with `engine add --site`, or with site= in the setting 'engines'";
+
   private final EngineHttp http;
   private final StartedEngines started;
   private final Ports ports;
@@ -56,6 +61,8 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
    * @param advertise receives the models to advertise, whenever they change
    * @param gpus the GPUs of this machine
    * @param ownGpuWork whether a model of the node, GGUF included, has a request on a GPU now
+   * @param hasLocationRules whether a route restricts where a model may run, for any tenant
+   * @param meshKey the current key of the mesh
    * @param clock monotonic nanoseconds
    */
   public record Ports(
@@ -66,26 +73,29 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       Consumer<List<Residency>> advertise,
       Supplier<List<Gpu>> gpus,
       BooleanSupplier ownGpuWork,
+      Predicate<String> hasLocationRules,
+      Supplier<Bytes> meshKey,
       LongSupplier clock) {}
 
-  private LocalEngines(List<String> urls, EngineFile file, Ports ports) throws IOException {
+  private LocalEngines(List<EngineEntry> entries, EngineFile file, Ports ports) throws IOException {
     this.ports = ports;
     this.file = file;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.loops(), ports.blocking());
     this.started = new StartedEngines(http, ports.clock());
-    this.configured = urls.stream().map(EngineSettings::of).toList();
+    this.configured = entries.stream().map(EngineSettings::of).toList();
     configured.forEach(settings -> engines = with(newEngine(settings)));
     file.read().forEach(settings -> engines = with(newEngine(settings)));
   }
 
   /**
-   * Attaches the engines at these URLs, and those that operators attached earlier.
+   * Attaches the engines of the settings, and those that operators attached earlier.
    *
    * @param kept the file of the latter
    */
-  public static LocalEngines open(List<String> urls, Path kept, Ports ports) throws IOException {
-    return new LocalEngines(urls, new EngineFile(kept), ports);
+  public static LocalEngines open(List<EngineEntry> entries, Path kept, Ports ports)
+      throws IOException {
+    return new LocalEngines(entries, new EngineFile(kept), ports);
   }
 
   private AttachedEngine newEngine(EngineSettings settings) {
@@ -105,13 +115,16 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
    * Attaches an engine durably, or replaces its settings. Blocks while it probes the engine.
    *
    * @param names maps mesh names to the engine's model names
-   * @param site the site of the engine; empty for the node's site
+   * @param site the site of the engine; empty for none
    * @param key the engine's API key; empty for none
    */
-  public EngineStatus attach(String url, Map<String, String> names, String site, String key)
+  public EngineStatus attach(
+      String url, Map<String, String> names, String site, String key, EngineScope scope)
       throws EngineException, IOException {
     EngineAddress address = parse(url);
-    AttachedEngine engine = newEngine(new EngineSettings(address, new TreeMap<>(names), site, key));
+    requirePaths(scope.paths());
+    AttachedEngine engine =
+        newEngine(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
     engine.probe();
     EngineReport report = engine.known().report();
     if (report.state() != EngineState.READY && report.state() != EngineState.LOADING) {
@@ -122,6 +135,8 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       throw new EngineException("cannot attach " + address + ": " + report.problem() + remedy);
     }
     requireNames(names, report);
+    requireListedModels(engine);
+    requireSite(engine);
     synchronized (changing) {
       replaceEngines(with(engine));
     }
@@ -152,6 +167,47 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
                 .formatted(Excerpt.of(name.getValue()), String.join(", ", own)));
       }
     }
+  }
+
+  private static void requirePaths(List<String> paths) throws EngineException {
+    try {
+      paths.forEach(EngineEntry::requirePath);
+    } catch (IllegalArgumentException e) {
+      throw new EngineException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static void requireListedModels(AttachedEngine engine) throws EngineException {
+    AttachedEngine.Known known = engine.known();
+    for (String name : engine.settings.scope().only()) {
+      if (known.report().state() == EngineState.READY
+          && !known.models().containsKey(engine.settings.meshName(name))) {
+        throw new EngineException(
+            "--only: the engine has no model %s; it has: %s"
+                .formatted(Excerpt.of(name), String.join(", ", known.models().keySet())));
+      }
+    }
+  }
+
+  private void requireSite(AttachedEngine engine) throws EngineException {
+    for (String model : engine.known().models().keySet()) {
+      if (engine.settings.offers(model) && lacksSite(engine, model)) {
+        throw new EngineException(
+            "cannot attach %s: a Route restricts where '%s' may run, and %s"
+                .formatted(engine.settings.address(), model, SITE_UNKNOWN));
+      }
+    }
+  }
+
+  private boolean lacksSite(AttachedEngine engine, String model) {
+    return engine.settings.site().isEmpty()
+        && !isOnThisMachine(engine)
+        && ports.hasLocationRules().test(model);
+  }
+
+  private boolean isOnThisMachine(AttachedEngine engine) {
+    EngineAddress address = engine.settings.address();
+    return address.isOfThisMachine() || address.host().equalsIgnoreCase(ports.machine().get());
   }
 
   /** Detaches an engine; requests that it has go on. Blocks on disk. */
@@ -205,10 +261,19 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
         engine.settings.address().toString(),
         report.kind() == null ? "" : report.kind().toString(),
         report.state(),
-        report.problem(),
+        problem(engine),
         engine.settings.site(),
+        engine.settings.scope(),
         engine.running(),
         models);
+  }
+
+  private String problem(AttachedEngine engine) {
+    String reported = engine.known().report().problem();
+    boolean excluded =
+        engine.known().models().keySet().stream()
+            .anyMatch(model -> engine.settings.offers(model) && lacksSite(engine, model));
+    return reported.isEmpty() && excluded ? "location rules exclude it: " + SITE_UNKNOWN : reported;
   }
 
   /** Starts due probes and updates the advertisement. Call it a few times a second. */
@@ -252,20 +317,32 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   }
 
   @Override
-  public Set<String> sites(String model) {
-    return offers(model).stream()
-        .map(offer -> offer.engine().settings.site())
-        .filter(site -> !site.isEmpty())
-        .collect(Collectors.toSet());
+  public EngineCall call(
+      String model, EngineRequest request, Requester requester, EngineReply reply) {
+    List<Offer> allowed = new ArrayList<>();
+    EngineFailure refusal = EngineFailure.noEngine(model);
+    for (Offer offer : offers(model)) {
+      Optional<String> objection = objectionToSite(offer.engine(), requester);
+      if (objection.isEmpty()) {
+        allowed.add(offer);
+      } else {
+        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, objection.get(), 0);
+      }
+    }
+    return allowed.isEmpty() ? refusal.report(reply) : send(model, allowed, request, reply);
   }
 
-  @Override
-  public EngineCall call(String model, EngineRequest request, EngineReply reply) {
-    List<Offer> offers = offers(model);
-    if (offers.isEmpty()) {
-      return AttachedEngines.NONE.call(model, request, reply);
+  private Optional<String> objectionToSite(AttachedEngine engine, Requester requester) {
+    String site = engine.settings.site();
+    if (!site.isEmpty()) {
+      return requester
+          .objectionToSite(site)
+          .map(rule -> "the engine's site '" + site + "': " + rule);
     }
-    return send(model, offers, request, reply);
+    // The router has checked the location of this node.
+    return isOnThisMachine(engine)
+        ? Optional.empty()
+        : requester.objectionToSite("").map(rule -> rule + ", because " + SITE_UNKNOWN);
   }
 
   @Override
@@ -280,19 +357,21 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   private static EngineCall send(
       String model, List<Offer> offers, EngineRequest request, EngineReply reply) {
-    // The entry node checks paths too, but a peer must not manage an engine with this node's key.
-    if (!EnginePaths.allows(request)) {
+    List<Offer> open =
+        offers.stream()
+            .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
+            .toList();
+    if (open.isEmpty()) {
       String why =
-          "engines get only inference requests, not "
-              + Excerpt.of(request.method() + " " + request.path());
-      reply.onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
-      return EngineCall.NONE;
+          "engines get only inference requests, not %s; an operator allows a further path with `rhizome engine add --path`"
+              .formatted(Excerpt.of(request.method() + " " + request.path()));
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
     }
     RequestNeeds needs = RequestNeeds.of(request.body());
     List<Offer> able =
-        offers.stream().filter(offer -> needs.objection(offer.model()).isEmpty()).toList();
+        open.stream().filter(offer -> needs.objection(offer.model()).isEmpty()).toList();
     if (able.isEmpty()) {
-      Offer first = offers.get(0);
+      Offer first = open.get(0);
       String why =
           "%s cannot answer this with '%s': %s"
               .formatted(first.engine().settings.address(), model, needs.objection(first.model()));
@@ -325,7 +404,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     List<Offer> offers = new ArrayList<>();
     for (AttachedEngine engine : engines) {
       EngineModel served = engine.known().models().get(model);
-      if (served != null && !yields(engine)) {
+      if (served != null && engine.settings.offers(model) && !yields(engine)) {
         offers.add(new Offer(engine, served, engine.load(served)));
       }
     }
@@ -374,6 +453,9 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   /** The reason why a model is not offered to the mesh by this node; empty if it is. */
   private String hidden(AttachedEngine engine, Residency model, MembershipView members) {
+    if (!engine.settings.offers(model.model())) {
+      return "not named by --only";
+    }
     if (yields(engine)) {
       return GPU_BUSY;
     }

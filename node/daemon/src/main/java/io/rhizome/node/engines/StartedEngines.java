@@ -38,7 +38,11 @@ final class StartedEngines {
   private Started connect(String model, ModelServer server, ModelServer.Instance instance) {
     EngineSettings settings =
         new EngineSettings(
-            EngineAddress.parse(instance.url()), new TreeMap<>(), "", instance.key());
+            EngineAddress.parse(instance.url()),
+            new TreeMap<>(),
+            "",
+            instance.key(),
+            EngineScope.DEFAULT);
     return new Started(
         server,
         new AttachedEngine(settings, http, clock),

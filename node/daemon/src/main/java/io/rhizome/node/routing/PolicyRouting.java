@@ -218,6 +218,14 @@ public final class PolicyRouting implements Routing {
     return all;
   }
 
+  /** Returns whether a route restricts the places at which a model may run, for any tenant. */
+  public boolean hasLocationRules(String model) {
+    return rules.routes().stream()
+        .map(Routed::route)
+        .filter(route -> route.models().matcher(model).matches())
+        .anyMatch(route -> route.rules().closedFor("").objectionToRun(Place.UNKNOWN) != null);
+  }
+
   @Override
   public RouteLimits limits(Request request) {
     RouteLimits all = RouteLimits.NONE;

@@ -2,7 +2,6 @@
 package io.rhizome.node.serving;
 
 import io.grpc.Metadata;
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
@@ -29,9 +28,6 @@ import io.rhizome.scheduler.resilience.Resilience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -252,7 +248,7 @@ public final class Serving {
             () -> release(hold),
             waitingStreams::decrementAndGet,
             dispatch,
-            () -> objectionToEngines(limited.request()),
+            new PolicyRequester(limited.request(), access, routing, membership),
             reply);
     execution.start();
     return execution;
@@ -325,28 +321,6 @@ public final class Serving {
   private long applyLimits(long deadlineNanos, RouteLimits limits) {
     long nowNanos = clock.getAsLong();
     return nowNanos + Math.min(deadlineNanos - nowNanos, limits.timeoutNanos());
-  }
-
-  /**
-   * Checks the route rules against attached engines that run at other sites. Returns the reason why
-   * the request may not run there, or null if it may.
-   */
-  private @Nullable String objectionToEngines(Request request) {
-    MembershipView members = membership.get();
-    Member here = members.members().get(self);
-    for (String site : engines.sites(request.model())) {
-      if (here == null) {
-        return "the site of this node is not known yet";
-      }
-      SortedMap<String, String> labels = new TreeMap<>(Map.of("site", site));
-      Member there =
-          new Member(self, here.status(), here.incarnation(), here.state().withLabels(labels), 0);
-      String objection = routing.rules(request).objectionToRun(routing.place(there, here));
-      if (objection != null) {
-        return "the engine's site '" + site + "': " + objection;
-      }
-    }
-    return null;
   }
 
   /** Pauses or resumes the routing of new requests to this node's models. */

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineFailure;
 import io.rhizome.node.engines.EngineReply;
+import io.rhizome.node.engines.Requester;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
@@ -13,7 +14,6 @@ import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Step;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Executes a request for an engine's model and streams the response. */
@@ -24,8 +24,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   /** Runs once, when an engine starts to respond or the request ends before that. */
   private final Runnable onWaitEnded;
 
-  /** Supplies the reason why policy forbids this node's engines, or null if it allows them. */
-  private final Supplier<@Nullable String> engineObjection;
+  private final Requester requester;
 
   /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
   private EngineCall call = EngineCall.NONE;
@@ -47,13 +46,13 @@ final class StreamExecution extends RequestExecution implements EngineCall {
       Runnable release,
       Runnable onWaitEnded,
       Dispatch dispatch,
-      Supplier<@Nullable String> engineObjection,
+      Requester requester,
       StreamReply reply) {
     super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
     this.inbound = inbound;
     this.reply = reply;
     this.onWaitEnded = onWaitEnded;
-    this.engineObjection = engineObjection;
+    this.requester = requester;
   }
 
   @Override
@@ -175,11 +174,6 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     protected void begin() {
-      String objection = engineObjection.get();
-      if (objection != null) {
-        onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, objection, 0));
-        return;
-      }
       String model = inbound.request().model();
       if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
         ModelServerRun run = new ModelServerRun(node, inbound, step, context, this);
@@ -188,7 +182,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
       } else {
         ModelCounters counters = node.counters().model(model, step.version());
         EngineReply counted = new CountedReply(this, counters, node.clock(), () -> {});
-        engine = node.engines().call(model, inbound.message(), counted);
+        engine = node.engines().call(model, inbound.message(), requester, counted);
       }
       begun(engine);
     }

@@ -158,7 +158,9 @@ class NodeConfigTest {
                     new DeviceChoice(new Device(1)),
                     dir.resolve("cuda"),
                     dir.resolve("llama")),
-                List.of("http://127.0.0.1:11434", "https://gpu.example/llm/v1"),
+                List.of(
+                    EngineEntry.parse("http://127.0.0.1:11434"),
+                    EngineEntry.parse("https://gpu.example/llm/v1")),
                 new NodeConfig.RequestLimits(
                     Duration.ofMillis(1500), 524_288, Duration.ofMinutes(2)),
                 new NodeConfig.Transfer(5L << 30),

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,8 @@ class LocalEnginesTest {
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicLong nowNanos = new AtomicLong();
+  private volatile String list = LIST;
+  private boolean locationRules;
   private MembershipView members = new MembershipView(SELF, 1, new TreeMap<>());
 
   private static NodeId id(int first) {
@@ -76,6 +80,8 @@ class LocalEnginesTest {
                 held -> {},
                 List::of,
                 () -> false,
+                model -> locationRules,
+                () -> Bytes.of(new byte[32]),
                 nowNanos::get));
     open.add(engines);
     return engines;
@@ -86,21 +92,26 @@ class LocalEnginesTest {
     ScriptedServer server =
         new ScriptedServer(
             (out, self) -> {
-              boolean list = self.requests.remove().startsWith("GET /v1/models");
-              write(out, answer("200 OK", list ? LIST : name));
+              boolean listing = self.requests.remove().startsWith("GET /v1/models");
+              write(out, answer("200 OK", listing ? list : name));
             });
     open.add(server);
     return server;
   }
 
   private static String ask(LocalEngines engines, String prompt) throws InterruptedException {
+    return ask(engines, "/v1/completions", FakeRequester.ANONYMOUS, prompt);
+  }
+
+  private static String ask(LocalEngines engines, String path, Requester requester, String prompt)
+      throws InterruptedException {
     RecordedReply reply = new RecordedReply();
     byte[] body =
         "{\"model\":\"llama3.2-3b\",\"prompt\":\"%s\"}"
             .formatted(prompt)
             .getBytes(StandardCharsets.UTF_8);
-    EngineRequest request = new EngineRequest("POST", "/v1/completions", Map.of(), body);
-    engines.call("llama3.2-3b", request, reply).request(10);
+    EngineRequest request = new EngineRequest("POST", path, Map.of(), body);
+    engines.call("llama3.2-3b", request, requester, reply).request(10);
     String first = reply.next();
     return first.startsWith("head") ? reply.next() : first;
   }
@@ -110,7 +121,8 @@ class LocalEnginesTest {
     String url = engine("one").address().toString();
     LocalEngines before = engines();
 
-    before.attach(url + "/v1/", Map.of("mine", "llama3.2:3b"), "lab", "secret");
+    before.attach(
+        url + "/v1/", Map.of("mine", "llama3.2:3b"), "lab", "secret", EngineScope.DEFAULT);
 
     assertThat(before.models()).extracting(Residency::model).containsExactly("mine");
     LocalEngines after = engines();
@@ -130,12 +142,12 @@ class LocalEnginesTest {
     LocalEngines engines = engines();
     String kept = engine("kept").address().toString();
     String other = engine("other").address().toString();
-    engines.attach(kept, Map.of(), "", "");
+    engines.attach(kept, Map.of(), "", "", EngineScope.DEFAULT);
     Files.createDirectories(dir.resolve(".engines.json.tmp/in-the-way"));
 
-    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", ""))
+    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", "", EngineScope.DEFAULT))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", ""))
+    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", "", EngineScope.DEFAULT))
         .isInstanceOf(IOException.class);
     assertThatThrownBy(() -> engines.detach(kept)).isInstanceOf(IOException.class);
 
@@ -175,18 +187,96 @@ class LocalEnginesTest {
   }
 
   @Test
+  void sendsAnAddedPathOnlyToTheEngineThatHasIt() throws Exception {
+    LocalEngines engines = engines();
+    EngineScope scope = new EngineScope(List.of(), List.of("/v1/summarize"));
+    engines.attach(engine("plain").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/summarize", FakeRequester.ANONYMOUS, "hi"))
+        .startsWith("UNSUITABLE")
+        .contains("--path");
+
+    String url = engine("open").address().toString();
+    engines.attach(url, Map.of(), "", "", scope);
+
+    assertThat(ask(engines, "/v1/summarize", FakeRequester.ANONYMOUS, "hi"))
+        .isEqualTo("chunk open");
+    assertThat(engines().list()).extracting(EngineStatus::scope).contains(scope);
+    assertThatThrownBy(
+            () ->
+                engines.attach(
+                    url, Map.of(), "", "", new EngineScope(List.of(), List.of("/v1/../api/pull"))))
+        .hasMessageStartingWith("'/v1/../api/pull' cannot be allowed");
+  }
+
+  @Test
+  void offersOnlyTheModelsThatItsOperatorNames() throws Exception {
+    list = "{\"data\":[{\"id\":\"llama3.2:3b\"},{\"id\":\"qwen3:8b\"},{\"id\":\"a/b\"}]}";
+    LocalEngines engines = engines();
+    String url = engine("one").address().toString();
+
+    engines.attach(
+        url,
+        Map.of("mine", "a/b"),
+        "",
+        "",
+        new EngineScope(List.of("qwen3:8b", "mine"), List.of()));
+
+    assertThat(engines.models()).extracting(Residency::model).containsExactly("mine", "qwen3-8b");
+    assertThat(ask(engines, "hi")).startsWith("REFUSED");
+    assertThatThrownBy(
+            () ->
+                engines.attach(url, Map.of(), "", "", new EngineScope(List.of("qwen"), List.of())))
+        .hasMessage("--only: the engine has no model 'qwen'; it has: a-b, llama3.2-3b, qwen3-8b");
+  }
+
+  @Test
+  void skipsOnlyTheEnginesAtSitesThatPolicyExcludes() throws Exception {
+    LocalEngines engines = engines();
+    Requester restricted = new FakeRequester("", Set.of(), Set.of("plant"));
+    engines.attach(engine("lab").address().toString(), Map.of(), "lab", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/completions", restricted, "hi"))
+        .endsWith("the engine's site 'lab': excluded");
+
+    engines.attach(engine("here").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    assertThat(ask(engines, "/v1/completions", restricted, "hi")).isEqualTo("chunk here");
+  }
+
+  @Test
+  void needsTheSiteOfAnEngineOffThisMachineOnlyForLocationRules() throws Exception {
+    LocalEngines engines = engines();
+    Requester restricted = new FakeRequester("", Set.of(), Set.of("plant"));
+    // The node does not recognize this form of the loopback address as its own machine.
+    String url = "http://[::ffff:127.0.0.1]:" + engine("far").address().port();
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "hi")).isEqualTo("chunk far");
+
+    locationRules = true;
+
+    assertThat(ask(engines, "/v1/completions", restricted, "hi"))
+        .startsWith("REFUSED")
+        .contains("--site");
+    assertThat(engines.list().get(0).problem()).contains("--site");
+    assertThatThrownBy(() -> engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT))
+        .hasMessageContaining("--site");
+    engines.attach(url, Map.of(), "plant", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/completions", restricted, "hi")).isEqualTo("chunk far");
+  }
+
+  @Test
   void saysWhyAnEngineCannotBeAttached() throws Exception {
     LocalEngines engines = engines();
     ScriptedServer gone = engine("gone");
     gone.close();
 
-    assertThatThrownBy(() -> engines.attach(gone.address().toString(), Map.of(), "", ""))
+    assertThatThrownBy(
+            () -> engines.attach(gone.address().toString(), Map.of(), "", "", EngineScope.DEFAULT))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("nothing listens there; start the engine");
-    assertThatThrownBy(() -> engines.attach("gpu:8000", Map.of(), "", ""))
+    assertThatThrownBy(() -> engines.attach("gpu:8000", Map.of(), "", "", EngineScope.DEFAULT))
         .hasMessageContaining("'gpu:8000' is not the URL of an engine");
     String url = engine("one").address().toString();
-    assertThatThrownBy(() -> engines.attach(url, Map.of("a", "b"), "", ""))
+    assertThatThrownBy(() -> engines.attach(url, Map.of("a", "b"), "", "", EngineScope.DEFAULT))
         .hasMessage("the engine has no model 'b'; it has: llama3.2:3b");
     assertThat(engines.list()).isEmpty();
   }
@@ -195,8 +285,8 @@ class LocalEnginesTest {
   void givesARequestToAnotherEngineIfOneDied() throws Exception {
     LocalEngines engines = engines();
     ScriptedServer dying = engine("dying");
-    engines.attach(dying.address().toString(), Map.of(), "", "");
-    engines.attach(engine("other").address().toString(), Map.of(), "", "");
+    engines.attach(dying.address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    engines.attach(engine("other").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
 
     dying.close();
 
@@ -207,7 +297,7 @@ class LocalEnginesTest {
   @Test
   void refusesAPromptThatDoesNotFit() throws Exception {
     LocalEngines engines = engines();
-    engines.attach(engine("one").address().toString(), Map.of(), "", "");
+    engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
 
     assertThat(ask(engines, "word ".repeat(200)))
         .startsWith("UNSUITABLE")
@@ -218,7 +308,7 @@ class LocalEnginesTest {
   void leavesAnEngineToTheNodeWithTheLowerId() throws Exception {
     LocalEngines engines = engines();
     String url = engine("one").address().toString();
-    engines.attach(url, Map.of(), "", "");
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
     List<Residency> offered = engines.models();
 
     members = membersWith(offered);
@@ -237,11 +327,11 @@ class LocalEnginesTest {
   void offersAnEngineWhoseAddressAnotherSiteUsesToo() throws Exception {
     LocalEngines engines = engines();
     String url = engine("one").address().toString();
-    engines.attach(url, Map.of(), "berlin", "");
+    engines.attach(url, Map.of(), "berlin", "", EngineScope.DEFAULT);
     members = membersWith(engines.models());
 
     moveTo("boston");
-    engines.attach(url, Map.of(), "", "");
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
     assertThat(engines.models()).hasSize(1);
 
     moveTo("berlin");

@@ -110,7 +110,7 @@ final class ScriptedServer implements AutoCloseable {
 
   /** A whole answer. */
   static String answer(String status, String body) {
-    return "HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s"
+    return "HTTP/1.1 %s\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
         .formatted(status, body.getBytes(StandardCharsets.UTF_8).length, body);
   }
 

@@ -6,27 +6,28 @@ import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineReply;
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.Requester;
 import io.rhizome.scheduler.Load;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /** Engines whose calls are recorded; the test answers them. */
 final class FakeEngines implements AttachedEngines {
   final List<Call> calls = new ArrayList<>();
   final List<Residency> models = new ArrayList<>();
-  Set<String> sites = Set.of();
   boolean yieldsGpu;
 
   /** A request at an engine. */
   static final class Call extends RecordedCall {
     final String model;
     final EngineRequest request;
+    final Requester requester;
     final EngineReply reply;
 
-    private Call(String model, EngineRequest request, EngineReply reply) {
+    private Call(String model, EngineRequest request, Requester requester, EngineReply reply) {
       this.model = model;
       this.request = request;
+      this.requester = requester;
       this.reply = reply;
     }
   }
@@ -47,13 +48,9 @@ final class FakeEngines implements AttachedEngines {
   }
 
   @Override
-  public Set<String> sites(String model) {
-    return sites;
-  }
-
-  @Override
-  public EngineCall call(String model, EngineRequest request, EngineReply reply) {
-    Call call = new Call(model, request, reply);
+  public EngineCall call(
+      String model, EngineRequest request, Requester requester, EngineReply reply) {
+    Call call = new Call(model, request, requester, reply);
     calls.add(call);
     return call;
   }

@@ -9,6 +9,7 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.EngineFailure;
+import io.rhizome.node.engines.Requester;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.scheduler.Load;
@@ -17,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -62,15 +62,12 @@ class StreamingTest {
   @Test
   void keepsARequestFromAnEngineAtASiteThatPolicyExcludes() {
     mesh.routing.avoids("lab");
-    mesh.engines.sites = Set.of("plant");
-    mesh.stream().call.cancel();
-    assertThat(mesh.engines.calls).hasSize(1);
+    mesh.stream();
+    Requester requester = mesh.engines.calls.get(0).requester;
 
-    mesh.engines.sites = Set.of("lab");
-    StreamClient client = mesh.stream();
-
-    assertThat(mesh.engines.calls).hasSize(1);
-    assertThat(client.error().message()).contains("the engine's site 'lab': minSecurityLevel");
+    assertThat(requester.objectionToSite("plant")).isEmpty();
+    assertThat(requester.objectionToSite("lab").orElseThrow()).contains("minSecurityLevel");
+    assertThat(requester.objectionToSite("").orElseThrow()).contains("minSecurityLevel");
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.rhizome.node.api.grpc;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.engines.EngineException;
+import io.rhizome.node.engines.EngineScope;
 import io.rhizome.node.engines.EngineStatus;
 import io.rhizome.node.engines.LocalEngines;
 import io.rhizome.v1.AttachEngineRequest;
@@ -38,7 +39,8 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
                             request.getUrl(),
                             request.getNamesMap(),
                             request.getSite(),
-                            request.getKey())))
+                            request.getKey(),
+                            new EngineScope(request.getOnlyList(), request.getPathsList()))))
                 .build());
   }
 
@@ -85,6 +87,8 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
             .setState(engine.state().name())
             .setProblem(engine.problem())
             .setSite(engine.site())
+            .addAllOnly(engine.scope().only())
+            .addAllPaths(engine.scope().paths())
             .setRunning(engine.running());
     for (EngineStatus.Model model : engine.models()) {
       message.addModels(

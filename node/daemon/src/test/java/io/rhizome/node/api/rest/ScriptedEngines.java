@@ -6,6 +6,7 @@ import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineReply;
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.Requester;
 import io.rhizome.scheduler.Load;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -86,7 +87,8 @@ final class ScriptedEngines implements AttachedEngines {
   }
 
   @Override
-  public EngineCall call(String model, EngineRequest request, EngineReply reply) {
+  public EngineCall call(
+      String model, EngineRequest request, Requester requester, EngineReply reply) {
     Call call = new Call(request, reply);
     calls.add(call);
     return call;

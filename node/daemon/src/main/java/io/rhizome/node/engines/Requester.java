@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.engines;
+
+import java.util.Optional;
+
+/** The sender of a request, and what policy allows it. Thread-safe; does not block. */
+public interface Requester {
+  /** The tenant; empty for a caller without one. */
+  String tenant();
+
+  /** Returns whether the tenant may use a model of that name. */
+  boolean mayUse(String model);
+
+  /**
+   * Returns the rule that keeps the request from an engine at a site, if there is one.
+   *
+   * @param site empty if the engine's location is unknown
+   */
+  Optional<String> objectionToSite(String site);
+}

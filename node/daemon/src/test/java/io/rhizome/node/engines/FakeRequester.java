@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.engines;
+
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A sender of requests with fixed rights.
+ *
+ * @param models the models that it may use; empty for all
+ * @param sites the sites at which its requests may run; empty for all
+ */
+record FakeRequester(String tenant, Set<String> models, Set<String> sites) implements Requester {
+  static final FakeRequester ANONYMOUS = of("");
+
+  static FakeRequester of(String tenant) {
+    return new FakeRequester(tenant, Set.of(), Set.of());
+  }
+
+  @Override
+  public boolean mayUse(String model) {
+    return models.isEmpty() || models.contains(model);
+  }
+
+  @Override
+  public Optional<String> objectionToSite(String site) {
+    return sites.isEmpty() || sites.contains(site) ? Optional.empty() : Optional.of("excluded");
+  }
+}
