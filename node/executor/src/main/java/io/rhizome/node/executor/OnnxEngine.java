@@ -48,6 +48,7 @@ final class OnnxEngine implements Engine {
     if (environment != null) {
       return;
     }
+    OnnxLibraries.disableTelemetry();
     try {
       if (libraries == null) {
         OnnxLibraries.unpack();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import com.sun.jna.NativeLibrary;
 import ai.djl.util.Utils;
 import ai.onnxruntime.OrtEnvironment;
 import java.io.IOException;
@@ -16,13 +19,32 @@ import java.nio.file.StandardCopyOption;
  * every start into a temporary directory, which some hosts mount {@code noexec}.
  */
 final class OnnxLibraries {
+  private static final Logger log = LoggerFactory.getLogger(OnnxLibraries.class);
+
   /** The system property for the runtime's library directory. */
   private static final String PATH_PROPERTY = "onnxruntime.native.path";
 
   private static final String[] NAMES = {"onnxruntime", "onnxruntime4j_jni"};
   private static final String CUDA = "onnxruntime_providers_cuda";
+  private static final String NO_TELEMETRY = "ORT_DISABLE_TELEMETRY";
 
   private OnnxLibraries() {}
+
+  /**
+   * Keeps the runtime from sending usage data to its vendor. It reads this variable when it starts,
+   * before any call of its API could say so.
+   */
+  static void disableTelemetry() {
+    try {
+      NativeLibrary.getInstance("c")
+          .getFunction("setenv")
+          .invokeInt(new Object[] {NO_TELEMETRY, "1", 0});
+    } catch (LinkageError e) {
+      if (System.getenv(NO_TELEMETRY) == null) {
+        log.warn("ONNX Runtime may send usage data; set {}=1: {}", NO_TELEMETRY, e.toString());
+      }
+    }
+  }
 
   /** True if a directory has the libraries for CUDA. */
   static boolean hasCuda(Path directory) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
+import com.sun.jna.Function;
+import com.sun.jna.NativeLibrary;
 import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
@@ -190,6 +192,14 @@ class OnnxEngineTest {
         infer(executor, request(id("text"), latin1, text("b", "x"))).failure();
     assertThat(failure.code()).isEqualTo(Code.INVALID_ARGUMENT);
     assertThat(failure).hasMessageContaining("input 'a': element 0 is not UTF-8");
+  }
+
+  @Test
+  void startsTheRuntimeWithoutTelemetry() throws Exception {
+    new OnnxEngine(null).start();
+
+    Function getenv = NativeLibrary.getInstance("c").getFunction("getenv");
+    assertThat(getenv.invokeString(new Object[] {"ORT_DISABLE_TELEMETRY"}, false)).isEqualTo("1");
   }
 
   @Test
