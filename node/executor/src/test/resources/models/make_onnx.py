@@ -4,6 +4,7 @@
 
 types.onnx     answers each input, one of every datatype, with itself
 text.onnx      joins two texts
+marks.onnx     compares texts with one emoji and one text with NUL, and appends both to them
 external.onnx  adds weights that lie in external.onnx_data; lists them as an input too, as old exporters do
 sequence.onnx  answers with a sequence, which is not a tensor
 one_row.onnx   answers one label for each row, and declares one in all, as exporters do that tried one row
@@ -47,6 +48,16 @@ save(
     [helper.make_node("StringConcat", ["a", "b"], ["joined"])],
     [tensor("a", T.STRING, ["batch"]), tensor("b", T.STRING, ["batch"])],
     [tensor("joined", T.STRING, ["batch"])],
+)
+save(
+    "marks",
+    [
+        helper.make_node("Equal", ["text", "marks"], ["same"]),
+        helper.make_node("StringConcat", ["text", "marks"], ["joined"]),
+    ],
+    [tensor("text", T.STRING, ["batch", 2])],
+    [tensor("same", T.BOOL, ["batch", 2]), tensor("joined", T.STRING, ["batch", 2])],
+    [helper.make_tensor("marks", T.STRING, [2], ["\U0001F44D yes".encode(), b"a\0b"])],
 )
 save(
     "external",

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import com.sun.jna.NativeLibrary;
 import ai.djl.util.Utils;
 import ai.onnxruntime.OrtEnvironment;
+import com.sun.jna.NativeLibrary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -13,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Unpacks ONNX Runtime's native libraries once per machine. By default the runtime unpacks them at

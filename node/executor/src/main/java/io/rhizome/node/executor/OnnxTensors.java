@@ -6,13 +6,10 @@ import ai.onnxruntime.OnnxTensor;
 import ai.onnxruntime.OnnxValue;
 import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtException;
-import ai.onnxruntime.OrtUtil;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.store.Datatype;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,38 +54,8 @@ final class OnnxTensors {
       throws OrtException, InferenceException {
     long[] shape = tensor.shape().stream().mapToLong(Long::longValue).toArray();
     return tensor.datatype() == Datatype.BYTES
-        ? OnnxTensor.createTensor(environment, strings(tensor.name(), data), shape)
+        ? OnnxStrings.create(environment, tensor, shape)
         : OnnxTensor.createTensor(environment, data, shape, type(tensor.datatype()));
-  }
-
-  private static String[] strings(String name, ByteBuffer data) throws InferenceException {
-    String[] strings = new String[count(data)];
-    ByteBuffer rest = data.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-    for (int i = 0; i < strings.length; i++) {
-      int length = rest.getInt();
-      ByteBuffer element = rest.slice(rest.position(), length);
-      rest.position(rest.position() + length);
-      try {
-        strings[i] = StandardCharsets.UTF_8.newDecoder().decode(element).toString();
-      } catch (CharacterCodingException e) {
-        throw new InferenceException(
-            Code.INVALID_ARGUMENT,
-            "input '%s': element %d is not UTF-8 text, which ONNX models take".formatted(name, i),
-            e);
-      }
-    }
-    return strings;
-  }
-
-  private static int count(ByteBuffer data) {
-    ByteBuffer rest = data.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-    int count = 0;
-    while (rest.hasRemaining()) {
-      int length = rest.getInt();
-      rest.position(rest.position() + length);
-      count++;
-    }
-    return count;
   }
 
   /** Copies a result into a named tensor. */
@@ -103,26 +70,8 @@ final class OnnxTensors {
       throw new InferenceException(
           Code.MODEL_FAILED, "output '" + name + "' is of type " + tensor.getInfo().onnxType);
     }
-    ByteBuffer data = datatype == Datatype.BYTES ? bytes(tensor) : tensor.getByteBuffer();
+    ByteBuffer data =
+        datatype == Datatype.BYTES ? OnnxStrings.read(tensor) : tensor.getByteBuffer();
     return new Tensor(name, datatype, shape, data.order(ByteOrder.LITTLE_ENDIAN));
-  }
-
-  private static ByteBuffer bytes(OnnxTensor tensor) throws OrtException {
-    Object value = tensor.getValue();
-    String[] strings =
-        value instanceof String only
-            ? new String[] {only}
-            : OrtUtil.flattenString((Object[]) value);
-    byte[][] encoded = new byte[strings.length][];
-    int size = 0;
-    for (int i = 0; i < strings.length; i++) {
-      encoded[i] = strings[i].getBytes(StandardCharsets.UTF_8);
-      size = Math.addExact(size, Integer.BYTES + encoded[i].length);
-    }
-    ByteBuffer data = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-    for (byte[] element : encoded) {
-      data.putInt(element.length).put(element);
-    }
-    return data.flip();
   }
 }

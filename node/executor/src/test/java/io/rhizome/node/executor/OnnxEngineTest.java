@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
-import com.sun.jna.Function;
-import com.sun.jna.NativeLibrary;
 import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
@@ -15,6 +13,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.jna.Function;
+import com.sun.jna.NativeLibrary;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Datatype;
@@ -166,6 +166,21 @@ class OnnxEngineTest {
     Tensor b = text("b", "ße 😀", "漢字", "y");
     assertThat(infer(executor, request(id("text"), a, b)).outputs().get(0).data())
         .isEqualTo(text("joined", "Größe 😀", "漢字", "\u0000xy").data());
+  }
+
+  /** The model has the texts as constants, so a wrong encoding cannot cancel itself out. */
+  @Test
+  void passesEmojiAndNulAsUtf8() throws Exception {
+    load("marks", "text:BYTES[-1,2]", "same:BOOL[-1,2] joined:BYTES[-1,2]");
+    String up = "👍 yes";
+    Tensor text =
+        ByteStrings.ofTexts("text", List.of(3L, 2L), List.of(up, "a\0b", "👎 yes", "a", "", "ü\0"));
+
+    List<Tensor> outputs = infer(executor, request(id("marks"), text)).outputs();
+
+    assertThat(outputs.get(0).data()).isEqualTo(ByteBuffer.wrap(new byte[] {1, 1, 0, 0, 0, 0}));
+    assertThat(ByteStrings.texts(outputs.get(1)))
+        .containsExactly(up + up, "a\0ba\0b", "👎 yes" + up, "aa\0b", up, "ü\0a\0b");
   }
 
   private static Tensor text(String name, String... elements) {
