@@ -26,6 +26,9 @@ public record HubSnapshot(
 
   private static final String ONNX = ".onnx";
 
+  /** Holds an embedding model's token limit. Optimum does not export it. */
+  private static final String SENTENCE_CONFIG = "sentence_bert_config.json";
+
   /** Paths at which exporters put the full-precision file. */
   private static final List<String> USUAL = List.of("onnx/model.onnx", "model.onnx");
 
@@ -111,6 +114,10 @@ public record HubSnapshot(
         + " && optimum-cli export onnx --model "
         + repository
         + (task.equals("text-ranking") ? " --task text-classification" : "")
-        + " FOLDER && rhizome model push FOLDER --name NAME";
+        + " FOLDER"
+        + (has(SENTENCE_CONFIG)
+            ? " && hf download %s %s --local-dir FOLDER".formatted(repository, SENTENCE_CONFIG)
+            : "")
+        + " && rhizome model push FOLDER --name NAME";
   }
 }

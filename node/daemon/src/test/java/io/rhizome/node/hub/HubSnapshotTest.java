@@ -33,6 +33,13 @@ class HubSnapshotTest {
   }
 
   @Test
+  void theExportKeepsTheTokenLimitOfAnEmbeddingModel() {
+    assertThatThrownBy(() -> of("model.safetensors", "sentence_bert_config.json").model(""))
+        .hasMessageContaining(
+            "FOLDER && hf download acme/net sentence_bert_config.json --local-dir FOLDER && rhizome");
+  }
+
+  @Test
   void choosesAmongGgufFiles() throws Exception {
     assertThat(of("README.md", "q4.gguf").model("").path()).isEqualTo("q4.gguf");
     assertThat(of("q4.gguf", "q8.gguf").model("q8.gguf").path()).isEqualTo("q8.gguf");

@@ -91,7 +91,8 @@ public final class TaskFiles {
     return new ModelConfig(json(CONFIG));
   }
 
-  boolean has(String path) {
+  /** Returns whether the repository has a file of that path. */
+  public boolean has(String path) {
     return files.containsKey(path);
   }
 
