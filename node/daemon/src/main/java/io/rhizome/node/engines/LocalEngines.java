@@ -38,6 +38,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   private final EngineHttp http;
   private final StartedEngines started;
+  private final TenantIsolation isolation;
   private final Ports ports;
   private final EngineFile file;
   private final List<EngineSettings> configured;
@@ -80,6 +81,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   private LocalEngines(List<EngineEntry> entries, EngineFile file, Ports ports) throws IOException {
     this.ports = ports;
     this.file = file;
+    this.isolation = new TenantIsolation(ports.meshKey());
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.loops(), ports.blocking());
     this.started = new StartedEngines(http, ports.clock());
@@ -329,7 +331,15 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
         refusal = new EngineFailure(EngineFailure.Kind.REFUSED, objection.get(), 0);
       }
     }
-    return allowed.isEmpty() ? refusal.report(reply) : send(model, allowed, request, reply);
+    if (allowed.isEmpty()) {
+      return refusal.report(reply);
+    }
+    return isolation.call(
+        request,
+        requester,
+        allowed.get(0).model().contextTokens(),
+        reply,
+        (edited, answer) -> send(model, allowed, edited, answer));
   }
 
   private Optional<String> objectionToSite(AttachedEngine engine, Requester requester) {
