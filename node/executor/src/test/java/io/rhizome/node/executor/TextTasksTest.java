@@ -160,6 +160,20 @@ class TextTasksTest {
     assertThat(floats(scores)).containsExactly(0, 2);
   }
 
+  /** The model counts cats. Of its 16 tokens, 13 are left for the two texts. */
+  @Test
+  void givesTheOddTokenToTheLongerOfTwoLongTexts() throws Exception {
+    load("ranking", TOKENS, specs("logits:FP32[-1,1]"));
+
+    Tensor scores =
+        answer(
+            "ranking",
+            texts("query", "dog ".repeat(3_000)),
+            texts("text", "cat ".repeat(2_000), "cat ".repeat(4_000)));
+
+    assertThat(floats(scores)).containsExactly(6, 7);
+  }
+
   @Test
   void findsEntitiesAndTheirOffsets() throws Exception {
     load("entities", TOKENS, specs("logits:FP32[-1,-1,5]"));

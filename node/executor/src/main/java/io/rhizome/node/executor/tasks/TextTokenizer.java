@@ -46,6 +46,9 @@ final class TextTokenizer implements AutoCloseable {
   /** The most tokens that change if a word is cut in two. WordPiece reads 100 characters. */
   private static final int EDGE_TOKENS = 100;
 
+  /** If both texts of a pair are cut, they are read this far to learn which is the longer. */
+  private static final int COMPARED_TOKENS = 16_384;
+
   /** A long text is decoded and counted in pieces of this many characters. */
   private static final int PIECE_CHARS = 4_096;
 
@@ -130,18 +133,24 @@ final class TextTokenizer implements AutoCloseable {
 
   /** Truncates each text, runs the model in parts and joins their answers. */
   Tensor run(Tensor texts, ModelCalls model, PartAnswer answer) throws InferenceException {
-    return run(texts, text -> tokens(tokenizer.encode(text)), model, answer);
+    return run(texts, limit, text -> tokens(tokenizer.encode(text)), model, answer);
   }
 
   /** As {@link #run}, with each text after the query. Truncates the longer of the two first. */
   Tensor runPairs(Tensor query, Tensor texts, ModelCalls model, PartAnswer answer)
       throws InferenceException {
-    String first = beginning(ByteStrings.utf8Elements(query).get(0), limit).text();
-    return run(texts, text -> encode(first, text), model, answer);
+    int compared = Math.max(limit, COMPARED_TOKENS);
+    String first = beginning(ByteStrings.utf8Elements(query).get(0), compared).text();
+    boolean mayCutBoth = encode(first, "").count() > limit / 2;
+    return run(texts, mayCutBoth ? compared : limit, text -> encode(first, text), model, answer);
   }
 
   private Tensor run(
-      Tensor texts, Function<String, Tokens> encoding, ModelCalls model, PartAnswer answer)
+      Tensor texts,
+      int readTokens,
+      Function<String, Tokens> encoding,
+      ModelCalls model,
+      PartAnswer answer)
       throws InferenceException {
     List<ByteBuffer> elements = ByteStrings.utf8Elements(texts);
     JoinedOutputs joined = new JoinedOutputs(elements.size());
@@ -149,7 +158,7 @@ final class TextTokenizer implements AutoCloseable {
         new TextParts(
             this, model, (rows, outputs) -> joined.add(List.of(answer.of(rows, outputs))));
     for (int i = 0; i < elements.size(); i++) {
-      String text = beginning(elements.get(i), limit).text();
+      String text = beginning(elements.get(i), readTokens).text();
       parts.add(new TextParts.Row(i, text, encoding.apply(text).truncate(limit)));
     }
     parts.flush();
