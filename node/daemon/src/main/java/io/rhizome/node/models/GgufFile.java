@@ -2,6 +2,7 @@
 package io.rhizome.node.models;
 
 import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.InferenceException;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the header of a GGUF file: the numbers that determine its memory, and the extent of its
@@ -82,20 +84,29 @@ public final class GgufFile {
     for (Path part : parts.subList(1, parts.size())) {
       var unused = read(part);
     }
-    return GgufOptions.defaults(
-        first.property("context_length", 0),
-        first.cacheBytesPerToken(),
-        first.property("pooling_type", 0) > 0);
+    Map<String, String> parameters =
+        GgufOptions.defaults(
+            first.property("context_length", 0),
+            first.cacheBytesPerToken(),
+            first.property("pooling_type", 0) > 0);
+    try {
+      GgufOptions.validate(parameters);
+    } catch (InferenceException e) {
+      throw unusable(parts.get(0), "by its header, " + e.getMessage());
+    }
+    return parameters;
   }
 
   private long cacheBytesPerToken() {
     long heads = property("attention.head_count", 0);
     long headSize = property("embedding_length", 0) / Math.max(1, heads);
-    return property("block_count", 0)
-        * property("attention.head_count_kv", heads)
-        * (property("attention.key_length", headSize)
-            + property("attention.value_length", headSize))
-        * CACHE_ELEMENT_BYTES;
+    // A product of longs could overflow to a plausible size.
+    double elements =
+        ((double) property("attention.key_length", headSize)
+                + (double) property("attention.value_length", headSize))
+            * (double) property("attention.head_count_kv", heads)
+            * (double) property("block_count", 0);
+    return (long) (elements * CACHE_ELEMENT_BYTES);
   }
 
   private long property(String name, long absent) {
@@ -110,9 +121,13 @@ public final class GgufFile {
     } catch (NoSuchFileException e) {
       throw invalid(file, "is missing; put all parts of the model into one directory");
     } catch (IOException e) {
-      throw invalid(
-          file, "is not a usable GGUF file: " + e.getMessage() + "; download or convert it again");
+      throw unusable(file, e.getMessage());
     }
+  }
+
+  private static ModelException unusable(Path file, @Nullable String problem) {
+    return invalid(
+        file, "is not a usable GGUF file: " + problem + "; download or convert it again");
   }
 
   private static ModelException invalid(Path file, String problem) {

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.text.Excerpt;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
 import java.io.BufferedInputStream;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -40,6 +42,18 @@ public final class OnnxFile {
   private static final int TENSOR_EXTERNAL_DATA = 13;
   private static final String LOCATION = "location";
 
+  /** ONNX Runtime refuses a file long before this depth, and the reader's stack holds it. */
+  private static final int MAX_NESTED_GRAPHS = 100;
+
+  private static final int MAX_TEXT_BYTES = 64 << 10;
+  private static final int MAX_DIMENSIONS = 1_024;
+
+  /** Bounds the memory of all names and shapes. It is enough for about 300,000 weights. */
+  private static final int MAX_KEPT_BYTES = 64 << 20;
+
+  /** The estimated memory of a name or dimension besides its characters. */
+  private static final int ENTRY_BYTES = 128;
+
   /** Stands for any size in a shape. */
   private static final long ANY = -1;
 
@@ -47,6 +61,17 @@ public final class OnnxFile {
   private final List<Value> graphOutputs = new ArrayList<>();
   private final Set<String> weights = new HashSet<>();
   private final SortedSet<String> externalFiles = new TreeSet<>();
+  private int nestedGraphs;
+  private long keptBytes;
+
+  /** Thrown for a file that is valid protobuf, but breaks a limit or a rule of ONNX. */
+  private static final class UnusableException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    UnusableException(String problem) {
+      super(problem);
+    }
+  }
 
   /** An input or output as the file has it; {@code shape} is null if the file names none. */
   private record Value(String name, int type, @Nullable List<Long> shape) {
@@ -77,6 +102,12 @@ public final class OnnxFile {
     } catch (InvalidProtocolBufferException e) {
       throw new ModelException(
           Code.INVALID, file.getFileName() + " is a damaged ONNX file; copy or export it again", e);
+    } catch (UnusableException e) {
+      throw new ModelException(
+          Code.INVALID,
+          "%s is not a usable ONNX file: %s; export it again"
+              .formatted(file.getFileName(), e.getMessage()),
+          e);
     } catch (IOException e) {
       throw new ModelException(Code.STORAGE, "cannot read " + file + ": " + e.getMessage(), e);
     }
@@ -108,21 +139,30 @@ public final class OnnxFile {
   private static List<TensorSpec> specs(String what, List<Value> values) throws ModelException {
     List<TensorSpec> specs = new ArrayList<>();
     for (Value value : values) {
+      String name = Excerpt.of(value.name());
       Datatype datatype = datatype(value.type());
       if (datatype == null) {
         throw new ModelException(
             Code.INVALID,
-            "%s '%s' is not a tensor of a type that requests can carry; export the model with tensors"
-                    .formatted(what, value.name())
+            "%s %s is not a tensor of a type that requests can carry; export the model with tensors"
+                    .formatted(what, name)
                 + " only (scikit-learn: options={\"zipmap\": False})");
       }
       if (value.shape() == null) {
         throw new ModelException(
             Code.INVALID,
-            "the file does not say how many dimensions %s '%s' has: describe all %ss, as in --%s '%s:%s[-1,-1]'"
-                .formatted(what, value.name(), what, what, value.name(), datatype));
+            "the file does not say how many dimensions %s %s has: describe all %ss, as in --%s '%.128s:%s[-1,-1]'"
+                .formatted(what, name, what, what, value.name(), datatype));
       }
-      specs.add(new TensorSpec(value.name(), datatype, value.shape()));
+      try {
+        specs.add(new TensorSpec(value.name(), datatype, value.shape()));
+      } catch (IllegalArgumentException e) {
+        throw new ModelException(
+            Code.INVALID,
+            "%s %s needs a name of 1 to 128 characters and at most 16 dimensions; export the model again"
+                .formatted(what, name),
+            e);
+      }
     }
     return specs;
   }
@@ -167,9 +207,9 @@ public final class OnnxFile {
 
   private void readGraph(int field, CodedInputStream in) throws IOException {
     switch (field) {
-      case GRAPH_INPUT -> graphInputs.add(value(in));
-      case GRAPH_OUTPUT -> graphOutputs.add(value(in));
-      case GRAPH_INITIALIZER -> weights.add(readTensor(in));
+      case GRAPH_INPUT -> graphInputs.add(keep(value(in)));
+      case GRAPH_OUTPUT -> graphOutputs.add(keep(value(in)));
+      case GRAPH_INITIALIZER -> weights.add(keep(readTensor(in), 0));
       default -> readSubgraph(field, in);
     }
   }
@@ -191,9 +231,33 @@ public final class OnnxFile {
   private void readAttribute(int field, CodedInputStream in) throws IOException {
     switch (field) {
       case ATTRIBUTE_TENSOR, ATTRIBUTE_TENSORS -> readTensor(in);
-      case ATTRIBUTE_GRAPH, ATTRIBUTE_GRAPHS -> fields(in, this::readSubgraph);
+      case ATTRIBUTE_GRAPH, ATTRIBUTE_GRAPHS -> readNestedGraph(in);
       default -> {}
     }
+  }
+
+  private void readNestedGraph(CodedInputStream in) throws IOException {
+    if (++nestedGraphs > MAX_NESTED_GRAPHS) {
+      throw new UnusableException("it nests more than " + MAX_NESTED_GRAPHS + " graphs");
+    }
+    fields(in, this::readSubgraph);
+    nestedGraphs--;
+  }
+
+  private Value keep(Value value) throws UnusableException {
+    List<Long> shape = value.shape();
+    keep(value.name(), shape == null ? 0 : shape.size());
+    return value;
+  }
+
+  /** Counts the memory of a name and its dimensions, and returns the name. */
+  private String keep(String name, int dimensions) throws UnusableException {
+    keptBytes += name.length() + (1L + dimensions) * ENTRY_BYTES;
+    if (keptBytes > MAX_KEPT_BYTES) {
+      throw new UnusableException(
+          "its names and shapes take more than " + (MAX_KEPT_BYTES >> 20) + " MiB");
+    }
+    return name;
   }
 
   /** Records a tensor's external data file, if any, and returns the tensor's name. */
@@ -221,8 +285,22 @@ public final class OnnxFile {
             entry[field - 1] = text(content);
           }
         });
-    if (entry[0].equals(LOCATION)) {
-      externalFiles.add(entry[1]);
+    if (entry[0].equals(LOCATION) && !externalFiles.contains(entry[1])) {
+      if (!isInDirectory(entry[1])) {
+        throw new UnusableException(
+            "it keeps weights in %s, which is not a file in its directory"
+                .formatted(Excerpt.of(entry[1])));
+      }
+      externalFiles.add(keep(entry[1], 0));
+    }
+  }
+
+  private static boolean isInDirectory(String location) {
+    try {
+      Path path = Path.of(location).normalize();
+      return !path.toString().isEmpty() && path.getRoot() == null && !path.startsWith("..");
+    } catch (InvalidPathException e) {
+      return false;
     }
   }
 
@@ -266,7 +344,15 @@ public final class OnnxFile {
     private static List<Long> shape(CodedInputStream in) throws IOException {
       List<Long> dimensions = new ArrayList<>();
       int end = in.pushLimit(in.readRawVarint32());
-      fields(in, (field, dimension) -> dimensions.add(dimension(dimension)));
+      fields(
+          in,
+          (field, dimension) -> {
+            if (dimensions.size() == MAX_DIMENSIONS) {
+              throw new UnusableException(
+                  "a tensor has more than " + MAX_DIMENSIONS + " dimensions");
+            }
+            dimensions.add(dimension(dimension));
+          });
       in.popLimit(end);
       return dimensions;
     }
@@ -286,6 +372,10 @@ public final class OnnxFile {
   }
 
   private static String text(CodedInputStream in) throws IOException {
-    return new String(in.readRawBytes(in.getBytesUntilLimit()), StandardCharsets.UTF_8);
+    int bytes = in.getBytesUntilLimit();
+    if (bytes > MAX_TEXT_BYTES) {
+      throw new UnusableException("a name has " + bytes + " bytes");
+    }
+    return new String(in.readRawBytes(bytes), StandardCharsets.UTF_8);
   }
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -39,6 +42,16 @@ class GgufFileTest {
       byte[] cut = Arrays.copyOf(whole, length);
       assertThatThrownBy(() -> read(cut)).hasMessageContainingAll("m.gguf", "truncated");
     }
+  }
+
+  @Test
+  void rejectsDimensionsThatNoModelHas() throws Exception {
+    ByteBuffer file = ByteBuffer.wrap(Files.readAllBytes(SAMPLE)).order(ByteOrder.LITTLE_ENDIAN);
+    String key = "block_count";
+    int type = new String(file.array(), ISO_8859_1).indexOf(key) + key.length();
+    file.putInt(type + Integer.BYTES, 1 << 28);
+    assertThatThrownBy(() -> read(file.array()))
+        .hasMessageContainingAll("m.gguf is not a usable GGUF file", "cache_bytes_per_token");
   }
 
   @Test

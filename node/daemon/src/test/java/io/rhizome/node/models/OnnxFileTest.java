@@ -4,10 +4,13 @@ package io.rhizome.node.models;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.rhizome.store.TensorSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -68,5 +71,79 @@ class OnnxFileTest {
     assertThatThrownBy(() -> OnnxFile.read(half))
         .isInstanceOf(ModelException.class)
         .hasMessage("m.onnx is a damaged ONNX file; copy or export it again");
+  }
+
+  @Test
+  void refusesGraphsThatAreNestedTooDeeply() throws Exception {
+    assertThat(read(output("y", 1), nestedGraphs(100)).outputs()).hasSize(1);
+    assertThatThrownBy(() -> read(output("y", 1), nestedGraphs(5_000)))
+        .isInstanceOf(ModelException.class)
+        .hasMessageContaining("it nests more than 100 graphs");
+  }
+
+  @Test
+  void refusesTensorsThatAManifestCannotDescribe() {
+    for (ByteString output : List.of(output("", 1), output("y".repeat(129), 1), output("y", 17))) {
+      assertThatThrownBy(() -> read(output).outputs())
+          .isInstanceOf(ModelException.class)
+          .hasMessageContaining("1 to 128 characters and at most 16 dimensions");
+    }
+  }
+
+  @Test
+  void boundsWhatItKeepsOfAFile() {
+    ByteString manyInputs = ByteString.copyFromUtf8("Z\0".repeat(1 << 20));
+    assertThatThrownBy(() -> read(output("y", 1), manyInputs))
+        .hasMessageContaining("its names and shapes take more than 64 MiB");
+    assertThatThrownBy(() -> read(output("y".repeat(70_000), 1)))
+        .hasMessageContaining("a name has 70000 bytes");
+    assertThatThrownBy(() -> read(output("y", 70_000)))
+        .hasMessageContaining("a tensor has more than 1024 dimensions");
+  }
+
+  @Test
+  void refusesWeightsOutsideTheModelsDirectory() throws Exception {
+    assertThat(read(output("y", 1), weightsIn("a/w..bin")).externalFiles()).contains("a/w..bin");
+    for (String location : List.of("../w", "a/../../w", "/w", "w\0", "")) {
+      assertThatThrownBy(() -> read(output("y", 1), weightsIn(location)))
+          .isInstanceOf(ModelException.class)
+          .hasMessageContaining("which is not a file in its directory");
+    }
+  }
+
+  /** Reads a model whose graph has these fields. */
+  private OnnxFile read(ByteString... graph) throws Exception {
+    return OnnxFile.read(Files.write(scratch.resolve("m.onnx"), field(7, graph).toByteArray()));
+  }
+
+  private static ByteString output(String name, int rank) {
+    ByteString shape = field(2, ByteString.copyFromUtf8("\n\0".repeat(rank)));
+    ByteString fp32 = ByteString.copyFrom(new byte[] {8, 1});
+    return field(12, text(1, name), field(2, field(1, fp32, shape)));
+  }
+
+  private static ByteString weightsIn(String location) {
+    return field(5, field(13, text(1, "location"), text(2, location)));
+  }
+
+  /** Returns a node whose attribute is a graph with such a node, and so on. */
+  private static ByteString nestedGraphs(int depth) {
+    ByteString node = ByteString.EMPTY;
+    for (int i = 0; i < depth; i++) {
+      node = field(1, field(5, field(6, node)));
+    }
+    return node;
+  }
+
+  private static ByteString text(int number, String text) {
+    return field(number, ByteString.copyFromUtf8(text));
+  }
+
+  private static ByteString field(int number, ByteString... content) {
+    UnknownFieldSet.Field field =
+        UnknownFieldSet.Field.newBuilder()
+            .addLengthDelimited(ByteString.copyFrom(List.of(content)))
+            .build();
+    return UnknownFieldSet.newBuilder().addField(number, field).build().toByteString();
   }
 }
