@@ -13,10 +13,13 @@ import javax.sound.sampled.UnsupportedAudioFileException;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes audio to mono samples from -1 to 1. */
-final class Recording {
+public final class Recording {
   private static final int MAX_RATE = 192_000;
   private static final int MAX_CHANNELS = 32;
   private static final double UNSIGNED_MIDDLE = 128;
+
+  /** Some programs scale float samples like integers. No sound is louder than those of 32 bits. */
+  private static final float MAX_FLOAT_SAMPLE = 1L << 31;
 
   private Recording() {}
 
@@ -27,7 +30,7 @@ final class Recording {
    * @param maxSeconds the maximum duration
    * @throws IllegalArgumentException if the file is invalid, unsupported or too long
    */
-  static float[] read(ByteBuffer file, int rate, int maxSeconds) {
+  public static float[] read(ByteBuffer file, int rate, int maxSeconds) {
     // Java's readers would also accept MIDI and could synthesize hours of audio.
     if (MediaFormat.of(file).filter(MediaFormat::isDecodedRecording).isEmpty()) {
       throw unknown(null);
@@ -78,6 +81,7 @@ final class Recording {
         || format.getChannels() < 1
         || format.getChannels() > MAX_CHANNELS
         || format.getFrameSize() != format.getChannels() * bits / 8
+        || Float.isNaN(format.getSampleRate())
         || format.getSampleRate() < 1
         || format.getSampleRate() > MAX_RATE) {
       throw new IllegalArgumentException(
@@ -102,7 +106,7 @@ final class Recording {
       double sum = 0;
       for (int channel = 0; channel < channels; channel++) {
         if (isFloat(format)) {
-          sum += data.getFloat();
+          sum += requireSound(data.getFloat(), i);
         } else if (isSigned(format)) {
           sum += readSigned(data, bits / 8) / (double) (1L << (bits - 1));
         } else {
@@ -112,6 +116,13 @@ final class Recording {
       samples[i] = (float) (sum / channels);
     }
     return samples;
+  }
+
+  private static float requireSound(float sample, int index) {
+    if (Float.isNaN(sample) || Math.abs(sample) > MAX_FLOAT_SAMPLE) {
+      throw new IllegalArgumentException("a damaged recording: sample " + index + " is " + sample);
+    }
+    return sample;
   }
 
   /** A signed number of 1 to 4 bytes in the buffer's order. */

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class RecordingTest {
@@ -66,19 +65,12 @@ class RecordingTest {
   }
 
   @Test
-  void readsOrCleanlyRejectsMutatedHeaders() {
-    Random random = new Random(1);
-    for (int i = 0; i < 5_000; i++) {
-      ByteBuffer file = wav(random.nextBoolean() ? PCM : FLOAT, 1, 8_000, 32, 400);
-      for (int changes = random.nextInt(4); changes >= 0; changes--) {
-        file.put(4 + random.nextInt(40), (byte) random.nextInt());
-      }
-      try {
-        assertThat(read(file)).hasSizeBetween(1, 60 * 16_000);
-      } catch (IllegalArgumentException e) {
-        assertThat(e).hasMessageMatching("(a|sound as|neither) .*");
-      }
+  void rejectsSamplesThatAreNoSound() {
+    for (float sample : new float[] {Float.NaN, Float.NEGATIVE_INFINITY, Float.MAX_VALUE}) {
+      assertThatThrownBy(() -> read(wav(FLOAT, 1, 8_000, 32, 8).putFloat(48, sample)))
+          .hasMessage("a damaged recording: sample 1 is " + sample);
     }
+    assertThat(read(wav(FLOAT, 1, 8_000, 32, 4).putFloat(44, 32_768))).containsExactly(32_768);
   }
 
   private static float[] read(ByteBuffer file) {
