@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.protocol;
 
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
 import io.rhizome.gossip.NodeId;
 import java.nio.BufferUnderflowException;
@@ -137,7 +138,7 @@ public record HopMetadata(
       long budgetMicros = in.getLong();
       int hopLimit = in.get();
       long version = in.getLong();
-      String model = text(in);
+      String model = text("model name", in);
       int count = in.get();
       if (count < 0 || count > MAX_VISITED) {
         throw new MalformedException(NAME + ": " + count + " visited nodes");
@@ -148,14 +149,16 @@ public record HopMetadata(
         in.get(id);
         visited.add(NodeId.of(id));
       }
-      String tenant = in.hasRemaining() ? text(in) : "";
-      String origin = in.hasRemaining() ? text(in) : "";
+      String tenant = in.hasRemaining() ? text("tenant", in) : "";
+      String origin = in.hasRemaining() ? text("origin", in) : "";
       int priority = in.hasRemaining() ? in.get() & 0xff : MIDDLE_PRIORITY;
       NodeId target = in.hasRemaining() ? target(in) : null;
-      String alias = in.hasRemaining() ? text(in) : "";
+      String alias = in.hasRemaining() ? text("alias", in) : "";
       return new HopMetadata(
           budgetMicros, hopLimit, model, version, visited, tenant, origin, priority, target, alias);
-    } catch (BufferUnderflowException | IllegalArgumentException e) {
+    } catch (BufferUnderflowException e) {
+      throw new MalformedException(NAME + ": its " + value.length + " bytes end within a field", e);
+    } catch (IllegalArgumentException e) {
       throw new MalformedException(NAME + ": " + e.getMessage(), e);
     }
   }
@@ -173,9 +176,12 @@ public record HopMetadata(
     return NodeId.of(id);
   }
 
-  private static String text(ByteBuffer in) {
+  private static String text(String what, ByteBuffer in) throws MalformedException {
     byte[] bytes = new byte[in.get() & 0xff];
     in.get(bytes);
+    if (!UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8()) {
+      throw new MalformedException(NAME + ": the " + what + " is not UTF-8");
+    }
     return new String(bytes, StandardCharsets.UTF_8);
   }
 }

@@ -232,7 +232,9 @@ public record HopReport(
   private static @Nullable Payload word(ByteBuffer in) {
     ByteString router = readLengthPrefixed(in);
     ByteString bytes = router == null ? null : readLengthPrefixed(in);
-    return router == null || bytes == null ? null : Payload.of(router.toStringUtf8(), bytes);
+    return router == null || bytes == null || !router.isValidUtf8()
+        ? null
+        : Payload.of(router.toStringUtf8(), bytes);
   }
 
   /** Reads length-prefixed bytes. Returns null if they are truncated. */

@@ -80,9 +80,11 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     try {
       while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
         int outerLimit = in.pushLimit(in.readRawVarint32());
-        if (skipTo(in, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER)
-            && in.readRawVarint32() == name.size()
-            && ByteString.copyFrom(in.readRawBytes(name.size())).equals(name)) {
+        boolean named = false;
+        while (skipTo(in, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER)) {
+          named = readsAs(in, name);
+        }
+        if (named) {
           return true;
         }
         in.skipRawBytes(in.getBytesUntilLimit());
@@ -94,10 +96,21 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     return false;
   }
 
-  /** Advances to the value of the next field with that number. Returns false if there is none. */
+  /** Reads a string and compares it, without copying one of another length. */
+  private static boolean readsAs(CodedInputStream in, ByteString expected) throws IOException {
+    int length = in.readRawVarint32();
+    if (length != expected.size()) {
+      in.skipRawBytes(length);
+      return false;
+    }
+    return ByteString.copyFrom(in.readRawBytes(length)).equals(expected);
+  }
+
+  /** Advances to the next length-delimited value of that field. Returns false if there is none. */
   private static boolean skipTo(CodedInputStream in, int field) throws IOException {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-      if (WireFormat.getTagFieldNumber(tag) == field) {
+      if (WireFormat.getTagFieldNumber(tag) == field
+          && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
         return true;
       }
       if (!in.skipField(tag)) {

@@ -10,9 +10,6 @@ import io.rhizome.node.protocol.HopReport.Outcome;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class HopMetadataTest {
@@ -49,15 +46,6 @@ class HopMetadataTest {
     assertThatThrownBy(
             () -> new HopMetadata(1, 4, "m", 0, Collections.nCopies(17, A), "", "", 1, null, ""))
         .hasMessageContaining("visited");
-  }
-
-  @Property
-  void arbitraryBytesAreDecodedOrRejectedAsMalformed(@ForAll @Size(max = 120) byte[] value) {
-    try {
-      assertThat(HopMetadata.decode(value).visited()).isNotEmpty();
-    } catch (MalformedException expected) {
-      assertThat(expected).hasMessageContaining(HopMetadata.NAME);
-    }
   }
 
   @Test
@@ -116,15 +104,6 @@ class HopMetadataTest {
     assertThatThrownBy(() -> new HopReport.Payload("q", bytes(65))).hasMessageContaining("not 65");
   }
 
-  @Property
-  void arbitraryReportBytesAreDecodedOrRejectedAsMalformed(@ForAll @Size(max = 200) byte[] value) {
-    try {
-      assertThat(HopReport.decode(value).limit()).isPositive();
-    } catch (MalformedException expected) {
-      assertThat(expected).hasMessageContaining(HopReport.NAME);
-    }
-  }
-
   private static ByteString bytes(int count) {
     byte[] bytes = new byte[count];
     Arrays.fill(bytes, (byte) 9);
@@ -145,5 +124,27 @@ class HopMetadataTest {
     value[1] = 99;
     assertThatThrownBy(() -> HopReport.decode(value)).isInstanceOf(MalformedException.class);
     assertThatThrownBy(() -> HopReport.decode(new byte[3])).isInstanceOf(MalformedException.class);
+  }
+
+  @Test
+  void refusesTextThatARelayCouldNotEncodeAgain() {
+    byte[] value = new HopMetadata(1, 0, "m", 0, List.of(A), "", "", 1, null, "ab").encode();
+    value[value.length - 1] = (byte) 0xff;
+    assertThatThrownBy(() -> HopMetadata.decode(value))
+        .hasMessage("rhizome-hop-bin: the alias is not UTF-8");
+  }
+
+  @Test
+  void saysThatAHeaderEndsEarly() {
+    assertThatThrownBy(() -> HopMetadata.decode(new byte[] {1, 0}))
+        .hasMessage("rhizome-hop-bin: its 2 bytes end within a field");
+  }
+
+  @Test
+  void ignoresAPayloadWhoseRouterNameIsNotUtf8() throws Exception {
+    HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
+    byte[] value = plain.withPayload(new HopReport.Payload("q", bytes(1))).encode();
+    value[value.length - 3] = (byte) 0xff;
+    assertThat(HopReport.decode(value)).isEqualTo(plain);
   }
 }

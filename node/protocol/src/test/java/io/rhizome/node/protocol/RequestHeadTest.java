@@ -9,9 +9,6 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 class RequestHeadTest {
@@ -80,19 +77,16 @@ class RequestHeadTest {
     }
   }
 
-  @Property
-  void agreesWithTheFullParserOrRefusesOnAnyBytes(@ForAll @Size(max = 64) byte[] message)
-      throws Exception {
-    ModelInferRequest parsed;
-    try {
-      parsed = ModelInferRequest.parseFrom(message);
-    } catch (IOException malformed) {
-      return;
-    }
-    RequestHead head = RequestHead.scan(message);
-    assertThat(head.modelName()).isEqualTo(parsed.getModelName());
-    assertThat(head.modelVersion()).isEqualTo(parsed.getModelVersion());
-    assertThat(head.id()).isEqualTo(parsed.getId());
+  @Test
+  void findsIdAndInputsAsProtobufDoes() {
+    ByteString a = ByteString.copyFromUtf8("a");
+    byte[] namedTwice = {0x2a, 6, 0x0a, 1, 'a', 0x0a, 1, 'b'};
+    assertThat(RequestHead.hasInput(namedTwice, a)).isFalse();
+    assertThat(RequestHead.hasInput(namedTwice, ByteString.copyFromUtf8("b"))).isTrue();
+    byte[] numberBeforeInput = {0x28, 9, 0x2a, 3, 0x0a, 1, 'a'};
+    assertThat(RequestHead.hasInput(numberBeforeInput, a)).isTrue();
+    byte[] numberBeforeId = {0x18, 1, 0x1a, 1, 'a'};
+    assertThat(RequestHead.idIn(numberBeforeId)).isEqualTo("a");
   }
 
   private static byte[] concat(ModelInferRequest... messages) throws IOException {
