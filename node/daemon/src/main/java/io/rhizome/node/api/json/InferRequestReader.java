@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.filter.FilteringParserDelegate;
 import com.fasterxml.jackson.core.filter.JsonPointerBasedFilter;
 import com.fasterxml.jackson.core.filter.TokenFilter;
@@ -42,9 +43,18 @@ import org.jspecify.annotations.Nullable;
  * memory. Binary tensors are not copied until the message is encoded.
  */
 public final class InferRequestReader {
+  /** Limits names as for engines: a factory keeps thousands of them for its later parsers. */
   private static final JsonFactory JSON =
-      JsonFactory.builder().enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS).build();
+      JsonFactory.builder()
+          .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
+          .streamReadConstraints(StreamReadConstraints.builder().maxNameLength(1024).build())
+          .build();
+
   private static final int MAX_TENSORS = 1024;
+
+  /** A parameter takes about 30 times the memory of its JSON, which the hold does not count. */
+  private static final int MAX_PARAMETERS = 16 * MAX_TENSORS;
+
   private static final int MAX_RANK = 64;
   private static final int NO_BINARY = -1;
 
@@ -57,6 +67,7 @@ public final class InferRequestReader {
   private final SortedMap<String, Boolean> binaryOutputs = new TreeMap<>();
   private boolean binaryByDefault;
   private long timeoutMicros;
+  private int parameterCount;
 
   /** The field whose tensors have data. */
   private String tensorField = "inputs";
@@ -182,7 +193,7 @@ public final class InferRequestReader {
       throws IOException, MalformedException, RefusedException {
     switch (name) {
       case "id" -> request.setId(JsonObjects.text("id", json));
-      case "parameters" -> parameters(JsonObjects.parameters("parameters", json));
+      case "parameters" -> parameters(readParameters("parameters", json));
       case "inputs", "outputs" ->
           list(name, json, name.equals(tensorField) ? this::input : this::output);
       default -> json.skipChildren();
@@ -207,6 +218,17 @@ public final class InferRequestReader {
     }
   }
 
+  private SortedMap<String, InferParameter> readParameters(String where, JsonParser json)
+      throws IOException, MalformedException, RefusedException {
+    SortedMap<String, InferParameter> parameters = JsonObjects.parameters(where, json);
+    parameterCount += parameters.size();
+    if (parameterCount > MAX_PARAMETERS) {
+      throw new MalformedException(
+          where + ": a request has at most " + MAX_PARAMETERS + " parameters in all");
+    }
+    return parameters;
+  }
+
   private void parameters(SortedMap<String, InferParameter> given) throws MalformedException {
     InferParameter binary = given.remove("binary_data_output");
     if (binary != null) {
@@ -229,8 +251,7 @@ public final class InferRequestReader {
         name -> {
           switch (name) {
             case "name" -> output.setName(JsonObjects.text(where + ".name", json));
-            case "parameters" ->
-                parameters.putAll(JsonObjects.parameters(where + ".parameters", json));
+            case "parameters" -> parameters.putAll(readParameters(where + ".parameters", json));
             default -> json.skipChildren();
           }
         });
@@ -268,7 +289,7 @@ public final class InferRequestReader {
           shape(where, json, tensor);
           shaped = true;
         }
-        case "parameters" -> parameters.putAll(JsonObjects.parameters(where + ".parameters", json));
+        case "parameters" -> parameters.putAll(readParameters(where + ".parameters", json));
         case "data" -> data(json);
         default -> json.skipChildren();
       }
@@ -359,7 +380,9 @@ public final class InferRequestReader {
       BigInteger dimension = JsonObjects.whole(json);
       if (dimension == null || dimension.signum() < 0 || dimension.bitLength() >= Long.SIZE) {
         throw new MalformedException(
-            where + ".shape must be a list of whole numbers from 0, not of " + json.getText());
+            where
+                + ".shape must be a list of whole numbers from 0, not of "
+                + Excerpt.of(json.getText()));
       }
       if (tensor.getShapeCount() == MAX_RANK) {
         throw new MalformedException(where + ".shape has more than " + MAX_RANK + " dimensions");

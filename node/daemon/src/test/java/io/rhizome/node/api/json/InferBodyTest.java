@@ -16,8 +16,11 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class InferBodyTest {
@@ -207,6 +210,29 @@ class InferBodyTest {
     assertThat(data).hasSize(2);
     assertThat(data.get(0).asText()).isEqualTo(text);
     assertThat(data.get(1).asText()).isEqualTo("b");
+  }
+
+  @Test
+  void refusesLongFieldNamesWhichTheParserWouldKeepForLaterRequests() {
+    assertThatThrownBy(() -> read("{\"" + "n".repeat(2_000) + "\":1}"))
+        .hasMessageContaining("Name length")
+        .hasMessageContaining("1024");
+  }
+
+  @Test
+  void boundsTheParametersOfAllTensorsTogether() {
+    String parameters =
+        IntStream.range(0, 256).mapToObj(i -> "\"" + i + "\":1").collect(Collectors.joining(","));
+    String output = "{\"name\":\"y\",\"parameters\":{" + parameters + "}}";
+    String outputs = String.join(",", Collections.nCopies(65, output));
+    assertThatThrownBy(() -> read("{\"outputs\":[" + outputs + "]}"))
+        .hasMessage("outputs[64].parameters: a request has at most 16384 parameters in all");
+  }
+
+  @Test
+  void quotesOnlyTheStartOfAWrongDimension() {
+    assertThatThrownBy(() -> read(input("FP32", "[\"" + "x".repeat(9_000) + "\"]", "[1]")))
+        .hasMessageEndingWith("not of '" + "x".repeat(60) + "...'");
   }
 
   private static ModelInferResponse.InferOutputTensor output(String name) {
