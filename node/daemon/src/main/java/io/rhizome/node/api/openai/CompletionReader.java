@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.node.text.Excerpt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
@@ -11,6 +13,9 @@ public final class CompletionReader {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String DATA = "data:";
   private static final String END = ApiRoute.of(TextGeneration.PATH).endMark();
+
+  /** An error becomes a gRPC status, which must fit the client's limit of 8 KiB for trailers. */
+  private static final int MAX_ERROR_CHARACTERS = 800;
 
   private final EventSplitter events = new EventSplitter(false, false);
   private boolean complete;
@@ -31,15 +36,22 @@ public final class CompletionReader {
       if (data.equals(END)) {
         complete = true;
       } else {
-        text.append(text(JSON.readTree(data)));
+        text.append(text(data));
       }
     }
     return text.toString();
   }
 
-  private static String text(JsonNode event) throws IOException {
+  private static String text(String data) throws IOException {
+    JsonNode event;
+    try {
+      event = JSON.readTree(data);
+    } catch (JsonProcessingException e) {
+      throw new IOException("an event is not JSON: " + Excerpt.of(data), e);
+    }
     if (event.hasNonNull("error")) {
-      throw new IOException(event.path("error").toString());
+      String error = event.path("error").toString();
+      throw new IOException(error.substring(0, Math.min(error.length(), MAX_ERROR_CHARACTERS)));
     }
     return event.path("choices").path(0).path("text").asText("");
   }

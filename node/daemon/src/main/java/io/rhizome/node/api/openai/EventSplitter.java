@@ -26,7 +26,11 @@ final class EventSplitter {
 
   private final boolean eventPerLine;
   private final boolean withoutUsage;
+
+  /** The start of an unfinished event is the first {@code heldBytes} of this buffer. */
   private byte[] held = NOTHING;
+
+  private int heldBytes;
   private boolean inEvent;
 
   /**
@@ -42,22 +46,26 @@ final class EventSplitter {
 
   /** Takes the next bytes; returns those that may pass, possibly none. */
   byte[] split(byte[] chunk) {
-    byte[] bytes = concat(held, chunk);
-    int end = lastEnd(bytes);
-    if (end == 0 && bytes.length > MAX_HELD_BYTES) {
+    int length = heldBytes + chunk.length;
+    byte[] bytes = heldBytes == 0 ? chunk : append(chunk);
+    int end = lastEnd(bytes, heldBytes, length);
+    if (end == 0 && length > MAX_HELD_BYTES) {
       inEvent = true;
-      end = bytes.length - END_BYTES;
+      end = length - END_BYTES;
     } else if (end > 0) {
       inEvent = false;
     }
-    held = Arrays.copyOfRange(bytes, end, bytes.length);
+    if (end > 0 || heldBytes == 0) {
+      held = Arrays.copyOfRange(bytes, end, length);
+    }
+    heldBytes = length - end;
     byte[] whole = end == bytes.length ? bytes : Arrays.copyOf(bytes, end);
     return withoutUsage && !inEvent ? dropUsage(whole) : whole;
   }
 
   /** The bytes behind the last event, when the stream has ended. */
   byte[] rest() {
-    return held;
+    return Arrays.copyOf(held, heldBytes);
   }
 
   /** Returns whether the bytes that passed end in the middle of an event. */
@@ -65,22 +73,26 @@ final class EventSplitter {
     return inEvent;
   }
 
-  private static byte[] concat(byte[] first, byte[] second) {
-    if (first.length == 0) {
-      return second;
+  /** Appends to the buffer and returns it. Doubling keeps the work linear for tiny chunks. */
+  private byte[] append(byte[] chunk) {
+    int length = heldBytes + chunk.length;
+    if (length > held.length) {
+      held = Arrays.copyOf(held, Math.max(length, 2 * heldBytes));
     }
-    byte[] both = Arrays.copyOf(first, first.length + second.length);
-    System.arraycopy(second, 0, both, first.length, second.length);
-    return both;
+    System.arraycopy(chunk, 0, held, heldBytes, chunk.length);
+    return held;
   }
 
-  /** The end of the last event that ends in these bytes; 0 if none does. */
-  private int lastEnd(byte[] bytes) {
-    int end = bytes.length;
-    while (end > 0 && !isEnd(bytes, end)) {
-      end--;
+  /**
+   * The end of the last event that ends after {@code from} and up to {@code to}; 0 if none does.
+   */
+  private int lastEnd(byte[] bytes, int from, int to) {
+    for (int end = to; end > from; end--) {
+      if (isEnd(bytes, end)) {
+        return end;
+      }
     }
-    return end;
+    return 0;
   }
 
   /** Returns whether an event ends before that byte. */

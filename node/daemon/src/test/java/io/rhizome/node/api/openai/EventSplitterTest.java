@@ -3,10 +3,13 @@ package io.rhizome.node.api.openai;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.fuzz.ParserContract;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 
 class EventSplitterTest {
@@ -88,5 +91,20 @@ class EventSplitterTest {
     TokenReader text = new TokenReader();
     text.read(bytes("{\"content\":\"{\\\"prompt_tokens\\\":5}\"}"));
     assertThat(text.input()).isEqualTo(-1);
+  }
+
+  @Test
+  void doesLinearWorkForALongEventThatArrivesByteByByte() {
+    byte[] event = bytes("data: " + "x".repeat(EventSplitter.MAX_HELD_BYTES - 8) + "\n\n");
+    Callable<byte[]> split =
+        () -> {
+          EventSplitter splitter = new EventSplitter(false, true);
+          byte[] passed = {};
+          for (byte next : event) {
+            passed = splitter.split(new byte[] {next});
+          }
+          return passed;
+        };
+    assertThat(new ParserContract(0, 200, Set.of()).parse(event, split)).contains(event);
   }
 }
