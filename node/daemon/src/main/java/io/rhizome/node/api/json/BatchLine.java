@@ -2,8 +2,11 @@
 package io.rhizome.node.api.json;
 
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.protocol.MalformedException;
@@ -13,7 +16,10 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
+import io.rhizome.node.serving.CallMemory;
+import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -35,51 +41,112 @@ public record BatchLine(String customId, String path, byte[] body) {
   private static final String BODY = "body";
   private static final String BYTES = "BYTES";
 
-  /** Returns whether a line has this format, by its first field. */
+  /**
+   * Returns whether a line has this format: it begins with one of the format's fields, or has a
+   * {@code custom_id} and no {@code inputs}.
+   */
   public static boolean is(byte[] line) {
     try (JsonParser parser = JsonRequestBody.JSON.createParser(line)) {
-      return parser.nextToken() == JsonToken.START_OBJECT
-          && parser.nextToken() == JsonToken.FIELD_NAME
-          && FIELDS.contains(parser.currentName());
+      if (parser.nextToken() != JsonToken.START_OBJECT) {
+        return false;
+      }
+      String name = parser.nextFieldName();
+      if (name != null && FIELDS.contains(name)) {
+        return true;
+      }
+      boolean hasId = false;
+      for (; name != null && !name.equals("inputs"); name = parser.nextFieldName()) {
+        hasId |= name.equals("custom_id");
+        parser.nextToken();
+        parser.skipChildren();
+      }
+      return hasId && name == null;
     } catch (IOException e) {
       return false;
     }
   }
 
-  /** Reads a line. */
-  public static BatchLine read(byte[] line) throws MalformedException {
-    String customId = "";
-    String path = "";
-    byte[] body = {};
-    try (JsonParser parser = JsonRequestBody.JSON.createParser(line)) {
+  /** Reads a line without memory accounting. */
+  public static BatchLine read(byte[] line) throws MalformedException, RefusedException {
+    return read(line, CallMemory.hold());
+  }
+
+  /**
+   * Reads a line in UTF-8 or UTF-16.
+   *
+   * @param hold accounts for the memory of a conversion to UTF-8
+   */
+  public static BatchLine read(byte[] line, InFlightBytes.Hold hold)
+      throws MalformedException, RefusedException {
+    boolean isUtf8 = TextEncoding.of(line).equals(StandardCharsets.UTF_8);
+    Fields fields = new Fields(isUtf8 ? line : JsonObjects.fromUtf16(line, line.length, hold));
+    try (JsonParser parser = JsonRequestBody.JSON.createParser(fields.utf8)) {
       parser.nextToken();
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
-        String name = parser.currentName();
-        JsonToken value = parser.nextToken();
-        switch (name) {
-          case "custom_id" -> customId = parser.getText();
-          case "url" -> path = parser.getText();
-          case "method" -> requirePost(parser.getText());
-          case BODY -> {
-            int start = (int) parser.currentTokenLocation().getByteOffset();
-            parser.skipChildren();
-            int end = (int) parser.currentLocation().getByteOffset();
-            body = value == JsonToken.START_OBJECT ? Arrays.copyOfRange(line, start, end) : body;
-          }
-          default -> parser.skipChildren();
-        }
-      }
+      JsonObjects.fields("the line", parser, name -> fields.read(name, parser));
+      requireEnd(fields.utf8, (int) parser.currentLocation().getByteOffset());
+    } catch (JsonProcessingException e) {
+      throw JsonErrors.of(e);
     } catch (IOException e) {
       throw new MalformedException("the line is not valid JSON: " + e.getMessage(), e);
     }
-    return validated(customId, path, body);
+    return validated(fields.customId, fields.path, fields.body);
+  }
+
+  private static void requireEnd(byte[] line, int from) throws MalformedException {
+    for (int i = from; i < line.length; i++) {
+      if (!Character.isWhitespace(line[i])) {
+        throw new MalformedException(
+            "the request's JSON goes on after its end: end each request with a line feed, as jq -c"
+                + " does");
+      }
+    }
+  }
+
+  /** The fields of a line that were read so far. */
+  private static final class Fields {
+    final byte[] utf8;
+    String customId = "";
+    String path = "";
+    byte[] body = {};
+
+    Fields(byte[] utf8) {
+      this.utf8 = utf8;
+    }
+
+    void read(String name, JsonParser parser) throws IOException, MalformedException {
+      switch (name) {
+        case "custom_id" -> {
+          if (parser.currentToken().isStructStart()) {
+            throw new MalformedException("custom_id must be a string");
+          }
+          customId = parser.getText();
+        }
+        case "url" -> path = JsonObjects.text(name, parser);
+        case "method" -> requirePost(JsonObjects.text(name, parser));
+        case BODY -> {
+          if (parser.currentToken() != JsonToken.START_OBJECT) {
+            throw new MalformedException("a line of a batch needs an object as body");
+          }
+          int start = (int) parser.currentTokenLocation().getByteOffset();
+          parser.skipChildren();
+          body = Arrays.copyOfRange(utf8, start, (int) parser.currentLocation().getByteOffset());
+        }
+        default -> parser.skipChildren();
+      }
+    }
   }
 
   private static BatchLine validated(String customId, String path, byte[] body)
       throws MalformedException {
-    if (customId.isEmpty() || !EnginePaths.isOpenAi(path) || body.length == 0) {
+    if (customId.isEmpty()) {
+      throw new MalformedException("a line of a batch needs custom_id");
+    }
+    if (!EnginePaths.isOpenAi(path)) {
       throw new MalformedException(
-          "a line of a batch needs custom_id, a url such as /v1/chat/completions, and an object as body");
+          "a line of a batch needs a url such as /v1/chat/completions, not " + Excerpt.of(path));
+    }
+    if (body.length == 0) {
+      throw new MalformedException("a line of a batch needs an object as body");
     }
     JsonRequestBody request = JsonRequestBody.read(body);
     if (request.model().isEmpty() || request.isStreamed(false)) {
@@ -159,7 +226,20 @@ public record BatchLine(String customId, String path, byte[] body) {
     return answer.getParametersOrThrow(STATUS).getInt64Param();
   }
 
+  /** Returns the engine's answer as JSON on one line. Other text becomes a JSON string. */
   static String body(ModelInferResponse answer) {
-    return answer.getOutputs(0).getContents().getBytesContents(0).toStringUtf8();
+    String text = answer.getOutputs(0).getContents().getBytesContents(0).toStringUtf8();
+    // Valid JSON has line breaks only between its tokens.
+    return isOneValue(text)
+        ? text.strip().replace('\n', ' ').replace('\r', ' ')
+        : TextNode.valueOf(text).toString();
+  }
+
+  private static boolean isOneValue(String text) {
+    try (JsonParser parser = JsonRequestBody.JSON.createParser(text)) {
+      return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
+    } catch (IOException e) {
+      return false;
+    }
   }
 }

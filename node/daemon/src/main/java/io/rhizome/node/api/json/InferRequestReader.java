@@ -27,7 +27,6 @@ import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -95,17 +94,7 @@ public final class InferRequestReader {
     if (TextEncoding.of(body).equals(StandardCharsets.UTF_8)) {
       return new InferRequestReader(body, jsonBytes, binary, maxBytes, hold).read();
     }
-    // Decoding needs memory for the characters, too.
-    long most = 4L * jsonBytes;
-    RefusedException.reserveOrThrow(hold, most);
-    byte[] utf8;
-    try {
-      utf8 = TextEncoding.decode(body, jsonBytes).getBytes(StandardCharsets.UTF_8);
-    } catch (CharacterCodingException e) {
-      throw new MalformedException(
-          "the request's JSON is not text in UTF-16, as it begins: save it in UTF-8", e);
-    }
-    hold.shrink(most - utf8.length);
+    byte[] utf8 = JsonObjects.fromUtf16(body, jsonBytes, hold);
     return new InferRequestReader(utf8, utf8.length, binary, maxBytes, hold).read();
   }
 

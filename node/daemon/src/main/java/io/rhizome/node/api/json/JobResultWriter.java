@@ -59,7 +59,7 @@ public final class JobResultWriter {
       line.putObject("response")
           .put("status_code", BatchLine.status(result.getAnswer()))
           .put("request_id", "")
-          .putRawValue("body", new RawValue(BatchLine.body(result.getAnswer()).strip()));
+          .putRawValue("body", new RawValue(BatchLine.body(result.getAnswer())));
       line.putNull("error");
     }
     return (line + "\n").getBytes(StandardCharsets.UTF_8);

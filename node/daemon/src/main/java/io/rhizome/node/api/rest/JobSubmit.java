@@ -111,7 +111,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
     try {
       ModelInferRequest request =
           BatchLine.is(line)
-              ? BatchLine.read(line).request()
+              ? BatchLine.read(line, made).request()
               : InferRequestReader.read(line, line.length, most, made).request().build();
       int bytes = request.getSerializedSize();
       if (bytes > most) {

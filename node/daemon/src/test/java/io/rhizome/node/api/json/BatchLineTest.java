@@ -8,6 +8,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.JobResult;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class BatchLineTest {
@@ -55,6 +56,29 @@ class BatchLineTest {
   }
 
   @Test
+  void readsALineInAnyEncodingAndFieldOrder() throws Exception {
+    for (byte[] saved :
+        List.of(
+            bytes("\ufeff" + LINE + " \r"),
+            bytes("{\"note\":{\"inputs\":1}," + LINE.substring(1)),
+            LINE.getBytes(StandardCharsets.UTF_16),
+            LINE.getBytes(StandardCharsets.UTF_16LE))) {
+      assertThat(BatchLine.is(saved)).isTrue();
+      assertThat(BatchLine.read(saved).request()).isEqualTo(BatchLine.read(bytes(LINE)).request());
+    }
+  }
+
+  @Test
+  void aResultIsOneLineOfJsonWhateverTheEngineAnswered() throws Exception {
+    BatchLine line = BatchLine.read(bytes(LINE));
+
+    assertThat(BatchLine.body(line.answer("m", 200, bytes("{\n\"x\": 1\n}\n"))))
+        .isEqualTo("{ \"x\": 1 }");
+    assertThat(BatchLine.body(line.answer("m", 200, bytes("a\nb")))).isEqualTo("\"a\\nb\"");
+    assertThat(BatchLine.body(line.answer("m", 200, bytes("")))).isEqualTo("\"\"");
+  }
+
+  @Test
   void doesNotMistakeOtherRequestsForBatchLines() {
     assertThat(BatchLine.is(bytes("{\"id\":\"1\",\"inputs\":[],\"body\":{}}"))).isFalse();
     assertThat(BatchLine.is(bytes("nothing"))).isFalse();
@@ -81,7 +105,13 @@ class BatchLineTest {
           {LINE.replace(BODY, "[]"), "an object as body"},
           {LINE.replace("\"n\":1.0", "\"stream\":true"), "stream must not be true"},
           {LINE.replace("\"model\"", "\"mode\""), "the body needs a model"},
-          {LINE.substring(0, 60), "not valid JSON"},
+          {LINE.substring(0, 60), "ends early"},
+          {LINE + LINE, "goes on after its end"},
+          {LINE + "\r" + LINE, "goes on after its end"},
+          {LINE + ",", "goes on after its end"},
+          {LINE.replace("\"method\"", "\"body\":{},\"method\""), "the field 'body' twice"},
+          {LINE.replace("\"a-1\"", "{}"), "custom_id must be a string"},
+          {LINE.replace("\"a-1\"", "null"), "needs custom_id"},
         }) {
       assertThatThrownBy(() -> BatchLine.read(bytes(bad[0])))
           .isInstanceOf(MalformedException.class)
