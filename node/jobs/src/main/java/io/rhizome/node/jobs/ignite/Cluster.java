@@ -84,6 +84,12 @@ final class Cluster implements AutoCloseable {
     return names;
   }
 
+  /** Returns whether the stored baseline has a node's environment, as earlier releases left it. */
+  boolean storesAnEnvironment() {
+    // Those releases included all system properties together with the environment.
+    return baseline().stream().anyMatch(node -> node.attribute("java.home") != null);
+  }
+
   void activate() {
     ignite.cluster().state(ClusterState.ACTIVE);
   }

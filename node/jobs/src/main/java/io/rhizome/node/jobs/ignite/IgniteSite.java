@@ -195,6 +195,11 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       pauseNanos = MIN_PAUSE_NANOS;
       unreadable = 0;
       log.info("jobs: the store is open, with {}", status.present());
+      if (now.storesAnEnvironment()) {
+        log.warn(
+            "jobs: the store holds the environment variables of nodes that ran release 0.2 or"
+                + " earlier; to remove them, see 'Rebuilding the store' in docs/jobs.md");
+      }
     }
     current = new Current(store, site(status), Optional.of(status), JobException.STARTING);
     opening &= store == null;
@@ -213,6 +218,14 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       // The probe is instant, whereas a failed Ignite start costs seconds of CPU.
       pause("the job store cannot be written: " + fault.get(), MIN_PAUSE_NANOS);
       opening = false;
+      return;
+    }
+    if (files.isRebuildRequested()) {
+      if (files.isFounded()) {
+        log.info("jobs: the store is rebuilt, as the file 'rebuild' requests");
+        salvage();
+      }
+      files.clearRebuildRequest();
       return;
     }
     generation++;

@@ -74,6 +74,9 @@ final class SiteSettings {
             .setDiscoverySpi(discovery(node, alone))
             .setCommunicationSpi(communication(node))
             .setDataStorageConfiguration(storage(node))
+            // By default, Ignite sends the whole environment to its peers, which all store it.
+            // It compares this property between nodes.
+            .setIncludeProperties("java.net.preferIPv4Stack")
             .setPeerClassLoadingEnabled(false)
             .setConnectorConfiguration(null)
             .setClientConnectorConfiguration(null)

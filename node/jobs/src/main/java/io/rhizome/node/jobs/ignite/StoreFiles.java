@@ -20,6 +20,7 @@ import java.util.Optional;
  * ignite-aside-MILLIS/   a store whose results were exported; the newest two are kept
  * ignite-damaged-MILLIS/ an unreadable store; never deleted
  * carried-MILLIS         exported results that await import
+ * rebuild                created by the operator to have the store replaced at the next start
  * probe                  written and deleted to test the disk
  * </pre>
  */
@@ -28,6 +29,7 @@ final class StoreFiles {
   private static final String CARRIED = "carried-";
   private static final String DAMAGED = "ignite-damaged-";
   private static final int MAX_ASIDE = 2;
+  private static final String REBUILD = "rebuild";
   private static final String PROBE = "probe";
   private static final int PROBE_BYTES = 4096;
 
@@ -44,6 +46,15 @@ final class StoreFiles {
   /** Returns whether a store exists. */
   boolean isFounded() {
     return Files.isDirectory(ignite().resolve("db"));
+  }
+
+  /** Returns whether the operator has asked for a new store. */
+  boolean isRebuildRequested() {
+    return Files.exists(directory.resolve(REBUILD));
+  }
+
+  void clearRebuildRequest() throws IOException {
+    Files.deleteIfExists(directory.resolve(REBUILD));
   }
 
   /** Tries a write, and returns the reason if it fails. */

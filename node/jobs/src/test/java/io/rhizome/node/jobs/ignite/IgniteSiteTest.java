@@ -12,6 +12,8 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.apache.ignite.Ignition;
@@ -58,6 +60,42 @@ final class IgniteSiteTest extends IgniteSiteFixture {
     again.remove(JOB);
     assertThat(again.jobs()).isEmpty();
     assertThat(again.results(last)).isEmpty();
+  }
+
+  @Test
+  void keepsTheEnvironmentOutOfTheStore() throws Exception {
+    TestSite site = site(Duration.ofSeconds(3));
+    site.start("a");
+    site.store("a");
+
+    assertThat(Ignition.ignite("a").cluster().currentBaselineTopology())
+        .singleElement()
+        .satisfies(
+            node ->
+                assertThat(node.attributes().keySet())
+                    .doesNotContain("java.home")
+                    .doesNotContainAnyElementsOf(System.getenv().keySet()));
+  }
+
+  @Test
+  void rebuildsTheStoreOnRequestAndKeepsItsResults() throws Exception {
+    TestSite site = site(Duration.ofSeconds(3));
+    site.start("a");
+    site.store("a").add(JOB);
+    finishSlice(site.store("a"), 0, "before");
+    site.stop("a");
+    Path leftover = Files.createFile(directory.resolve("a/ignite/db/leftover"));
+    Path request = Files.createFile(directory.resolve("a/rebuild"));
+
+    site.start("a");
+
+    JobStore rebuilt = site.store("a");
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> rebuilt.slices(JOB).get(0).phase() == SliceState.Phase.DONE);
+    assertThat(rebuilt.results(JOB.slice(0))).isEqualTo(results(JOB.slice(0), "before"));
+    assertThat(leftover).doesNotExist();
+    assertThat(request).doesNotExist();
   }
 
   @Test
