@@ -23,7 +23,7 @@ record Release(Checkout checkout, String commit) {
   /** The first release whose data later releases must be able to read. */
   static final String FIRST = "b2f5de6";
 
-  /** The size of the stored mesh: nodes 1 and 3 are at site a, node 2 at site b. */
+  /** The size of the stored mesh, whose nodes are all at site a. */
   static final int NODES = 3;
 
   /**

@@ -7,6 +7,7 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import java.io.IOException;
 import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.Test;
 final class RollingUpgradeIT {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final int ITEMS = 400;
+  private static final String NUMBER =
+      "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[1]}]}";
 
   private final HttpClient http = HttpClient.newHttpClient();
 
@@ -26,7 +29,6 @@ final class RollingUpgradeIT {
     Checkout checkout = Checkout.find();
     Release first = new Release(checkout, Release.FIRST);
     byte[] image = Files.readAllBytes(checkout.sevenImage());
-    byte[] pixels = Files.readAllBytes(checkout.seven());
     try (LocalMesh mesh = first.storedMesh()) {
       Path earlier = first.unpackInto(mesh.directory().resolve("earlier"));
       mesh.nodes().forEach(node -> node.useLauncher(earlier));
@@ -35,8 +37,9 @@ final class RollingUpgradeIT {
       UpgradeTraffic traffic = UpgradeTraffic.start(mesh, image);
       try (traffic) {
         restart(mesh, traffic, 1, checkout.launcher());
-        // Node 3, of the earlier release, is the only one that holds this model.
-        assertThat(rest(mesh, 1).infer("plain", pixels)).isNotEmpty();
+        // Node 2, of the earlier release, is the only one that holds this model.
+        assertThat(rest(mesh, 1).infer("slow", NUMBER.getBytes(StandardCharsets.UTF_8)))
+            .isNotEmpty();
         restart(mesh, traffic, 2, earlier);
         restart(mesh, traffic, 2, checkout.launcher());
         restart(mesh, traffic, 3, checkout.launcher());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 final class StoredMeshIT {
   /** The API key of tenant acme in the stored mesh. */
   private static final String API_KEY =
-      "rzk1.skbvnbtafyut635m.eNAowrmXVdU___XgGpcchUCYs36c9-ydoFHEcIvlAdw";
+      "rzk1.fjvmhvyzd6e3nm73.KnO2fnG-NDBpCSS-FAx9ndTC5JJ1x9-U0MX0VYcp0bk";
 
   private static final List<String> POLICY =
       List.of(
@@ -30,7 +30,7 @@ final class StoredMeshIT {
           "Model/prod",
           "Route/r1",
           "Placement/p1",
-          "ApiKey/skbvnbtafyut635m");
+          "ApiKey/fjvmhvyzd6e3nm73");
   private static final Duration LIMIT = Duration.ofMinutes(6);
   private static final int FINISHED_ITEMS = 50;
   private static final int PENDING_ITEMS = 4_000;

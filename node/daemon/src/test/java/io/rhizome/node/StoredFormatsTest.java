@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class StoredFormatsTest {
   private static final Path ARCHIVE =
       Path.of("../../integration-tests/src/test/released/b2f5de6/mesh.tar.gz");
-  private static final String NODE = "q374yj6k4vdstwzgxuolj33fyugk4c2udlcyxxw2e4qmw7pudqeq";
+  private static final String NODE = "qi63vz4iwnwnfwlf6qchbyc4omhjkifpudui5hp7gso3wkwqh7gq";
   private static final String MANIFEST =
       "3ba74a3fab53186683a48434201fe57001f688f18bf739b3b1988e15ce130c34";
 
@@ -42,12 +42,12 @@ class StoredFormatsTest {
 
   private static final List<Row> ROWS =
       List.of(
-          new Row("mesh.key", f -> MeshKey.load(f).meshId(), "c03d79adbe7f55e828fea81d4f605124"),
+          new Row("mesh.key", f -> MeshKey.load(f).meshId(), "7c2d6c287d9f8b4f9508b9ea39b414bc"),
           new Row("roster.yaml", f -> Roster.load(f).founder().toString(), NODE),
           new Row(
               "operator.key",
               f -> Identity.load(f).nodeId().toString(),
-              "jihfiptqijuu2c4rkkv2fhqqcgee25yg6ihbf3iosocykzshnupa"),
+              "5m6e2bexfizcoonuqsvpo5clqdbr2eux55eecyw4az4iwrgvyjjq"),
           new Row("node-1/identity/node.key", f -> Identity.load(f).nodeId().toString(), NODE),
           new Row(
               "node-1/rhizome.yaml",
