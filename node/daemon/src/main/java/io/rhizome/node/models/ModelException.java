@@ -11,6 +11,8 @@ public final class ModelException extends Exception {
     NOT_FOUND,
     /** The manifest or a file is malformed, or the engine cannot run it. */
     INVALID,
+    /** This node lacks the engine or device, or the engine does not start here. */
+    LOCAL_FAULT,
     /** The caller lacks permission. */
     FORBIDDEN,
     /** No trusted key signed the manifest. */

@@ -41,7 +41,10 @@ final class ModelLoader {
     try {
       load(model, placement.device(), progress);
     } catch (ModelException e) {
-      boolean refused = e.code() == Code.INVALID || e.code() == Code.OUT_OF_MEMORY;
+      boolean refused =
+          e.code() == Code.INVALID
+              || e.code() == Code.LOCAL_FAULT
+              || e.code() == Code.OUT_OF_MEMORY;
       if (!refused || !placement.device().isGpu() || !choice.equals(DeviceChoice.AUTO)) {
         throw e;
       }

@@ -46,7 +46,7 @@ final class VerifyingLoader {
     this.configured = configured;
   }
 
-  /** Decides where a model runs; {@code INVALID} if the chosen device cannot run it. */
+  /** Decides where a model runs; {@code LOCAL_FAULT} if the chosen device cannot run it. */
   DeviceChoice.Placement place(SignedManifest manifest, DeviceChoice choice) throws ModelException {
     try {
       return executor.place(manifest.id(), configured.apply(manifest), choice);
@@ -116,6 +116,7 @@ final class VerifyingLoader {
     }
     return switch (e.code()) {
       case OUT_OF_MEMORY -> new ModelException(Code.OUT_OF_MEMORY, message, e);
+      case LOCAL_FAULT -> new ModelException(Code.LOCAL_FAULT, message, e);
       case CLOSED, OVERLOADED, DEADLINE_EXCEEDED, CANCELLED ->
           new ModelException(Code.UNAVAILABLE, message, e);
       case INVALID_ARGUMENT, NOT_LOADED, MODEL_FAILED, UNLOADABLE ->

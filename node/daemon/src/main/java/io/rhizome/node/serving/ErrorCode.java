@@ -94,7 +94,7 @@ public enum ErrorCode {
       case DEADLINE_EXCEEDED -> DEADLINE_EXCEEDED;
       case CANCELLED -> CANCELLED;
       case MODEL_FAILED -> MODEL_FAILED;
-      case NOT_LOADED, CLOSED, UNLOADABLE -> UNAVAILABLE;
+      case NOT_LOADED, CLOSED, UNLOADABLE, LOCAL_FAULT -> UNAVAILABLE;
     };
   }
 
@@ -102,7 +102,7 @@ public enum ErrorCode {
   public static ErrorCode of(ModelException.Code code) {
     return switch (code) {
       case NOT_FOUND -> UNKNOWN_MODEL;
-      case INVALID, CONFLICT, STILL_LOADED -> INVALID;
+      case INVALID, LOCAL_FAULT, CONFLICT, STILL_LOADED -> INVALID;
       case FORBIDDEN, UNTRUSTED -> FORBIDDEN;
       case FULL, OUT_OF_MEMORY -> NO_ROOM;
       case STORAGE -> INTERNAL;

@@ -206,6 +206,8 @@ class ModelsTest {
   void aPushThatFailsItsTrialLeavesNothing() {
     engine.failure = InferenceException.Code.UNLOADABLE;
     assertThat(failure(importing(digits, "weights", "labels")).code()).isEqualTo(Code.INVALID);
+    engine.failure = InferenceException.Code.LOCAL_FAULT;
+    assertThat(failure(importing(digits, "weights", "labels")).code()).isEqualTo(Code.LOCAL_FAULT);
     engine.failure = InferenceException.Code.OUT_OF_MEMORY;
     assertThat(failure(importing(digits, "weights", "labels")).code())
         .isEqualTo(Code.OUT_OF_MEMORY);

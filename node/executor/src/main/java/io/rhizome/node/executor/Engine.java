@@ -27,12 +27,13 @@ interface Engine extends AutoCloseable {
 
   /**
    * Initialises the engine. Idempotent and blocking; called before each load. Fails with {@code
-   * UNLOADABLE} if the engine cannot run on this machine.
+   * LOCAL_FAULT} if the engine cannot run on this machine.
    */
   default void start() throws InferenceException {}
 
   /**
-   * Loads a model. Blocks. Fails with {@code UNLOADABLE} or {@code OUT_OF_MEMORY}.
+   * Loads a model. Blocks. Fails with {@code UNLOADABLE}, {@code LOCAL_FAULT} or {@code
+   * OUT_OF_MEMORY}.
    *
    * @param directory the directory of the model's verified files
    * @param device the target device; a GPU only if {@link #gpuObstacle} is empty

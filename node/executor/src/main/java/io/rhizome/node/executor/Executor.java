@@ -25,7 +25,7 @@ public interface Executor extends AutoCloseable {
   /**
    * Loads and warms up a model. Completes when requests would run at full speed, or immediately if
    * the model is already loaded. Fails with {@link InferenceException} {@code UNLOADABLE}, {@code
-   * OUT_OF_MEMORY} or {@code CLOSED}.
+   * LOCAL_FAULT}, {@code OUT_OF_MEMORY} or {@code CLOSED}.
    *
    * @param id the manifest's digest
    * @param directory the directory of the model's files, named as in the manifest
@@ -34,8 +34,8 @@ public interface Executor extends AutoCloseable {
   CompletionStage<Void> load(Digest id, Manifest manifest, Path directory, Device device);
 
   /**
-   * Decides where a model runs. May block for a moment. Fails with {@code UNLOADABLE} if the chosen
-   * device cannot run it.
+   * Decides where a model runs. May block for a moment. Fails with {@code LOCAL_FAULT} if the
+   * chosen device cannot run it.
    */
   default DeviceChoice.Placement place(Digest id, Manifest manifest, DeviceChoice choice)
       throws InferenceException {

@@ -56,8 +56,7 @@ final class GgufEngine implements Engine {
   }
 
   static List<String> arguments(GgufOptions options, Device device) {
-    // Linux counts mapped files as free memory, so that the node would load too many models.
-    List<String> words = new ArrayList<>(List.of("--no-mmap", "--jinja"));
+    List<String> words = new ArrayList<>(List.of("--jinja"));
     // The prompt cache would otherwise grow by 8 GiB after the load.
     add(words, "--cache-ram", 0);
     add(words, "--ctx-size", options.totalTokens());
@@ -96,7 +95,7 @@ final class GgufEngine implements Engine {
     String problem =
         configured == null ? "this node has none on its PATH" : configured + " is not a program";
     return new InferenceException(
-        Code.UNLOADABLE,
+        Code.LOCAL_FAULT,
         "GGUF models need llama-server, but "
             + problem
             + "; install llama.cpp, or set 'executor.llamaServer' to the program's path");

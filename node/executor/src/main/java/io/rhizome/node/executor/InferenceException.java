@@ -23,6 +23,8 @@ public final class InferenceException extends Exception {
     MODEL_FAILED,
     /** The file cannot be loaded by its engine. */
     UNLOADABLE,
+    /** This node cannot load the model, for example for lack of its engine. Another node may. */
+    LOCAL_FAULT,
     /** Not enough memory to load. */
     OUT_OF_MEMORY,
     /** The executor is closed or closing. Nothing ran. */

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,9 +40,7 @@ final class LlamaProcess implements AutoCloseable {
   private static final int PROBE_TIMEOUT_MILLIS = 2_000;
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final int OUTPUT_TIMEOUT_MILLIS = 500;
-  private static final int KILLED_STATUS = 128 + 9;
   private static final int MAX_TAIL_CHARS = 4_096;
-  private static final Pattern ERROR = Pattern.compile("(?i)\\b(error|failed)\\b");
 
   final String key = UUID.randomUUID().toString();
   final String url;
@@ -61,8 +58,7 @@ final class LlamaProcess implements AutoCloseable {
     words.addAll(command);
     words.addAll(List.of("--host", HOST, "--port", Integer.toString(port)));
     ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
-    // Other users can read the arguments of a process, but not its environment.
-    builder.environment().put("LLAMA_API_KEY", key);
+    LlamaEnvironment.prepare(builder.environment(), key);
     process = builder.start();
     reader.setDaemon(true);
     reader.start();
@@ -108,18 +104,10 @@ final class LlamaProcess implements AutoCloseable {
     tail = "";
   }
 
-  /** Describes an ended process by its status and the first error in its last output. */
-  String describeExit() throws InterruptedException {
-    if (process.exitValue() == KILLED_STATUS) {
-      return "llama-server was killed, perhaps for lack of memory";
-    }
+  /** Explains why the process has ended. */
+  LlamaFailure exitFailure() throws InterruptedException {
     reader.join(OUTPUT_TIMEOUT_MILLIS);
-    List<String> lines = tail.strip().lines().toList();
-    String last = lines.isEmpty() ? "no output" : lines.get(lines.size() - 1);
-    return "llama-server exited with status "
-        + process.exitValue()
-        + ": "
-        + lines.stream().filter(ERROR.asPredicate()).findFirst().orElse(last);
+    return LlamaFailure.ofExit(process.exitValue(), tail);
   }
 
   /** Kills the server, which has no state to save, and waits until its memory is free. */

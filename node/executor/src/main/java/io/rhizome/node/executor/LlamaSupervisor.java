@@ -2,6 +2,7 @@
 package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.LlamaFailure.Cause;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,9 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   private static final int MAX_FAILED_PROBES = 5;
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
 
+  /** The ports that a first start tries. Another program may take a port before the server. */
+  private static final int MAX_PORTS = 3;
+
   private final String model;
   private final List<String> command;
   private final int contextTokens;
@@ -36,7 +40,8 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   private final CompletableFuture<Boolean> firstStart = new CompletableFuture<>();
   private final Semaphore requests = new Semaphore(MAX_REQUESTS);
   private volatile @Nullable Instance instance;
-  private volatile String lastFailure = "llama-server was stopped";
+  private volatile LlamaFailure lastFailure =
+      new LlamaFailure(Cause.MACHINE, "llama-server was stopped");
 
   private LlamaSupervisor(String model, List<String> command, int contextTokens) {
     this.model = model;
@@ -44,16 +49,14 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
     this.contextTokens = contextTokens;
   }
 
-  /** Blocks until the server is ready. Fails with {@code UNLOADABLE} and the server's own error. */
+  /** Blocks until the server is ready. Fails with the server's own error. */
   static LlamaSupervisor start(String model, List<String> command, int contextTokens)
       throws InferenceException {
     LlamaSupervisor supervisor = new LlamaSupervisor(model, command, contextTokens);
     supervisor.thread.setDaemon(true);
     supervisor.thread.start();
     if (!supervisor.firstStart.join()) {
-      throw new InferenceException(
-          Code.UNLOADABLE,
-          supervisor.lastFailure + "; check that the file is complete and llama.cpp is up to date");
+      throw supervisor.lastFailure.toException();
     }
     return supervisor;
   }
@@ -62,9 +65,14 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
     RestartBackoff backoff = new RestartBackoff();
     try {
       long healthyNanos = runProcess();
+      for (int i = 1;
+          i < MAX_PORTS && !firstStart.isDone() && lastFailure.cause() == Cause.PORT;
+          i++) {
+        healthyNanos = runProcess();
+      }
       while (firstStart.isDone()) {
         long delayMillis = backoff.nextDelayMillis(healthyNanos);
-        log.warn("model '{}' restarts in {} ms: {}", model, delayMillis, lastFailure);
+        log.warn("model '{}' restarts in {} ms: {}", model, delayMillis, lastFailure.message());
         Thread.sleep(delayMillis);
         healthyNanos = runProcess();
       }
@@ -78,7 +86,11 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   /** Runs one process until it fails, and returns the time for which it was healthy. */
   private long runProcess() throws InterruptedException {
     try (LlamaProcess process = new LlamaProcess(command)) {
-      awaitHealthy(process);
+      LlamaFailure failure = awaitHealthy(process);
+      if (failure != null) {
+        lastFailure = failure;
+        return 0;
+      }
       long healthySinceNanos = System.nanoTime();
       log.info("llama-server runs model '{}' at {}", model, process.url);
       instance = new Instance(process.url, process.key, contextTokens);
@@ -86,31 +98,35 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
       lastFailure = awaitFailure(process);
       return System.nanoTime() - healthySinceNanos;
     } catch (IOException e) {
-      lastFailure = String.valueOf(e.getMessage());
+      lastFailure = new LlamaFailure(Cause.MACHINE, String.valueOf(e.getMessage()));
       return 0;
     } finally {
       instance = null;
     }
   }
 
-  private static void awaitHealthy(LlamaProcess process) throws IOException, InterruptedException {
+  /** Returns null once the server is ready, or else why it did not start. */
+  private static @Nullable LlamaFailure awaitHealthy(LlamaProcess process)
+      throws InterruptedException {
     long startNanos = System.nanoTime();
     do {
       if (process.awaitExit(START_PROBE_INTERVAL)) {
-        throw new IOException(process.describeExit());
+        return process.exitFailure();
       }
       if (System.nanoTime() - startNanos > START_TIMEOUT.toNanos()) {
-        throw new IOException(
+        return new LlamaFailure(
+            Cause.MACHINE,
             "llama-server was not ready after " + START_TIMEOUT.toMinutes() + " minutes");
       }
     } while (!process.isHealthy());
+    return null;
   }
 
-  private static String awaitFailure(LlamaProcess process) throws InterruptedException {
+  private static LlamaFailure awaitFailure(LlamaProcess process) throws InterruptedException {
     int failedProbes = 0;
     while (failedProbes < MAX_FAILED_PROBES) {
       if (process.awaitExit(PROBE_INTERVAL)) {
-        return process.describeExit();
+        return process.exitFailure();
       }
       if (process.isHealthy()) {
         failedProbes = 0;
@@ -119,7 +135,8 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
         failedProbes++;
       }
     }
-    return "llama-server failed " + MAX_FAILED_PROBES + " health probes in a row";
+    return new LlamaFailure(
+        Cause.MACHINE, "llama-server failed " + MAX_FAILED_PROBES + " health probes in a row");
   }
 
   @Override

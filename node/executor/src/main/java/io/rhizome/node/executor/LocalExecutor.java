@@ -96,7 +96,7 @@ public final class LocalExecutor implements Executor {
   /**
    * Starts the engines and tokenizers, unpacking their libraries if necessary. Blocks.
    *
-   * @throws InferenceException {@code UNLOADABLE} if an engine cannot run on this machine
+   * @throws InferenceException {@code LOCAL_FAULT} if an engine cannot run on this machine
    */
   public static void prepare() throws InferenceException {
     if (TorchEngine.isInstalled()) {
@@ -232,7 +232,7 @@ public final class LocalExecutor implements Executor {
       }
     }
     throw new InferenceException(
-        Code.UNLOADABLE, "unknown engine '" + name + "'; this node has " + engines());
+        Code.LOCAL_FAULT, "unknown engine '" + name + "'; this node has " + engines());
   }
 
   private void discard(Digest id, Slot slot, InferenceException failure) {
@@ -248,7 +248,7 @@ public final class LocalExecutor implements Executor {
       return choice.place(gpus.read(), engine(manifest.engine()).gpuObstacle(), needed);
     } catch (IllegalArgumentException e) {
       throw new InferenceException(
-          Code.UNLOADABLE,
+          Code.LOCAL_FAULT,
           "model '%s' cannot run on %s: %s".formatted(manifest.name(), choice, e.getMessage()),
           e);
     }

@@ -58,7 +58,7 @@ final class OnnxEngine implements Engine {
       environment = OrtEnvironment.getEnvironment(OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR);
     } catch (IOException | RuntimeException | LinkageError e) {
       throw new InferenceException(
-          Code.UNLOADABLE, "ONNX Runtime does not start on this machine: " + e, e);
+          Code.LOCAL_FAULT, "ONNX Runtime does not start on this machine: " + e, e);
     }
   }
 

@@ -84,7 +84,7 @@ final class TorchEngine implements Engine {
   public void start() throws InferenceException {
     if (!isInstalled()) {
       throw new InferenceException(
-          Code.UNLOADABLE,
+          Code.LOCAL_FAULT,
           "this installation has no PyTorch: convert the model to ONNX, or load it on a node with a"
               + " full installation");
     }
@@ -104,7 +104,7 @@ final class TorchEngine implements Engine {
         }
       } catch (IOException | EngineException | IllegalStateException e) {
         throw new InferenceException(
-            Code.UNLOADABLE, "PyTorch does not start: " + TorchErrors.root(e), e);
+            Code.LOCAL_FAULT, "PyTorch does not start: " + TorchErrors.root(e), e);
       }
     }
   }

@@ -126,6 +126,6 @@ class GpuModelsTest {
     assertThatThrownBy(() -> executor.place(MODEL, model("echo", 1), DeviceChoice.parse("gpu:0")))
         .hasMessage("model 'm' cannot run on gpu:0: the engine 'echo' runs on the CPU only")
         .extracting(e -> ((InferenceException) e).code())
-        .isEqualTo(Code.UNLOADABLE);
+        .isEqualTo(Code.LOCAL_FAULT);
   }
 }

@@ -272,7 +272,7 @@ class LocalExecutorTest {
             () -> await(executor.load(ModelFixtures.id("a"), manifest, NOWHERE, Device.CPU)))
         .hasMessage("unknown engine 'abacus'; this node has [gate, echo, timer]")
         .extracting(e -> ((InferenceException) e).code())
-        .isEqualTo(Code.UNLOADABLE);
+        .isEqualTo(Code.LOCAL_FAULT);
   }
 
   @Test

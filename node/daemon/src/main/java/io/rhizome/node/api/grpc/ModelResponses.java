@@ -70,7 +70,7 @@ final class ModelResponses {
   private static Status status(ModelException.Code code) {
     return switch (code) {
       case NOT_FOUND -> Status.NOT_FOUND;
-      case INVALID -> Status.INVALID_ARGUMENT;
+      case INVALID, LOCAL_FAULT -> Status.INVALID_ARGUMENT;
       case FORBIDDEN, UNTRUSTED -> Status.PERMISSION_DENIED;
       case CONFLICT -> Status.ALREADY_EXISTS;
       case STILL_LOADED -> Status.FAILED_PRECONDITION;
