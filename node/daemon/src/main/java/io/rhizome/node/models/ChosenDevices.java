@@ -29,6 +29,9 @@ final class ChosenDevices {
   private final Path file;
   private final SortedMap<Digest, DeviceChoice> choices = new TreeMap<>();
 
+  /** False after a failed write, which the next call retries. */
+  private boolean saved = true;
+
   /** Reads the file. An unparsable file is renamed, as in {@link LoadedSet}. */
   ChosenDevices(Path file) throws IOException {
     this.file = file;
@@ -52,13 +55,13 @@ final class ChosenDevices {
   }
 
   void put(Digest id, DeviceChoice choice) throws IOException {
-    if (!choice.equals(choices.put(id, choice))) {
+    if (!choice.equals(choices.put(id, choice)) || !saved) {
       save();
     }
   }
 
   void remove(Digest id) throws IOException {
-    if (choices.remove(id) != null) {
+    if (choices.remove(id) != null || !saved) {
       save();
     }
   }
@@ -66,6 +69,8 @@ final class ChosenDevices {
   private void save() throws IOException {
     SortedMap<String, String> texts = new TreeMap<>();
     choices.forEach((id, choice) -> texts.put(id.toString(), choice.toString()));
+    saved = false;
     DurableFiles.replace(file, JSON.writeValueAsBytes(texts));
+    saved = true;
   }
 }

@@ -192,10 +192,10 @@ final class Inventory {
     publish();
   }
 
-  /** Deletes a model. */
+  /** Deletes a model. The files go first, because a full disk needs their space for the lists. */
   void remove(SignedManifest manifest) throws IOException {
-    served.remove(manifest.id());
     store.remove(manifest);
+    unlist(manifest);
     catalogue.remove(manifest.id());
     uses.remove(manifest.id());
     publish();
@@ -239,15 +239,24 @@ final class Inventory {
   }
 
   /** Stops serving a loaded or evicted model. Returns false if it was not served. */
-  boolean retire(SignedManifest manifest) throws IOException {
+  boolean retire(SignedManifest manifest) {
     boolean was = isServed(manifest);
     loaded.remove(manifest.id());
+    unlist(manifest);
+    publish();
+    return was;
+  }
+
+  /** Tolerates a failed write, or a full disk could not be freed. The next change retries it. */
+  private void unlist(SignedManifest manifest) {
     try {
       served.remove(manifest.id());
-    } finally {
-      publish();
+    } catch (IOException e) {
+      LOG.warn(
+          "{} is unloaded, but that state could not be saved, so a restart may load it again: {}",
+          manifest,
+          e.getMessage());
     }
-    return was;
   }
 
   /** Flushes delayed writes. */

@@ -100,6 +100,22 @@ class ModelsTest {
   }
 
   @Test
+  void unloadsAndRemovesAModelWhileItsListCannotBeWritten() throws Exception {
+    push(digits, "weights", "labels");
+    push(second, "better");
+    Path obstacle = Files.createDirectories(directory.resolve(".loaded.json.tmp/full"));
+
+    assertThat(done(models.unload("digits", 0))).isEqualTo(2);
+    assertThat(engine.calls).filteredOn(call -> call.startsWith("unload")).hasSize(2);
+    assertThat(done(models.remove("digits", 1))).isEqualTo(1);
+    assertThat(models.resident()).containsExactly(residency(second, Residency.State.STORED));
+
+    Files.delete(obstacle);
+    restart();
+    assertThat(done(models.start())).isZero();
+  }
+
+  @Test
   void placementUnloadsOnlyUnpinnedCopies() throws Exception {
     push(digits, "weights", "labels");
     done(models.place("digits", 1, true, progress::add));
