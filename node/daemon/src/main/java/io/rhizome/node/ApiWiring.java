@@ -119,14 +119,7 @@ final class ApiWiring {
   ApiServer startGrpc(PlacementControl placement, RolloutDriver rollouts) throws IOException {
     InferenceService inference =
         new InferenceService(
-            policy.access,
-            requests.serving,
-            served,
-            requests.bridge,
-            control,
-            cluster.loops,
-            ready,
-            config.request().defaultTimeout().toNanos());
+            policy.access, requests.serving, served, requests.ingress, control, ready);
     ApiServer api =
         cluster.shutdown.add(
             new ApiServer(
@@ -195,6 +188,7 @@ final class ApiWiring {
                     ? null
                     : cluster.certificates.of(config.http().certificate())),
             new PortAuthenticator(policy.access, !config.http().onLoopback()),
+            requests.ingress,
             requests.serving,
             served,
             control,

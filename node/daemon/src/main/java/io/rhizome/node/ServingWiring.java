@@ -3,13 +3,12 @@ package io.rhizome.node;
 
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TokenAccounts;
-import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.config.HeapShares;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.LocalEngines;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.mesh.GrpcForwarder;
 import io.rhizome.node.mesh.GrpcModelSource;
 import io.rhizome.node.mesh.LinkUsageExchange;
@@ -20,6 +19,7 @@ import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.BackgroundTask;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.AdmissionDriver;
@@ -76,8 +76,7 @@ final class ServingWiring {
   final ModelNames names;
   final ManifestResolver manifests;
   final ServedModels served;
-  final TokenAccounts tokens;
-  final EngineBridge bridge;
+  final Ingress ingress;
   final Metrics metrics;
 
   ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
@@ -129,16 +128,15 @@ final class ServingWiring {
             cluster.membership,
             serving.counters(),
             Version.NUMBER);
-    tokens = new TokenAccounts(policy.access, serving.counters().tokens());
-    bridge =
-        new EngineBridge(
-            new EngineBridge.Dependencies(
+    ingress =
+        new Ingress(
+            new Ingress.Dependencies(
+                policy.access,
                 serving,
                 served,
-                tokens,
-                cluster.loops::timers,
-                cluster.blocking,
+                new ParserThreads(cluster.loops, cluster.blocking),
                 cluster.config.request().defaultTimeout().toNanos(),
+                cluster.config.request().streamIdleTimeout().toNanos(),
                 cluster.config.request().maxBytes()));
     metrics =
         new Metrics(

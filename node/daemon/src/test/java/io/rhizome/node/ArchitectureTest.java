@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -9,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.rhizome.node.serving.Serving;
 
 @AnalyzeClasses(packages = "io.rhizome.node", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
@@ -55,6 +60,17 @@ class ArchitectureTest {
               "java.io..", "java.nio..", "java.time..", "java.util.concurrent..", "org.slf4j..");
 
   @ArchTest
+  static final ArchRule letsClientsAndJobsInThroughTheIngressOnly =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("io.rhizome.node.ingress..", "io.rhizome.node.serving..")
+          .and()
+          .haveNameNotMatching(".*[.]ForwardService.*")
+          .should()
+          .callMethodWhere(
+              target(owner(type(Serving.class))).and(target(nameMatching("serve|stream"))));
+
+  @ArchTest
   static final ArchRule keepsOnlyWiringInTheRootPackage =
       classes()
           .that()
@@ -72,6 +88,8 @@ class ArchitectureTest {
           .definedBy("io.rhizome.node")
           .layer("api")
           .definedBy("io.rhizome.node.api..")
+          .layer("ingress")
+          .definedBy("io.rhizome.node.ingress..")
           .layer("batch")
           .definedBy("io.rhizome.node.batch..")
           .layer("placement")
@@ -107,7 +125,9 @@ class ArchitectureTest {
           .whereLayer("batch")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("api")
-          .mayOnlyBeAccessedByLayers("wiring", "batch")
+          .mayOnlyBeAccessedByLayers("wiring", "batch", "ingress")
+          .whereLayer("ingress")
+          .mayOnlyBeAccessedByLayers("wiring", "batch", "api")
           .whereLayer("mesh")
           .mayOnlyBeAccessedByLayers("wiring", "rollout", "placement", "batch", "api")
           .whereLayer("placement")
@@ -124,17 +144,33 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("wiring", "sites")
           .whereLayer("serving")
           .mayOnlyBeAccessedByLayers(
-              "wiring", "rollout", "placement", "batch", "api", "mesh", "telemetry", "routing")
+              "wiring",
+              "ingress",
+              "rollout",
+              "placement",
+              "batch",
+              "api",
+              "mesh",
+              "telemetry",
+              "routing")
           .whereLayer("telemetry")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("models")
           .mayOnlyBeAccessedByLayers(
-              "wiring", "rollout", "placement", "api", "mesh", "serving", "telemetry")
+              "wiring", "ingress", "rollout", "placement", "api", "mesh", "serving", "telemetry")
           .whereLayer("access")
-          .mayOnlyBeAccessedByLayers("wiring", "api", "mesh", "serving")
+          .mayOnlyBeAccessedByLayers("wiring", "ingress", "api", "mesh", "serving")
           .whereLayer("engines")
           .mayOnlyBeAccessedByLayers(
-              "wiring", "placement", "batch", "api", "mesh", "serving", "models", "telemetry")
+              "wiring",
+              "ingress",
+              "placement",
+              "batch",
+              "api",
+              "mesh",
+              "serving",
+              "models",
+              "telemetry")
           .whereLayer("identity")
           .mayOnlyBeAccessedByLayers(
               "wiring", "sites", "batch", "api", "mesh", "quorum", "cluster", "engines");

@@ -3,10 +3,9 @@ package io.rhizome.node.batch;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.api.TokenAccounts;
-import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobContext;
 import io.rhizome.node.jobs.JobRunner;
@@ -23,6 +22,7 @@ import io.rhizome.node.jobs.ignite.IgniteSite;
 import io.rhizome.node.jobs.ignite.SiteNode;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.scheduler.ClusterView;
 import java.io.IOException;
@@ -68,7 +68,8 @@ public final class JobsModule implements AutoCloseable {
    * @param host the address at which peers reach this node's store
    * @param labels this node's labels; {@code site} names its site, and {@code region} is the origin
    *     of jobs that name none
-   * @param bridge runs items
+   * @param ingress runs items
+   * @param memory counts the items that are being encoded
    * @param view the current routing view
    * @param names resolves the model names that clients use
    * @param copying a bounded executor for blocking calls to peers
@@ -80,8 +81,8 @@ public final class JobsModule implements AutoCloseable {
       MeshTls tls,
       MeshChannels channels,
       Supplier<MembershipView> membership,
-      EngineBridge bridge,
-      TokenAccounts tokens,
+      Ingress ingress,
+      InFlightBytes memory,
       Supplier<ClusterView> view,
       ModelNames names,
       EventLoops loops,
@@ -122,12 +123,9 @@ public final class JobsModule implements AutoCloseable {
     EligibleSites offers = new EligibleSites(ports.view(), ports.names(), name, region);
     InferenceItemRunner items =
         new InferenceItemRunner(
-            ports.bridge()::infer,
-            ports.bridge()::stream,
-            ports.tokens(),
-            ports.names(),
+            ports.ingress(),
+            ports.memory(),
             offers::avoided,
-            ports.loops()::timers,
             region,
             ITEM_TIMEOUT.toNanos(),
             config.request().maxBytes());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.executor.Executor.Cancellable;
+
 /** Keeps the demand and the cancellation of a request until its real call exists. Thread-safe. */
 public final class DeferredCall implements EngineCall {
   private EngineCall call = EngineCall.NONE;
@@ -23,11 +25,25 @@ public final class DeferredCall implements EngineCall {
     }
   }
 
+  /** Sets the real call of a request whose answer comes in one piece. */
+  public void set(Cancellable real) {
+    set(
+        new EngineCall() {
+          @Override
+          public void request(int chunks) {}
+
+          @Override
+          public void cancel() {
+            real.cancel();
+          }
+        });
+  }
+
   @Override
   public void request(int chunks) {
     EngineCall current;
     synchronized (this) {
-      earlyChunks += chunks;
+      earlyChunks = (int) Math.min(Integer.MAX_VALUE, (long) earlyChunks + chunks);
       current = call;
     }
     current.request(chunks);

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import com.linecorp.armeria.common.MediaType;
-import io.netty.buffer.Unpooled;
-import io.netty.buffer.search.AbstractSearchProcessorFactory;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.text.Excerpt;
+import io.rhizome.node.text.FormScanner;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -17,14 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@code multipart/form-data} body (RFC 7578), as for audio transcriptions and image edits.
- * Multipart libraries give no byte offsets, which an edit in place needs.
  *
  * <p>A form that an engine could read differently is refused, because policy is checked for the
  * model that the node reads.
  */
 final class FormRequestBody implements RequestBody {
-  private static final int MAX_BOUNDARY_LENGTH = 70;
-  private static final int MAX_HEAD_BYTES = 4096;
+
   private static final int MAX_VALUE_BYTES = 1024;
   private static final int MAX_PARTS = 1000;
   private static final Pattern DISPOSITION =
@@ -50,62 +45,30 @@ final class FormRequestBody implements RequestBody {
 
   static FormRequestBody read(String contentType, byte[] bytes) throws MalformedException {
     FormRequestBody form = new FormRequestBody(bytes);
-    String delimiter = "--" + boundary(contentType);
-    if (!form.hasAt(0, delimiter)) {
+    FormScanner scanner = new FormScanner(contentType, bytes, bytes.length, MAX_PARTS);
+    if (scanner.preambleBytes() > 0) {
       // An engine that ignores the content type would read a preamble as the JSON request.
       throw new MalformedException(
-          "the form must begin with its boundary " + Excerpt.of(delimiter));
+          "the form must begin with its boundary; remove what precedes it");
     }
-    int start = delimiter.length();
-    for (int parts = 0; !form.hasAt(start, "--"); parts++) {
-      if (parts == MAX_PARTS) {
-        throw new MalformedException("the form has more than " + MAX_PARTS + " parts; send fewer");
-      }
-      int next = form.find(delimiter, start);
-      form.readPart(start, next - 2);
-      start = next + delimiter.length();
+    for (FormScanner.Part part = scanner.next(); part != null; part = scanner.next()) {
+      form.readPart(scanner, part);
     }
-    if (bytes.length - start > "--\r\n\r\n".length()) {
+    if (scanner.epilogueBytes() > "\r\n\r\n".length()) {
       throw new MalformedException("the form has data after its closing boundary; remove it");
     }
     return form;
   }
 
-  private static String boundary(String contentType) throws MalformedException {
-    String error =
-        "Content-Type " + Excerpt.of(contentType) + " must name one boundary of 1 to 70 characters";
-    try {
-      List<String> named =
-          MediaType.parse(contentType).parameters().getOrDefault("boundary", List.of());
-      if (named.size() != 1
-          || named.get(0).isEmpty()
-          || named.get(0).length() > MAX_BOUNDARY_LENGTH) {
-        throw new MalformedException(error);
-      }
-      return named.get(0);
-    } catch (IllegalArgumentException e) {
-      throw new MalformedException(error, e);
-    }
-  }
-
-  private void readPart(int start, int end) throws MalformedException {
-    int valueStart = find("\r\n\r\n", start) + 4;
-    if (valueStart > end
-        || valueStart - start > MAX_HEAD_BYTES
-        || !hasAt(start, "\r\n")
-        || !hasAt(end, "\r\n")) {
-      throw new MalformedException(
-          "the form's part at byte " + start + " is malformed; send it as RFC 7578 describes");
-    }
-    String name = fieldName(text(start, valueStart));
+  private void readPart(FormScanner scanner, FormScanner.Part part) throws MalformedException {
+    String name = fieldName(part.head());
     if (name.equalsIgnoreCase("model")) {
-      if (model != null || end - valueStart > MAX_VALUE_BYTES) {
-        throw new MalformedException(
-            "field 'model' must be given once, with at most " + MAX_VALUE_BYTES + " bytes");
+      if (model != null) {
+        throw new MalformedException("field 'model' must be given once");
       }
-      model = new Value(text(valueStart, end), valueStart, end);
+      model = new Value(scanner.text(name, part, MAX_VALUE_BYTES), part.start(), part.end());
     } else if (name.equals("stream")) {
-      stream = hasAt(valueStart, "true\r\n");
+      stream = scanner.text(name, part, MAX_VALUE_BYTES).equals("true");
     }
   }
 
@@ -119,33 +82,6 @@ final class FormRequestBody implements RequestBody {
               + Excerpt.of(head.strip()));
     }
     return disposition.group(2);
-  }
-
-  /** Searches in linear time, because the client chooses both the boundary and the data. */
-  private int find(String ascii, int from) throws MalformedException {
-    var search =
-        AbstractSearchProcessorFactory.newKmpSearchProcessorFactory(
-            ascii.getBytes(StandardCharsets.US_ASCII));
-    int last =
-        Unpooled.wrappedBuffer(bytes)
-            .forEachByte(from, bytes.length - from, search.newSearchProcessor());
-    if (last < 0) {
-      throw new MalformedException("the form ends before its closing boundary; send all of it");
-    }
-    return last + 1 - ascii.length();
-  }
-
-  private boolean hasAt(int offset, String ascii) {
-    for (int i = 0; i < ascii.length(); i++) {
-      if (offset + i >= bytes.length || bytes[offset + i] != ascii.charAt(i)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private String text(int start, int end) {
-    return new String(bytes, start, end - start, StandardCharsets.UTF_8);
   }
 
   @Override

@@ -19,6 +19,11 @@ public sealed interface RequestBody permits JsonRequestBody, FormRequestBody {
         : JsonRequestBody.read(bytes);
   }
 
+  /** Returns whether headers, by lower-case name, announce a multipart form. */
+  static boolean isForm(Map<String, String> headers) {
+    return FormRequestBody.isForm(headers.getOrDefault("content-type", ""));
+  }
+
   /** The model that the body names. */
   Optional<String> model();
 

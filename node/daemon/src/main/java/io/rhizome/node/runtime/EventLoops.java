@@ -84,6 +84,11 @@ public final class EventLoops implements AutoCloseable {
     return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
   }
 
+  /** Returns whether the calling thread is one of the loops. */
+  public boolean isCurrentThread() {
+    return loops.stream().anyMatch(EventLoop::inEventLoop);
+  }
+
   /** Returns timers that run on the {@linkplain #current current} loop. */
   public Timers timers() {
     EventLoop loop = current();

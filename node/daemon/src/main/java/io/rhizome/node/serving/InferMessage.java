@@ -10,6 +10,7 @@ import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.store.Datatype;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,8 +23,6 @@ import java.util.Map;
  * contents stay encoded until their size is known.
  */
 public final class InferMessage {
-  /** The size up to which a body is parsed in well under a millisecond, on any thread. */
-  public static final int SMALL_BYTES = 64 << 10;
 
   /** Leaves room for thousands of tensors with their names, shapes and parameters. */
   private static final int MAX_DESCRIPTION_BYTES = 256 << 10;
@@ -62,11 +61,11 @@ public final class InferMessage {
   }
 
   /**
-   * Returns whether a message has more than {@link #SMALL_BYTES} besides its raw contents, which
-   * need no parsing. The check itself reads no more than that.
+   * Returns whether a message has more than {@link ParserThreads#SMALL_BYTES} besides its raw
+   * contents, which need no parsing. The check itself reads no more than that.
    */
   public static boolean isLarge(byte[] message) {
-    if (message.length <= SMALL_BYTES) {
+    if (message.length <= ParserThreads.SMALL_BYTES) {
       return false;
     }
     CodedInputStream in = CodedInputStream.newInstance(message);
@@ -81,7 +80,7 @@ public final class InferMessage {
             || !in.skipField(tag)) {
           return true;
         }
-        if (in.getTotalBytesRead() - rawBytes > SMALL_BYTES) {
+        if (in.getTotalBytesRead() - rawBytes > ParserThreads.SMALL_BYTES) {
           return true;
         }
       }

@@ -64,7 +64,7 @@ public final class RequestCounters {
     (here ? served : forwarded).increment();
   }
 
-  void addFailed(ErrorCode code) {
+  public void addFailed(ErrorCode code) {
     failures.increment(code);
   }
 

@@ -63,12 +63,21 @@ public final class TokenCounters {
 
   /** Counts one answer. */
   public void add(User user, long input, long output, long firstTokenNanos, long outputNanos) {
-    boolean known = uses.containsKey(user) || uses.size() < MAX_USERS;
-    Use use = uses.computeIfAbsent(known ? user : OTHERS, any -> new Use());
+    Use use = useOf(user);
     use.input.add(input);
     use.output.add(output);
     use.outputNanos.add(outputNanos);
     use.firstToken.add(firstTokenNanos);
+  }
+
+  /** Counts the prompt of a request that was abandoned before its answer began. */
+  public void addUnanswered(User user, long input) {
+    useOf(user).input.add(input);
+  }
+
+  private Use useOf(User user) {
+    boolean known = uses.containsKey(user) || uses.size() < MAX_USERS;
+    return uses.computeIfAbsent(known ? user : OTHERS, any -> new Use());
   }
 
   /** All users with their live sums. */

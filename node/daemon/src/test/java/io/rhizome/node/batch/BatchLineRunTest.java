@@ -3,15 +3,10 @@ package io.rhizome.node.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.access.Access;
-import io.rhizome.node.access.TestPolicy;
-import io.rhizome.node.api.TokenAccounts;
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.jobs.ItemRunner.Answered;
 import io.rhizome.node.jobs.ItemRunner.Failed;
-import io.rhizome.node.serving.TokenCounters;
-import io.rhizome.scheduler.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -19,10 +14,7 @@ import org.junit.jupiter.api.Test;
 class BatchLineRunTest {
   private static final BatchLine LINE = new BatchLine("a", "/v1/completions", new byte[0]);
 
-  private final TokenAccounts tokens =
-      new TokenAccounts(
-          Access.watching(new TestPolicy(0).store(), "", () -> 0, () -> 0), new TokenCounters());
-  private final BatchLineRun run = new BatchLineRun(LINE, Request.entering("m", 0, 1), 5, tokens);
+  private final BatchLineRun run = new BatchLineRun(LINE, "m", 5);
 
   @Test
   void keepsAnAnswerWithItsStatus() {

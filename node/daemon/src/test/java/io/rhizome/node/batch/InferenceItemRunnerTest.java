@@ -12,23 +12,31 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.TestPolicy;
-import io.rhizome.node.api.TokenAccounts;
+import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
+import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.jobs.ItemRunner.Later;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.Forwarder;
 import io.rhizome.node.serving.InFlightBytes;
@@ -37,7 +45,6 @@ import io.rhizome.node.serving.PlainRouting;
 import io.rhizome.node.serving.RouteLimits;
 import io.rhizome.node.serving.Routing;
 import io.rhizome.node.serving.Serving;
-import io.rhizome.node.serving.TokenCounters;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Place;
@@ -46,6 +53,8 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.store.Chunk;
+import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -53,7 +62,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -62,6 +70,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Checks the requests that items present to routing. */
@@ -71,20 +80,38 @@ class InferenceItemRunnerTest {
   private final RecordingRouting routing = new RecordingRouting();
   private final List<NodeId> avoided = new ArrayList<>();
   private final TestPolicy policy = new TestPolicy(0);
-  private final TokenAccounts tokens =
-      new TokenAccounts(Access.watching(policy.store(), "", () -> 0, () -> 0), new TokenCounters());
+  @AutoClose private final EventLoops loops = new EventLoops(1);
+  private final Access access = Access.watching(policy.store(), "", () -> 0, () -> 0);
   private final Serving serving = serving(routing);
   private final InferenceItemRunner items =
       new InferenceItemRunner(
-          serving::serve,
-          serving::stream,
-          tokens,
-          ModelNames.watching(policy.store(), model -> Holders.NONE),
+          ingress(),
+          serving.inFlightBytes(),
           (spec, request) -> new TreeSet<>(avoided),
-          () -> (task, delayNanos) -> () -> {},
           "here",
           TimeUnit.SECONDS.toNanos(30),
           1_000_000);
+
+  private Ingress ingress() {
+    policy.put("Tenant", "acme", "{}");
+    EmptyNode nothing = new EmptyNode();
+    ServedModels served =
+        new ServedModels(
+            nothing,
+            new ManifestResolver(
+                nothing,
+                nothing,
+                (signer, id, signature) -> true,
+                InferenceItemRunnerTest::alone,
+                1),
+            ModelNames.watching(policy.store(), model -> Holders.NONE),
+            InferenceItemRunnerTest::alone,
+            serving.counters(),
+            "1");
+    return new Ingress(
+        new Ingress.Dependencies(
+            access, serving, served, new ParserThreads(loops, Runnable::run), 1, 1, 1_000_000));
+  }
 
   private static Serving serving(Routing routing) {
     EmptyNode nothing = new EmptyNode();
@@ -158,20 +185,11 @@ class InferenceItemRunnerTest {
   }
 
   @Test
-  void batchLinesAreChargedToTheirTenantAndWaitAtItsTokenLimit() {
+  void batchLinesWaitAtTheirTenantsTokenLimit() {
     policy.put("Tenant", "acme", "{\"tokensPerMinute\":10}");
     BatchLine line = new BatchLine("a", "/v1/completions", "{\"model\":\"chat\"}".getBytes(UTF_8));
-    Request request = Request.entering("chat", 0, 1).withClient(new Request.Client("acme", "", ""));
-    BatchLineRun first = new BatchLineRun(line, request, 1_000, tokens);
+    access.countTokens("acme", 12);
 
-    first.onHead(200, Map.of("rhizome-served-by", "gpu"));
-    first.onChunk("{\"usage\":{\"prompt_tokens\":5,\"completion_tokens\":7}}".getBytes(UTF_8));
-    first.onCompleted();
-
-    assertThat(tokens.counters().uses())
-        .hasEntrySatisfying(
-            new TokenCounters.User("chat", "acme", "gpu"),
-            use -> assertThat(use.output()).isEqualTo(7));
     assertThat(items.run(job("chat", ""), line.request().toByteArray(), 0))
         .isCompletedWithValue(
             new Later("tenant 'acme' used up its 10 tokens a minute at this node"));
@@ -220,7 +238,22 @@ class InferenceItemRunnerTest {
   }
 
   /** A node without models or peers. */
-  private static final class EmptyNode implements ReadyModels, Executor, Forwarder {
+  private static final class EmptyNode implements ReadyModels, Executor, Forwarder, ModelSource {
+    @Override
+    public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
+      throw new AssertionError("there are no peers");
+    }
+
+    @Override
+    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
+      throw new AssertionError("there are no peers");
+    }
+
+    @Override
+    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
+      throw new AssertionError("there are no peers");
+    }
+
     @Override
     public Optional<ReadyModel> ready(String name, long version) {
       return Optional.empty();

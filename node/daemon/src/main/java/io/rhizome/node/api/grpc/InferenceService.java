@@ -11,19 +11,18 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.ModelControl;
-import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.bridge.EngineBridge;
-import io.rhizome.node.api.bridge.ResponseParts;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.ingress.RequestHints;
+import io.rhizome.node.ingress.ResponseParts;
+import io.rhizome.node.ingress.Sender;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
-import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelConfigResponse;
@@ -45,25 +44,15 @@ import io.rhizome.node.protocol.inference.ServerMetadataRequest;
 import io.rhizome.node.protocol.inference.ServerMetadataResponse;
 import io.rhizome.node.protocol.inference.ServerReadyRequest;
 import io.rhizome.node.protocol.inference.ServerReadyResponse;
-import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.GrpcReply;
-import io.rhizome.node.serving.InboundRequest;
-import io.rhizome.node.serving.ModelNames;
-import io.rhizome.node.serving.ModelNames.Target;
-import io.rhizome.node.serving.OtherVersions;
-import io.rhizome.node.serving.PermittedReply;
 import io.rhizome.node.serving.Reply;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.scheduler.Request;
 import java.io.InputStream;
 import java.util.Collection;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -84,35 +73,30 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private final Access access;
   private final Serving serving;
   private final ServedModels served;
-  private final EngineBridge bridge;
+  private final Ingress ingress;
   private final ModelControl control;
-  private final EventLoops loops;
+
   private final BooleanSupplier ready;
-  private final long defaultTimeoutNanos;
 
   /**
    * Creates the service, which must run behind an {@link AccessGuard}.
    *
    * @param ready whether this node is serving
-   * @param defaultTimeoutNanos the timeout for requests without a deadline
    */
   public InferenceService(
       Access access,
       Serving serving,
       ServedModels served,
-      EngineBridge bridge,
+      Ingress ingress,
       ModelControl control,
-      EventLoops loops,
-      BooleanSupplier ready,
-      long defaultTimeoutNanos) {
+      BooleanSupplier ready) {
     this.access = access;
     this.serving = serving;
     this.served = served;
-    this.bridge = bridge;
+    this.ingress = ingress;
     this.control = control;
-    this.loops = loops;
+
     this.ready = ready;
-    this.defaultTimeoutNanos = defaultTimeoutNanos;
   }
 
   /** The generated service, with the inference methods in their raw form. */
@@ -147,54 +131,16 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   /** Begins to serve a request, in the context of its call. */
   private Cancellable infer(
       byte[] message, Metadata headers, @Nullable ResponseParts parts, Reply reply) {
-    long arrived = System.nanoTime();
-    Caller caller = Objects.requireNonNull(AccessGuard.CALLER.get(), "AccessGuard comes first");
-    byte[] named = message;
-    Request request;
-    OtherVersions others;
-    try {
-      RequestHead head = RequestHead.scan(message);
-      if (head.modelName().isEmpty()) {
-        throw new MalformedException("model_name is missing");
-      }
-      Optional<Target> target =
-          served.names().resolve(head.modelName(), head.version(), ThreadLocalRandom.current());
-      if (target.isEmpty()) {
-        reply.fail(new ServingError(ErrorCode.UNKNOWN_MODEL, noVersion(head)));
-        return () -> {};
-      }
-      if (!target.get().equals(new Target(head.modelName(), head.version()))) {
-        named = ModelNames.renamed(message, target.get());
-      }
-      request =
-          RequestHints.of(headers.get(CLASS), headers.get(AFFINITY))
-              .request(target.get(), named.length, caller);
-      others = served.names().others(head.modelName(), head.version(), target.get());
-    } catch (MalformedException e) {
-      reply.fail(new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage())));
-      return () -> {};
-    }
-    Access.Permit permit;
-    try {
-      permit = access.admit(caller);
-    } catch (AccessException e) {
-      reply.fail(ServingError.of(e));
-      return () -> {};
-    }
+    Sender sender =
+        new Sender.Client(
+            Objects.requireNonNull(AccessGuard.CREDENTIALS.get(), "AccessGuard comes first"),
+            headers.get(CLASS),
+            headers.get(AFFINITY),
+            serving.caller(headers));
     Deadline deadline = Context.current().getDeadline();
-    long budget =
-        deadline == null ? defaultTimeoutNanos : deadline.timeRemaining(TimeUnit.NANOSECONDS);
-    return bridge.infer(
-        new InboundRequest(
-            named, request, arrived + budget, loops.timers(), serving.caller(headers), others),
-        deadline == null ? Long.MAX_VALUE : arrived + budget,
-        parts,
-        new PermittedReply(reply, permit));
-  }
-
-  private static String noVersion(RequestHead head) {
-    return "policy does not give the name '%s' to version %s"
-        .formatted(head.modelName(), head.modelVersion());
+    long timeoutNanos =
+        deadline == null ? 0 : Math.max(1, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+    return ingress.infer(sender, message, timeoutNanos, parts, reply);
   }
 
   private Metadata trailers(@Nullable ServingError error) {
@@ -239,7 +185,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     Caller caller = Objects.requireNonNullElse(AccessGuard.CALLER.get(), new Caller("", "", null));
     answerAsync(
         observer,
-        () -> bridge.metadata(request.getName(), request.getVersion(), caller),
+        () -> ingress.metadata(request.getName(), request.getVersion(), caller),
         found -> found);
   }
 

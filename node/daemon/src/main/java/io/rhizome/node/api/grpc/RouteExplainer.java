@@ -2,7 +2,7 @@
 package io.rhizome.node.api.grpc;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.api.RequestHints;
+import io.rhizome.node.ingress.RequestHints;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;

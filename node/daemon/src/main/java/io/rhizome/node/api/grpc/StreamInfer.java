@@ -7,21 +7,24 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
-import io.rhizome.node.api.bridge.ResponseParts;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.ingress.ResponseParts;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.InferMessage;
 import io.rhizome.node.serving.Reply;
 import io.rhizome.node.serving.ServingError;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +84,12 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     public void onMessage(byte[] message) {
       context.execute(
           () -> {
-            Answer answer = new Answer(this, RequestHead.idIn(message));
+            // The search for the id must not read all of a message that is slow to parse.
+            byte[] start =
+                InferMessage.isLarge(message)
+                    ? Arrays.copyOf(message, ParserThreads.SMALL_BYTES)
+                    : message;
+            Answer answer = new Answer(this, RequestHead.idIn(start));
             answers.add(answer);
             caller.run(() -> answer.running = body.serve(message, headers, this::addPart, answer));
           });

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.engines.JsonRequestBody;
@@ -21,9 +22,12 @@ import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.text.TextEncoding;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A line of OpenAI's batch format: a request for an engine. Jobs keep it as a request of the Open
@@ -191,15 +195,28 @@ public record BatchLine(String customId, String path, byte[] body) {
 
   /** Reads and validates a job item, which a client may have built without {@link #request}. */
   public static BatchLine of(ModelInferRequest item) throws MalformedException {
-    if (item.getInputsCount() != 1
-        || item.getInputs(0).getContents().getBytesContentsCount() != 1) {
+    ByteString body = item.getInputsCount() == 1 ? onlyElement(item) : null;
+    if (body == null) {
       throw new MalformedException(
           "an item with the parameter " + PATH + " needs the body as its only input");
     }
     return validated(
-        item.getId(),
-        item.getParametersOrThrow(PATH).getStringParam(),
-        item.getInputs(0).getContents().getBytesContents(0).toByteArray());
+        item.getId(), item.getParametersOrThrow(PATH).getStringParam(), body.toByteArray());
+  }
+
+  /**
+   * Returns the only element of the first input, from typed or raw contents; null if it has more.
+   */
+  private static @Nullable ByteString onlyElement(ModelInferRequest item) {
+    if (item.getRawInputContentsCount() == 0) {
+      InferTensorContents contents = item.getInputs(0).getContents();
+      return contents.getBytesContentsCount() == 1 ? contents.getBytesContents(0) : null;
+    }
+    ByteBuffer raw =
+        item.getRawInputContents(0).asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+    return raw.remaining() >= Integer.BYTES && raw.getInt() == raw.remaining()
+        ? UnsafeByteOperations.unsafeWrap(raw)
+        : null;
   }
 
   /** Converts an engine's response to a job result. */

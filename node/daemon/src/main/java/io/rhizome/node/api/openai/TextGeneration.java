@@ -1,18 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
+import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.InferenceCodec;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.store.Datatype;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -25,13 +38,13 @@ import org.jspecify.annotations.Nullable;
  * A request in the convention of Triton's vLLM backend, converted to OpenAI's completions API.
  *
  * @param id the client's id of the request
- * @param body the JSON for {@link #PATH}, which always asks for a stream with usage
  * @param streamed whether the client wants the text in parts
- * @param prefix the start of the output: the prompt, or nothing
+ * @param prefix the start of the output in UTF-8: the prompt, or nothing
  */
-public record TextGeneration(String id, String body, boolean streamed, String prefix) {
+public record TextGeneration(String id, boolean streamed, ByteString prefix) {
+
   /** The path of the engine's API. */
-  public static final String PATH = "/v1/completions";
+  static final String PATH = "/v1/completions";
 
   /** The name of the input with the prompt. */
   public static final String PROMPT = "text_input";
@@ -57,8 +70,21 @@ public record TextGeneration(String id, String body, boolean streamed, String pr
           "presence_penalty",
           "repetition_penalty");
 
-  /** Reads an encoded {@code ModelInferRequest}. */
-  public static TextGeneration read(String model, byte[] message) throws MalformedException {
+  /**
+   * A converted request.
+   *
+   * @param request the request for the engine, which always asks for a stream with usage
+   */
+  public record Prompt(TextGeneration generation, EngineRequest request) {}
+
+  /**
+   * Reads an encoded {@code ModelInferRequest}.
+   *
+   * @param maxBytes the size limit of the request for the engine
+   * @param hold accounts for that request
+   */
+  public static Prompt read(String model, byte[] message, int maxBytes, InFlightBytes.Hold hold)
+      throws MalformedException, RefusedException {
     InferenceCodec.Decoded request = InferenceCodec.decode(message);
     Map<String, Tensor> inputs = new HashMap<>();
     for (Tensor input : request.inputs()) {
@@ -73,14 +99,54 @@ public record TextGeneration(String id, String body, boolean streamed, String pr
     if (promptInput == null) {
       throw new MalformedException("input '" + PROMPT + "' is missing; it takes the prompt");
     }
-    String prompt = text(promptInput);
+    ByteString prompt = text(promptInput);
     Tensor sampling = inputs.get(SAMPLING);
-    ObjectNode body = sampling(sampling == null ? "{}" : text(sampling));
-    body.put("model", model).put("prompt", prompt).put(STREAM, true);
-    body.putObject("stream_options").put("include_usage", true);
+    ObjectNode fields = sampling(sampling == null ? "{}" : samplingText(text(sampling)));
+    fields.put("model", model).put(STREAM, true).remove("prompt");
+    fields.putObject("stream_options").put("include_usage", true);
     boolean streamed = flag(inputs.get(STREAM), false);
-    String prefix = flag(inputs.get(EXCLUDE_PROMPT), streamed) ? "" : prompt;
-    return new TextGeneration(request.id(), body.toString(), streamed, prefix);
+    ByteString prefix = flag(inputs.get(EXCLUDE_PROMPT), streamed) ? ByteString.EMPTY : prompt;
+    return new Prompt(
+        new TextGeneration(request.id(), streamed, prefix),
+        new EngineRequest(
+            "POST",
+            PATH,
+            Map.of("content-type", "application/json"),
+            body(fields, prompt, maxBytes, hold)));
+  }
+
+  /** Measures the JSON before it allocates it, because a control character takes six bytes. */
+  private static byte[] body(
+      ObjectNode fields, ByteString prompt, int maxBytes, InFlightBytes.Hold hold)
+      throws RefusedException {
+    CountingOutputStream size = new CountingOutputStream(OutputStream.nullOutputStream());
+    write(fields, prompt, size);
+    if (size.getCount() > maxBytes) {
+      throw new SizeLimit(maxBytes, "request.maxBytes, as JSON for the engine").exceeded();
+    }
+    RefusedException.reserveOrThrow(hold, 2 * size.getCount());
+    ByteArrayOutputStream body = new ByteArrayOutputStream((int) size.getCount());
+    write(fields, prompt, body);
+    return body.toByteArray();
+  }
+
+  private static void write(ObjectNode fields, ByteString prompt, OutputStream out) {
+    try (JsonGenerator json = JSON.createGenerator(out)) {
+      json.writeStartObject();
+      for (Map.Entry<String, JsonNode> field : fields.properties()) {
+        json.writeObjectField(field.getKey(), field.getValue());
+      }
+      json.writeFieldName("prompt");
+      json.writeString(new InputStreamReader(prompt.newInput(), StandardCharsets.UTF_8), -1);
+      json.writeEndObject();
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to memory cannot fail", e);
+    }
+  }
+
+  /** Decodes enough of the parameters to tell whether they are too long. */
+  private static String samplingText(ByteString utf8) {
+    return utf8.substring(0, Math.min(utf8.size(), 4 * MAX_SAMPLING_CHARACTERS)).toStringUtf8();
   }
 
   private static ObjectNode sampling(String json) throws MalformedException {
@@ -108,14 +174,14 @@ public record TextGeneration(String id, String body, boolean streamed, String pr
     }
   }
 
-  private static String text(Tensor input) throws MalformedException {
+  private static ByteString text(Tensor input) throws MalformedException {
     ByteBuffer data = input.data().slice().order(ByteOrder.LITTLE_ENDIAN);
     if (input.datatype() != Datatype.BYTES
         || data.remaining() < Integer.BYTES
         || data.getInt() != data.remaining()) {
       throw notOneElement(input, Datatype.BYTES);
     }
-    return StandardCharsets.UTF_8.decode(data).toString();
+    return UnsafeByteOperations.unsafeWrap(data);
   }
 
   private static boolean flag(@Nullable Tensor input, boolean byDefault) throws MalformedException {
@@ -136,16 +202,15 @@ public record TextGeneration(String id, String body, boolean streamed, String pr
   }
 
   /** Builds a response with generated text. */
-  public ModelInferResponse.Builder response(String text, boolean last) {
-    byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-    ByteBuffer raw =
-        ByteBuffer.allocate(Integer.BYTES + utf8.length).order(ByteOrder.LITTLE_ENDIAN);
+  public ModelInferResponse.Builder response(ByteString utf8, boolean last) {
+    ByteBuffer length =
+        ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(utf8.size());
     return ModelInferResponse.newBuilder()
         .setId(id)
         .putParameters(
             "triton_final_response", InferParameter.newBuilder().setBoolParam(last).build())
         .addOutputs(
             InferOutputTensor.newBuilder().setName("text_output").setDatatype("BYTES").addShape(1))
-        .addRawOutputContents(ByteString.copyFrom(raw.putInt(utf8.length).put(utf8).flip()));
+        .addRawOutputContents(ByteString.copyFrom(length.flip()).concat(utf8));
   }
 }

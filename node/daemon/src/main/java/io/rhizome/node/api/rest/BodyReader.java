@@ -4,30 +4,44 @@ package io.rhizome.node.api.rest;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.netty.handler.codec.compression.DecompressionException;
+import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.ServingError;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * Buffers a request body. Bytes count against the in-flight memory budget as they arrive, so
- * concurrent uploads cannot fill the heap.
+ * Buffers a request body, and decompresses it in small steps. Bytes count against the in-flight
+ * memory budget as they arrive, so concurrent uploads cannot fill the heap.
  *
  * <p>The server discards the rest of a rejected body, so a client that reads only after sending
  * still receives the error.
  */
 final class BodyReader implements Subscriber<HttpObject> {
+  /** The size limit of a body whose caller is not known yet: a photo of twelve million pixels. */
+  static final int MAX_UNKNOWN_BYTES = 8 << 20;
+
   /** The maximum initial buffer size for a body of declared length. */
   private static final int FIRST_BYTES = 64 << 10;
 
   /** The slowest supported upload rate: half a megabit a second. */
   private static final int SLOWEST_BYTES_A_MILLI = 64;
+
+  /** The start of a body in which its key is sought while the rest still arrives. */
+  private static final int KEY_BYTES = 4 << 10;
 
   private static final int UNDECLARED_FIRST_BYTES = 4 << 10;
   private static final byte[] NOTHING = new byte[0];
@@ -41,12 +55,27 @@ final class BodyReader implements Subscriber<HttpObject> {
       };
 
   private final CompletableFuture<Body> result = new CompletableFuture<>();
-  private final InFlightBytes.Hold hold;
+  private final ServiceRequestContext ctx;
+  private final BodyUnpacker unpacker;
   private final SizeLimit limit;
   private final int declaredBytes;
+  private InFlightBytes.Hold hold;
+
+  /** Null if the caller is known. */
+  private @Nullable UnknownCaller unknown;
+
   private Subscription subscription = NONE;
   private byte[] bytes = NOTHING;
   private int length;
+
+  /** Checks a key that the body itself carries. */
+  interface KeyInBody {
+    /** Returns whether the first bytes have a valid key, and throws if they have an invalid one. */
+    boolean isKnown(byte[] start, int length) throws AccessException;
+  }
+
+  /** A caller whose body moves to {@code budget} once it shows a key. */
+  private record UnknownCaller(KeyInBody key, InFlightBytes budget) {}
 
   /** A complete body with its reserved memory. The owner must release it once. */
   static final class Body {
@@ -62,6 +91,11 @@ final class BodyReader implements Subscriber<HttpObject> {
       return bytes;
     }
 
+    /** Returns whether the body is too large to be parsed on an event loop. */
+    boolean isLarge() {
+      return bytes.length > ParserThreads.SMALL_BYTES;
+    }
+
     /** Returns the reservation, which also covers data parsed from the body. */
     InFlightBytes.Hold hold() {
       return hold;
@@ -74,10 +108,16 @@ final class BodyReader implements Subscriber<HttpObject> {
   }
 
   private BodyReader(
-      ServiceRequestContext ctx, InFlightBytes inFlight, SizeLimit limit, long declaredBytes) {
-    this.hold = inFlight.receiving(() -> ctx.eventLoop().execute(this::onEvicted));
+      ServiceRequestContext ctx, RequestHeaders headers, InFlightBytes inFlight, SizeLimit limit) {
+    this.ctx = ctx;
+    this.unpacker = new BodyUnpacker(headers, ctx.alloc());
+    this.hold = receiving(inFlight);
     this.limit = limit;
-    this.declaredBytes = (int) Math.min(Math.max(declaredBytes, 0), limit.bytes());
+    this.declaredBytes = (int) Math.min(Math.max(headers.contentLength(), 0), limit.bytes());
+  }
+
+  private InFlightBytes.Hold receiving(InFlightBytes inFlight) {
+    return inFlight.receiving(() -> ctx.eventLoop().execute(this::onEvicted));
   }
 
   /**
@@ -86,10 +126,29 @@ final class BodyReader implements Subscriber<HttpObject> {
    */
   static CompletableFuture<Body> read(
       ServiceRequestContext ctx, HttpRequest http, InFlightBytes inFlight, SizeLimit limit) {
-    BodyReader reader = new BodyReader(ctx, inFlight, limit, http.headers().contentLength());
-    ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, reader.declaredBytes / SLOWEST_BYTES_A_MILLI);
-    http.subscribe(reader, ctx.eventLoop());
-    return reader.result;
+    return new BodyReader(ctx, http.headers(), inFlight, limit).start(http);
+  }
+
+  /**
+   * Reads a body that carries its own key. It counts against {@code unknownCallers} and is limited
+   * to {@value #MAX_UNKNOWN_BYTES} bytes, unless the key is among its first bytes.
+   */
+  static CompletableFuture<Body> readUntilKnown(
+      ServiceRequestContext ctx,
+      HttpRequest http,
+      InFlightBytes unknownCallers,
+      InFlightBytes inFlight,
+      SizeLimit limit,
+      KeyInBody key) {
+    BodyReader reader = new BodyReader(ctx, http.headers(), unknownCallers, limit);
+    reader.unknown = new UnknownCaller(key, inFlight);
+    return reader.start(http);
+  }
+
+  private CompletableFuture<Body> start(HttpRequest http) {
+    ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, declaredBytes / SLOWEST_BYTES_A_MILLI);
+    http.subscribe(this, ctx.eventLoop());
+    return result;
   }
 
   private void onEvicted() {
@@ -111,16 +170,37 @@ final class BodyReader implements Subscriber<HttpObject> {
       if (result.isDone() || data.isEmpty()) {
         return;
       }
-      ensureCapacity(data.length());
-      System.arraycopy(data.array(), 0, bytes, length, data.length());
-      length += data.length();
+      unpacker.unpack(data.array(), this::append);
       hold.received(data.length());
-    } catch (RefusedException e) {
+    } catch (MalformedException | RefusedException | JobException | DecompressionException e) {
       refuse(e);
     }
   }
 
-  private void refuse(RefusedException why) {
+  private void append(byte[] part) throws RefusedException {
+    ensureCapacity(part.length);
+    System.arraycopy(part, 0, bytes, length, part.length);
+    int before = length;
+    length += part.length;
+    if (unknown != null && before < KEY_BYTES && length >= KEY_BYTES) {
+      checkKey(unknown);
+    }
+  }
+
+  private void checkKey(UnknownCaller caller) throws RefusedException {
+    try {
+      if (caller.key().isKnown(bytes, KEY_BYTES)) {
+        unknown = null;
+        hold.close();
+        hold = receiving(caller.budget());
+        RefusedException.reserveOrThrow(hold, bytes.length);
+      }
+    } catch (AccessException e) {
+      throw new RefusedException(ServingError.of(e));
+    }
+  }
+
+  private void refuse(Exception why) {
     subscription.cancel();
     fail(why);
   }
@@ -130,6 +210,12 @@ final class BodyReader implements Subscriber<HttpObject> {
       throw limit.exceeded();
     }
     int wanted = length + more;
+    if (unknown != null && wanted > MAX_UNKNOWN_BYTES) {
+      throw new RefusedException(
+          ErrorCode.UNAUTHENTICATED,
+          "a body of more than %d bytes needs a valid API key in a header, or as its first field"
+              .formatted(MAX_UNKNOWN_BYTES));
+    }
     if (wanted <= bytes.length) {
       return;
     }
@@ -142,7 +228,7 @@ final class BodyReader implements Subscriber<HttpObject> {
     }
     // Stay within the declared length unless the body already exceeds it.
     int grown = (int) Math.min(capacity, wanted <= declaredBytes ? declaredBytes : limit.bytes());
-    resize(grown);
+    resize(unknown == null ? grown : Math.min(grown, MAX_UNKNOWN_BYTES));
   }
 
   /** Resizes the buffer. Both arrays count against the budget during the copy. */
@@ -162,6 +248,7 @@ final class BodyReader implements Subscriber<HttpObject> {
     bytes = NOTHING;
     hold.release();
     result.completeExceptionally(failure);
+    unpacker.close();
   }
 
   @Override
@@ -170,6 +257,7 @@ final class BodyReader implements Subscriber<HttpObject> {
       return;
     }
     try {
+      unpacker.end(this::append);
       if (length < bytes.length) {
         resize(length);
       }
@@ -177,7 +265,7 @@ final class BodyReader implements Subscriber<HttpObject> {
       Body whole = new Body(bytes, hold);
       bytes = NOTHING;
       result.complete(whole);
-    } catch (RefusedException e) {
+    } catch (MalformedException | RefusedException | JobException | DecompressionException e) {
       fail(e);
     }
   }

@@ -8,6 +8,8 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
+import io.rhizome.node.engines.EngineCall;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Aborts a response as soon as its HTTP/1 connection closes. Armeria would wait one more second,
@@ -18,6 +20,21 @@ final class DisconnectWatcher implements HttpService {
 
   DisconnectWatcher(HttpService service) {
     this.service = service;
+  }
+
+  /** Returns the response of a future, and cancels the call if the client leaves before its end. */
+  static HttpResponse cancelling(CompletableFuture<HttpResponse> answer, EngineCall call) {
+    HttpResponse response = HttpResponse.of(answer);
+    var unused =
+        response
+            .whenComplete()
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure != null) {
+                    call.cancel();
+                  }
+                });
+    return response;
   }
 
   @Override

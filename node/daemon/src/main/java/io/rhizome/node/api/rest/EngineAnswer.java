@@ -11,11 +11,7 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.SynchronizationContext;
-import io.rhizome.node.access.Access.Permit;
-import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.RequestHints;
-import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.api.openai.AnswerRelay;
 import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.EngineCall;
@@ -24,24 +20,18 @@ import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.engines.RequestBody;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.ingress.StreamBody;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.Timers;
 import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.InboundStream;
-import io.rhizome.node.serving.ModelNames.Target;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
-import io.rhizome.node.serving.TokenCounters;
-import io.rhizome.node.serving.TraceContext;
-import io.rhizome.node.serving.TrialRequest;
 import io.rhizome.node.text.Excerpt;
-import io.rhizome.scheduler.Request;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,12 +70,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   private final Timers timers;
   private Cancellable timer = () -> {};
   private AnswerRelay relay;
-  private @Nullable AnswerMeter meter;
-  private String model = "";
-  private String servedBy = "";
-  private Permit permit = () -> {};
   private EngineCall call = EngineCall.NONE;
-  private TrialRequest trial = TrialRequest.NONE;
   private boolean ended;
 
   EngineAnswer(
@@ -97,7 +82,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
-    this.timers = parts.loops().timers();
+    this.timers = parts.threads().loops().timers();
     this.path = ctx.path().replaceFirst("/$", "");
     this.route = ApiRoute.of(path);
     this.relay = new AnswerRelay(route, false, this);
@@ -124,73 +109,82 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   }
 
   private void start(BodyReader.Body body) {
-    try {
-      start(body.bytes());
-    } catch (MalformedException | RefusedException | AccessException e) {
-      relay.fail(parts.errors().errorOf(e));
-    } finally {
+    // A stream has no total time limit, only the idle timeout of the serving layer.
+    ctx.clearRequestTimeout();
+    call =
+        parts.ingress().stream(
+            parts.sender(RestGuard.credentials(ctx), headers), new LanguageBody(body), this);
+    call.request(WINDOW);
+  }
+
+  /** A body that names its model, as JSON or as a form. */
+  private final class LanguageBody implements StreamBody {
+    private final BodyReader.Body body;
+    private final Map<String, String> passed = passed(headers);
+    private @Nullable RequestBody fields;
+
+    LanguageBody(BodyReader.Body body) {
+      this.body = body;
+    }
+
+    @Override
+    public boolean isLarge() {
+      return body.isLarge();
+    }
+
+    @Override
+    public Name name() throws MalformedException {
+      if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
+        throw new MalformedException("engines get no requests for " + Excerpt.of(path));
+      }
+      fields = RequestBody.read(passed, body.bytes());
+      String asked =
+          fields
+              .model()
+              .filter(model -> !model.isBlank())
+              .orElseThrow(
+                  () ->
+                      new MalformedException(
+                          "field 'model' is missing or empty; GET /v1/models has all"));
+      return new Name(endpoint.meshName(asked), 0);
+    }
+
+    @Override
+    public EngineRequest message() throws RefusedException {
+      boolean streamed = Objects.requireNonNull(fields).isStreamed(route.streamedByDefault());
+      byte[] bytes = body.bytes();
+      boolean usageAdded = false;
+      if (streamed
+          && route.offersUsage()
+          && fields instanceof JsonRequestBody json
+          && !json.wantsUsage()) {
+        RefusedException.reserveOrThrow(body.hold(), bytes.length);
+        bytes = json.withUsage();
+        usageAdded = true;
+      }
+      awaitAnswer(streamed, usageAdded);
+      return new EngineRequest(
+          headers.method().name(),
+          ctx.query() == null ? path : path + "?" + ctx.query(),
+          passed,
+          bytes);
+    }
+
+    @Override
+    public void release() {
+      fields = null;
       body.release();
     }
   }
 
-  private void start(byte[] bytes) throws MalformedException, RefusedException, AccessException {
-    if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
-      throw new MalformedException("engines get no requests for " + Excerpt.of(path));
-    }
-    Map<String, String> passed = passed(headers);
-    RequestBody body = RequestBody.read(passed, bytes);
-    Target target = target(body);
-    boolean streamed = body.isStreamed(route.streamedByDefault());
-    byte[] withUsage =
-        streamed
-                && route.offersUsage()
-                && body instanceof JsonRequestBody json
-                && !json.wantsUsage()
-            ? json.withUsage()
-            : null;
-    EngineRequest message =
-        new EngineRequest(
-            headers.method().name(),
-            ctx.query() == null ? path : path + "?" + ctx.query(),
-            passed,
-            withUsage == null ? bytes : withUsage);
-    Request request =
-        RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
-            .request(target, message.body().length, RestGuard.caller(ctx));
-    parts.access().requireTokens(RestGuard.caller(ctx).tenant());
-    permit = parts.access().admit(RestGuard.caller(ctx));
-    model = target.model();
-    trial = parts.served().names().beginTrial(target);
-    meter = new AnswerMeter(body instanceof JsonRequestBody ? bytes.length : 0, System.nanoTime());
-    // A stream has no total time limit, only the idle timeout of the serving layer.
-    ctx.clearRequestTimeout();
-    relay = new AnswerRelay(route, withUsage != null, this);
-    if (streamed) {
-      keepAlive();
-    }
-    TraceContext caller =
-        parts.serving().caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE));
-    call =
-        parts.bridge().stream(
-            new InboundStream(message, request, Long.MAX_VALUE, timers, caller), this);
-    call.request(WINDOW);
-  }
-
-  private Target target(RequestBody body) throws MalformedException, RefusedException {
-    String asked =
-        body.model()
-            .filter(model -> !model.isBlank())
-            .orElseThrow(
-                () ->
-                    new MalformedException(
-                        "field 'model' is missing or empty; GET /v1/models has all"));
-    String name = endpoint.meshName(asked);
-    return parts
-        .served()
-        .names()
-        .resolve(name, 0, ThreadLocalRandom.current())
-        .orElseThrow(
-            () -> new RefusedException(ErrorCode.UNKNOWN_MODEL, "no model '" + asked + "'"));
+  private void awaitAnswer(boolean streamed, boolean usageAdded) {
+    context.execute(
+        () -> {
+          relay = new AnswerRelay(route, usageAdded, this);
+          if (streamed && !ended) {
+            keepAlive();
+          }
+        });
   }
 
   private static Map<String, String> passed(RequestHeaders headers) {
@@ -227,28 +221,12 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
   public void onHead(int status, Map<String, String> engineHeaders) {
     Map<String, String> passed = new HashMap<>(engineHeaders);
     passed.keySet().removeIf(name -> !isPassed(name));
-    context.execute(
-        () -> {
-          servedBy = passed.getOrDefault(SERVED_BY, "");
-          if (status >= HttpStatus.BAD_REQUEST.code()) {
-            trial.end(false);
-          }
-          // Errors cost no tokens.
-          meter = status < HttpStatus.BAD_REQUEST.code() ? meter : null;
-          relay.begin(status, passed);
-        });
+    context.execute(() -> relay.begin(status, passed));
   }
 
   @Override
   public void onChunk(byte[] bytes) {
-    context.execute(
-        () -> {
-          if (meter != null) {
-            meter.add(bytes, System.nanoTime());
-          }
-          trial.end(true);
-          relay.add(bytes);
-        });
+    context.execute(() -> relay.add(bytes));
   }
 
   @Override
@@ -293,14 +271,7 @@ final class EngineAnswer implements StreamReply, AnswerRelay.Client {
     if (!ended) {
       ended = true;
       timer.cancel();
-      trial.end(false);
       call.cancel();
-      permit.end();
-      if (meter != null) {
-        parts
-            .tokens()
-            .charge(new TokenCounters.User(model, RestGuard.caller(ctx).tenant(), servedBy), meter);
-      }
     }
   }
 

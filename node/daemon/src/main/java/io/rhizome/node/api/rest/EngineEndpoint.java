@@ -27,9 +27,7 @@ final class EngineEndpoint implements HttpService {
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
     EngineAnswer answer = new EngineAnswer(this, parts, ctx, http.headers());
-    var unused =
-        BodyReader.read(ctx, http, parts.serving().inFlightBytes(), parts.body())
-            .whenComplete(answer::received);
+    var unused = parts.read(ctx, http).whenComplete(answer::received);
     return answer.response();
   }
 }

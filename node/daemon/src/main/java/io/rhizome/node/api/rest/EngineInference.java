@@ -9,20 +9,13 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.access.Access.Permit;
-import io.rhizome.node.access.AccessException;
-import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.RequestHints;
 import io.rhizome.node.api.json.InferRequestReader;
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.DeferredCall;
 import io.rhizome.node.engines.EngineRequest;
-import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.InboundStream;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.ingress.StreamBody;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
-import io.rhizome.node.serving.TraceContext;
-import io.rhizome.scheduler.Request;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -36,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * Triton. Its bytes pass as they are, in both directions.
  */
 final class EngineInference implements StreamReply {
-  /** Bounds the search for {@code parameters.timeout}, which runs on the event loop. */
-  private static final int MAX_SCANNED_BYTES = 64 << 10;
 
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", InferEndpoint.JSON_BYTES.toString(), SERVED_BY, PATH);
@@ -45,20 +36,20 @@ final class EngineInference implements StreamReply {
   private final InferEndpoint.Dependencies parts;
   private final ServiceRequestContext ctx;
   private final RequestHeaders headers;
-  private final Target target;
+  private final String model;
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private final HttpResponseWriter out = HttpResponse.streaming();
-  private volatile EngineCall call = EngineCall.NONE;
+  private final DeferredCall call = new DeferredCall();
 
   EngineInference(
       InferEndpoint.Dependencies parts,
       ServiceRequestContext ctx,
       RequestHeaders headers,
-      Target target) {
+      String model) {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
-    this.target = target;
+    this.model = model;
   }
 
   /** The answer, which begins when the engine's does. */
@@ -75,51 +66,57 @@ final class EngineInference implements StreamReply {
       fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
       return;
     }
-    try {
-      start(body.bytes());
-    } catch (MalformedException | RefusedException | AccessException e) {
-      fail(parts.errors().errorOf(e));
-    } finally {
+    ctx.clearRequestTimeout();
+    var unused = out.whenComplete().whenComplete((done, error) -> call.cancel());
+    call.request(1);
+    call.set(
+        parts.ingress().stream(
+            parts.sender(RestGuard.credentials(ctx), headers), new UnchangedBody(body), this));
+  }
+
+  private final class UnchangedBody implements StreamBody {
+    private final BodyReader.Body body;
+    private final long timeoutMicros;
+
+    UnchangedBody(BodyReader.Body body) {
+      this.body = body;
+      this.timeoutMicros =
+          InferRequestReader.timeoutMicros(body.bytes(), ParserThreads.SMALL_BYTES);
+    }
+
+    @Override
+    public boolean isLarge() {
+      return body.isLarge();
+    }
+
+    @Override
+    public Name name() {
+      return new Name(model, 0);
+    }
+
+    @Override
+    public boolean usesTokens() {
+      return false;
+    }
+
+    @Override
+    public EngineRequest message() {
+      Map<String, String> passed = new HashMap<>();
+      headers.forEach((name, value) -> passed.put(name.toString(), value));
+      passed.keySet().retainAll(PASSED);
+      return new EngineRequest(headers.method().name(), headers.path(), passed, body.bytes());
+    }
+
+    @Override
+    public long timeoutNanos() {
+      return Math.min(
+          TimeUnit.MICROSECONDS.toNanos(Math.max(0, timeoutMicros)), Long.MAX_VALUE / 4);
+    }
+
+    @Override
+    public void release() {
       body.release();
     }
-  }
-
-  private void start(byte[] bytes) throws MalformedException, RefusedException, AccessException {
-    Request request =
-        RequestHints.of(headers.get(RequestHints.CLASS), headers.get(RequestHints.AFFINITY))
-            .request(target, bytes.length, RestGuard.caller(ctx));
-    Permit permit = parts.access().admit(RestGuard.caller(ctx));
-    Map<String, String> passed = new HashMap<>();
-    headers.forEach((name, value) -> passed.put(name.toString(), value));
-    passed.keySet().retainAll(PASSED);
-    ctx.clearRequestTimeout();
-    EngineCall started =
-        parts.serving().stream(
-            new InboundStream(
-                new EngineRequest(headers.method().name(), headers.path(), passed, bytes),
-                request,
-                System.nanoTime() + timeoutNanos(bytes),
-                parts.loops().timers(),
-                parts
-                    .serving()
-                    .caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE))),
-            this);
-    call = started;
-    var unused =
-        out.whenComplete()
-            .whenComplete(
-                (done, error) -> {
-                  started.cancel();
-                  permit.end();
-                });
-    started.request(1);
-  }
-
-  private long timeoutNanos(byte[] body) {
-    long micros = InferRequestReader.timeoutMicros(body, MAX_SCANNED_BYTES);
-    return micros > 0
-        ? Math.min(TimeUnit.MICROSECONDS.toNanos(micros), Long.MAX_VALUE / 4)
-        : parts.defaultTimeoutNanos();
   }
 
   @Override

@@ -3,19 +3,22 @@ package io.rhizome.node.api.rest;
 
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.util.AsciiString;
 import io.rhizome.node.access.Access;
+import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TokenAccounts;
-import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.api.json.OpenInferenceJson;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.ingress.RequestHints;
+import io.rhizome.node.ingress.Sender;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.Serving;
-import java.util.concurrent.Executor;
+import io.rhizome.node.serving.TraceContext;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Serves {@code POST /v2/models/{model}[/versions/{version}]/infer}. Converts the body to the
@@ -37,35 +40,29 @@ final class InferEndpoint implements HttpService {
   /**
    * The dependencies of inference calls.
    *
-   * @param access admits requests
+   * @param access tells the age of the policy
    * @param served describes models
-   * @param blocking parses and writes large JSON, which would stall the event loop
-   * @param defaultTimeoutNanos the timeout for requests without a deadline
+   * @param threads parses and writes large bodies
    * @param body the size limit of a body and of the encoded request
    */
   record Dependencies(
+      Ingress ingress,
       Access access,
       Serving serving,
       ServedModels served,
-      EventLoops loops,
-      Executor blocking,
+      ParserThreads threads,
       RestErrors errors,
-      long defaultTimeoutNanos,
       SizeLimit body) {
-    EngineBridge bridge() {
-      return new EngineBridge(
-          new EngineBridge.Dependencies(
-              serving,
-              served,
-              tokens(),
-              loops::timers,
-              blocking,
-              defaultTimeoutNanos,
-              body.bytes()));
+    CompletableFuture<BodyReader.Body> read(ServiceRequestContext ctx, HttpRequest http) {
+      return BodyReader.read(ctx, http, serving.inFlightBytes(), body);
     }
 
-    TokenAccounts tokens() {
-      return new TokenAccounts(access, serving.counters().tokens());
+    Sender sender(ClientCredentials credentials, RequestHeaders headers) {
+      return new Sender.Client(
+          credentials,
+          headers.get(RequestHints.CLASS),
+          headers.get(RequestHints.AFFINITY),
+          serving.caller(headers.get(TraceContext.PARENT), headers.get(TraceContext.STATE)));
     }
   }
 
@@ -75,39 +72,17 @@ final class InferEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
-    return serve(
-        ctx,
-        http,
-        String.valueOf(ctx.pathParam("model")),
-        ctx.pathParams().getOrDefault("version", ""));
-  }
-
-  /** Serves a request for that model; {@code version} is empty for the current one. */
-  HttpResponse serve(ServiceRequestContext ctx, HttpRequest http, String model, String version) {
+    String model = String.valueOf(ctx.pathParam("model"));
+    String version = ctx.pathParams().getOrDefault("version", "");
     // A version in the path is the engine's own, which an alias does not cover.
-    Target target =
-        version.isEmpty() ? parts.served().names().current(model, 0) : new Target(model, 0);
-    if (parts.served().isOfEngine(target.model())) {
-      EngineInference inference = new EngineInference(parts, ctx, http.headers(), target);
-      var unusedBody =
-          BodyReader.read(ctx, http, parts.serving().inFlightBytes(), parts.body())
-              .whenComplete(inference::received);
+    String resolved = version.isEmpty() ? parts.served().names().current(model, 0).model() : model;
+    if (parts.served().isOfOpenInferenceServer(resolved)) {
+      EngineInference inference = new EngineInference(parts, ctx, http.headers(), model);
+      var unused = parts.read(ctx, http).whenComplete(inference::received);
       return inference.response();
     }
     InferCall call = new InferCall(parts, ctx, http.headers(), model, version);
-    var unused =
-        BodyReader.read(ctx, http, parts.serving().inFlightBytes(), parts.body())
-            .whenComplete(call::received);
-    HttpResponse response = HttpResponse.of(call.answer());
-    var unusedEnd =
-        response
-            .whenComplete()
-            .whenComplete(
-                (done, failure) -> {
-                  if (failure != null) {
-                    call.cancel();
-                  }
-                });
-    return response;
+    var unused = parts.read(ctx, http).whenComplete(call::received);
+    return call.response();
   }
 }

@@ -35,7 +35,7 @@ final class MediaBody {
   }
 
   /** Builds the request for a model. */
-  static InferBody read(ModelMetadataResponse model, byte[] file) throws MalformedException {
+  static InferBody read(ModelMetadataResponse model, ByteBuffer file) throws MalformedException {
     if (!fits(model)) {
       throw new MalformedException(
           "the body is an image or a recording, but model '%s' takes %s; send tensors as JSON"

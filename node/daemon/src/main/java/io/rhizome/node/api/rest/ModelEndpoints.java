@@ -16,8 +16,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse.ModelIndex;
@@ -44,7 +44,7 @@ final class ModelEndpoints {
 
   private final RestGuard guard;
   private final ServedModels served;
-  private final EngineBridge bridge;
+  private final Ingress ingress;
   private final ModelControl control;
   private final BooleanSupplier ready;
   private final InFlightBytes inFlight;
@@ -53,14 +53,14 @@ final class ModelEndpoints {
   ModelEndpoints(
       RestGuard guard,
       ServedModels served,
-      EngineBridge bridge,
+      Ingress ingress,
       ModelControl control,
       BooleanSupplier ready,
       InFlightBytes inFlight,
       RestErrors errors) {
     this.guard = guard;
     this.served = served;
-    this.bridge = bridge;
+    this.ingress = ingress;
     this.control = control;
     this.ready = ready;
     this.inFlight = inFlight;
@@ -90,7 +90,7 @@ final class ModelEndpoints {
           server,
           path,
           (m, v) ->
-              bridge
+              ingress
                   .metadata(m, v, RestGuard.caller(ServiceRequestContext.current()))
                   .thenApply(ModelEndpoints::message));
       get(server, path + "/ready", (m, v) -> done(modelReady(m, v)));

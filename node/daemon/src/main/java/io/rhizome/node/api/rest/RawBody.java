@@ -30,7 +30,7 @@ final class RawBody {
    *
    * @param binaryAnswer whether to return binary outputs, as Triton does for a raw request
    */
-  static InferBody read(ModelMetadataResponse model, byte[] body, boolean binaryAnswer)
+  static InferBody read(ModelMetadataResponse model, ByteBuffer body, boolean binaryAnswer)
       throws MalformedException {
     if (model.getInputsCount() != 1) {
       throw new MalformedException(
@@ -43,10 +43,12 @@ final class RawBody {
     List<Long> shape = List.of(1L);
     if (datatype == Datatype.BYTES) {
       ByteBuffer length =
-          ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(body.length);
+          ByteBuffer.allocate(Integer.BYTES)
+              .order(ByteOrder.LITTLE_ENDIAN)
+              .putInt(body.remaining());
       tensor = ByteString.copyFrom(length.flip()).concat(tensor);
     } else {
-      shape = shape(model, input, body.length, datatype.elementBytes());
+      shape = shape(model, input, body.remaining(), datatype.elementBytes());
     }
     ModelInferRequest.Builder request =
         ModelInferRequest.newBuilder()

@@ -9,11 +9,14 @@ import io.netty.util.AsciiString;
 import io.netty.util.AttributeKey;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
+import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ServingError;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Authorizes HTTP requests before their bodies are read. */
 final class RestGuard {
@@ -23,30 +26,53 @@ final class RestGuard {
   private static final AttributeKey<Caller> CALLER =
       AttributeKey.valueOf(RestGuard.class, "CALLER");
 
+  private static final AttributeKey<ClientCredentials> CREDENTIALS =
+      AttributeKey.valueOf(RestGuard.class, "CREDENTIALS");
+
   private final PortAuthenticator authenticator;
+  private final InFlightBytes unknownCallers =
+      new InFlightBytes(BodyReader.MAX_UNKNOWN_BYTES, System::nanoTime);
 
   RestGuard(PortAuthenticator authenticator) {
     this.authenticator = authenticator;
   }
 
+  /**
+   * Returns the memory budget of bodies that carry their own proof, until it is checked. It is
+   * separate, so that callers without a key cannot take the memory of those with one.
+   */
+  InFlightBytes unknownCallers() {
+    return unknownCallers;
+  }
+
   /** Wraps a service so that it requires a permission. */
   HttpService of(Permission permission, HttpService service) {
     return (ctx, request) -> {
-      RequestHeaders headers = request.headers();
       try {
-        Caller caller =
-            authenticator.require(
-                permission,
-                ctx.remoteAddress(),
-                KeyText.fromHeaders(
-                    headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)),
-                null);
-        ctx.setAttr(CALLER, caller);
+        ClientCredentials credentials = credentials(ctx, request.headers());
+        ctx.setAttr(CALLER, credentials.require(permission));
+        ctx.setAttr(CREDENTIALS, credentials);
       } catch (AccessException e) {
         return RestErrors.respond(ctx, ServingError.of(e));
       }
       return service.serve(ctx, request);
     };
+  }
+
+  /** Returns the credentials in a request's headers, unchecked. */
+  ClientCredentials credentials(ServiceRequestContext ctx, RequestHeaders headers) {
+    return credentials(
+        ctx, KeyText.fromHeaders(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)));
+  }
+
+  /** Returns the credentials of a client that showed this key, unchecked. */
+  ClientCredentials credentials(ServiceRequestContext ctx, @Nullable String key) {
+    return new ClientCredentials(authenticator, ctx.remoteAddress(), key, null);
+  }
+
+  /** Returns the credentials of an authorized request. */
+  static ClientCredentials credentials(ServiceRequestContext ctx) {
+    return Objects.requireNonNull(ctx.attr(CREDENTIALS), "a guard comes first");
   }
 
   /** Returns the caller of an authorized request. */

@@ -3,7 +3,6 @@ package io.rhizome.node.api.rest;
 
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.encoding.StreamDecoderFactory;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactories;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Route;
@@ -12,7 +11,6 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceBindingBuilder;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.encoding.DecodingService;
 import com.linecorp.armeria.server.encoding.EncodingService;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.rhizome.node.access.Permission;
@@ -23,7 +21,9 @@ import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.engines.EnginePaths;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.ServingError;
@@ -94,6 +94,7 @@ public final class RestServer implements AutoCloseable {
       InetSocketAddress address,
       Settings settings,
       PortAuthenticator authenticator,
+      Ingress ingress,
       Serving serving,
       ServedModels served,
       ModelControl control,
@@ -111,20 +112,19 @@ public final class RestServer implements AutoCloseable {
     RestGuard guard = new RestGuard(authenticator);
     InferEndpoint.Dependencies parts =
         new InferEndpoint.Dependencies(
+            ingress,
             authenticator.access(),
             serving,
             served,
-            loops,
-            blocking,
+            new ParserThreads(loops, blocking),
             errors,
-            settings.defaultTimeout().toNanos(),
             limit);
     InferEndpoint infer = new InferEndpoint(parts);
     for (String version : new String[] {"", "/versions/{version}"}) {
       at(builder, "/v2/models/{model}" + version + "/infer", HttpMethod.POST)
           .build(compressing(guard.of(Permission.INFER, new DisconnectWatcher(infer))));
     }
-    HttpService vision = new VisionEndpoint(guard, parts);
+    HttpService vision = new DisconnectWatcher(new VisionEndpoint(guard, parts));
     for (String path : new String[] {"detection", "custom/{model}"}) {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
@@ -144,8 +144,7 @@ public final class RestServer implements AutoCloseable {
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines);
-    new ModelEndpoints(
-            guard, served, parts.bridge(), control, ready, serving.inFlightBytes(), errors)
+    new ModelEndpoints(guard, served, ingress, control, ready, serving.inFlightBytes(), errors)
         .addTo(builder);
     new JobEndpoints(
             guard,
@@ -188,8 +187,7 @@ public final class RestServer implements AutoCloseable {
         .requestTimeout(settings.defaultTimeout().plus(GRACE))
         .gracefulShutdownTimeout(QUIET, STOP_LIMIT)
         // A no-op registry per server: two nodes in one process would collide in a shared one.
-        .meterRegistry(new CompositeMeterRegistry())
-        .decorator(RestServer::decompressing);
+        .meterRegistry(new CompositeMeterRegistry());
   }
 
   /** Starts a route that also matches with a trailing slash, which proxies and users add. */
@@ -207,15 +205,6 @@ public final class RestServer implements AutoCloseable {
         .encodableContentTypes(type -> true)
         .minBytesToForceChunkedEncoding(MIN_COMPRESSED_BYTES)
         .build(service);
-  }
-
-  /** Decompresses bodies, except on routes of unlimited length, which decompress their own. */
-  private static HttpService decompressing(HttpService service) {
-    HttpService unpacking =
-        DecodingService.newDecorator(StreamDecoderFactory.gzip(), StreamDecoderFactory.deflate())
-            .apply(service);
-    return (ctx, request) ->
-        (ctx.maxRequestLength() == 0 ? service : unpacking).serve(ctx, request);
   }
 
   /** Returns the routes that the server answers. */

@@ -9,7 +9,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
-import io.rhizome.node.api.bridge.ResponseParts;
+import io.rhizome.node.ingress.ResponseParts;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

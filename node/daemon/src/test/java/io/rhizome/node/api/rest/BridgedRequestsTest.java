@@ -11,18 +11,18 @@ import io.rhizome.node.api.json.OpenInferenceJson;
 import io.rhizome.node.api.rest.ScriptedEngines.Call;
 import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.ingress.Sender;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.Reply;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,14 +55,14 @@ class BridgedRequestsTest {
       byte[] message =
           InferRequestReader.read(json("{'id':'r','inputs':[" + inputs + "]}").getBytes(UTF_8))
               .request()
+              .setModelName(model)
               .build()
               .toByteArray();
-      Request request =
-          Request.entering(model, 0, message.length).withClient(new Request.Client("acme", "", ""));
       running =
-          node.bridge.infer(
-              new InboundRequest(message, request, Long.MAX_VALUE, (task, delay) -> () -> {}, null),
-              Long.MAX_VALUE,
+          node.ingress.infer(
+              new Sender.JobItem("acme", "", Long.MAX_VALUE / 4, request -> new TreeSet<>()),
+              message,
+              0,
               (part, onSent) -> {
                 parts.add(text(part));
                 unsent.add(onSent);
@@ -141,8 +141,9 @@ class BridgedRequestsTest {
 
   @Test
   void reportsAnAnswerThatIsRefusedFailsOrEndsEarly() throws Exception {
+    node.policy.put("Tenant", "acme", "{}");
     assertThat(errorAfter(400, "no")).isEqualTo(ErrorCode.INVALID);
-    assertThat(errorAfter(200, json("data: {'error':'oom','prompt_tokens':1}\n\n")))
+    assertThat(errorAfter(200, json("data: {'error':'oom'}\n\n")))
         .isEqualTo(ErrorCode.MODEL_FAILED);
     assertThat(errorAfter(200, TOKEN)).isEqualTo(ErrorCode.MAY_HAVE_RUN);
   }

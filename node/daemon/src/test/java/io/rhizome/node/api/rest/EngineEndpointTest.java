@@ -4,8 +4,10 @@ package io.rhizome.node.api.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.engines.EngineFailure;
+import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.serving.TokenCounters;
 import java.io.BufferedReader;
 import java.io.InputStream;
@@ -19,11 +21,12 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class EngineEndpointTest {
   private static final String CHAT = "/v1/chat/completions";
-  private static final String INFER = "/v2/models/llama3.2-3b/infer";
+  private static final String INFER = "/v2/models/triton/infer";
   private static final String EVENTS = "text/event-stream";
   private static final String TOKEN = "data: {\"choices\":[{\"delta\":{\"content\":\"a\"}}]}\n\n";
   private static final String USAGE =
@@ -31,6 +34,13 @@ class EngineEndpointTest {
   private static final String DONE = "data: [DONE]\n\n";
 
   private final RestFixture node = new RestFixture();
+
+  @BeforeEach
+  void attachTriton() {
+    node.engines.offered.add(
+        EngineResidency.asOpenInference(
+            new Residency("triton", 1, "0".repeat(64), Residency.State.READY)));
+  }
 
   @AfterEach
   void stop() {
@@ -235,7 +245,7 @@ class EngineEndpointTest {
 
   @Test
   void resolvesAnAliasForAnEngineOfTheOpenInferenceProtocol() throws Exception {
-    node.policy.put("Model", "prod", "{\"model\":\"llama3.2-3b\",\"versions\":[1]}");
+    node.policy.put("Model", "prod", "{\"model\":\"triton\",\"versions\":[1]}");
 
     var response = post("/v2/models/prod/infer", "raw");
     answer(node.engines.next());

@@ -19,16 +19,18 @@ import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
-import io.rhizome.node.api.TokenAccounts;
-import io.rhizome.node.api.bridge.EngineBridge;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
+import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
@@ -36,6 +38,7 @@ import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.AdmissionDriver;
 import io.rhizome.node.serving.Forwarder;
 import io.rhizome.node.serving.InFlightBytes;
@@ -116,8 +119,8 @@ final class RestFixture implements AutoCloseable {
   /** The memory that requests take. */
   final InFlightBytes memory = new InFlightBytes(MAX_IN_FLIGHT_BYTES, System::nanoTime);
 
-  /** The conversions that gRPC and jobs use. */
-  final EngineBridge bridge;
+  /** The way in for gRPC and jobs. */
+  final Ingress ingress;
 
   private final EventLoops loops = new EventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
@@ -165,14 +168,14 @@ final class RestFixture implements AutoCloseable {
             none::membership,
             serving.counters(),
             "1.2.3");
-    bridge =
-        new EngineBridge(
-            new EngineBridge.Dependencies(
+    ingress =
+        new Ingress(
+            new Ingress.Dependencies(
+                access,
                 serving,
                 served,
-                new TokenAccounts(access, tokens()),
-                loops::timers,
-                blocking,
+                new ParserThreads(loops, blocking),
+                Duration.ofSeconds(5).toNanos(),
                 LIMIT.toNanos(),
                 MAX_BYTES));
     try {
@@ -182,6 +185,7 @@ final class RestFixture implements AutoCloseable {
               new RestServer.Settings(
                   Duration.ofSeconds(5), MAX_BYTES, List.of("https://app.example"), null),
               new PortAuthenticator(access, false),
+              ingress,
               serving,
               served,
               new ModelControl(true, this::changed, this::changed),

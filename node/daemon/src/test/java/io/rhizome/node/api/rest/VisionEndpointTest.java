@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.access.Role;
 import io.rhizome.store.Datatype;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.util.Collections;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
@@ -73,6 +75,30 @@ class VisionEndpointTest {
   @Test
   void rejectsANonFormBodyAndReleasesItsMemory() throws Exception {
     assertRefused(node.post("/v1/vision/custom/eye", new byte[1_000]), 400, "form");
+    Awaitility.await().until(() -> node.memory.held() == 0);
+  }
+
+  @Test
+  void rejectsAFormOfTooManyParts() throws Exception {
+    String[] fields = Collections.nCopies(2 * 65, "x").toArray(String[]::new);
+
+    assertRefused(post("/v1/vision/custom/eye", fields), 400, "more than 64 parts");
+  }
+
+  @Test
+  void takesTheKeyFromTheFormBeforeOrAfterTheImage() throws Exception {
+    String key = node.policy.key("acme", Role.CLIENT);
+    String path = "/v1/vision/custom/eye";
+    String image = THINGS + " ".repeat(100_000);
+    node.policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
+    try {
+      assertThat(post(path, "api_key", key, "image", image).statusCode()).isEqualTo(200);
+      assertThat(post(path, "image", image, "api_key", key).statusCode()).isEqualTo(200);
+      assertRefused(post(path, "api_key", key + "x", "image", image), 401, "key");
+      assertRefused(post(path, "image", image), 401, "needs an API key");
+    } finally {
+      node.policy.delete("Mesh", "mesh");
+    }
     Awaitility.await().until(() -> node.memory.held() == 0);
   }
 

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.bridge;
+package io.rhizome.node.ingress;
 
+import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.InferenceCodec;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.Reply;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
-import io.rhizome.scheduler.Request;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -19,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 /** Collects an engine's whole response in accounted memory. An error status fails the result. */
 final class CollectedAnswer implements StreamReply {
   /** The call to read from. */
-  final DeferredCall call = new DeferredCall();
+  final EngineCall call;
 
   /** The body; fails with a {@link RefusedException}. */
   final CompletableFuture<byte[]> body = new CompletableFuture<>();
@@ -30,11 +33,31 @@ final class CollectedAnswer implements StreamReply {
   private Map<String, String> headers = Map.of();
   private int status;
 
-  /** Creates the collector. The caller releases {@code hold} when it has used the body. */
-  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes) {
+  /** Creates the collector. It reads from {@code call} as long as {@code hold} can grow. */
+  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, EngineCall call) {
+    this.call = call;
     this.hold = hold;
     this.maxBytes = maxBytes;
     call.request(4);
+  }
+
+  /** The memory of the body and of what is made from it. */
+  InFlightBytes.Hold hold() {
+    return hold;
+  }
+
+  /** Sends the response that is made from the body, or its failure, and releases the memory. */
+  void replyWith(CompletableFuture<ModelInferResponse> response, Reply reply) {
+    var unused =
+        response.whenComplete(
+            (made, failure) -> {
+              hold.release();
+              if (failure == null) {
+                reply.answer(RawMessages.stream(made.toByteArray()));
+              } else {
+                reply.fail(ApiErrors.of(failure));
+              }
+            });
   }
 
   boolean isError() {
@@ -46,11 +69,11 @@ final class CollectedAnswer implements StreamReply {
   }
 
   /** Completes a response with the model and the nodes that served it. */
-  ModelInferResponse label(ModelInferResponse.Builder response, Request request) {
+  ModelInferResponse label(ModelInferResponse.Builder response, Target target) {
     return InferenceCodec.withOrigin(
             response, header(SERVED_BY).orElse(""), header(PATH).orElse(""))
-        .setModelName(request.model())
-        .setModelVersion(request.version() == 0 ? "" : Long.toString(request.version()))
+        .setModelName(target.model())
+        .setModelVersion(target.version() == 0 ? "" : Long.toString(target.version()))
         .build();
   }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.bridge;
+package io.rhizome.node.ingress;
 
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.ingress;
 
 import io.rhizome.node.access.Access.Permit;
+import io.rhizome.node.serving.Reply;
+import io.rhizome.node.serving.ServingError;
 import java.io.InputStream;
 
 /** Releases a request's permit before it passes on the reply. */
-public final class PermittedReply implements Reply {
+final class PermittedReply implements Reply {
   private final Reply reply;
   private final Permit permit;
 
-  public PermittedReply(Reply reply, Permit permit) {
+  PermittedReply(Reply reply, Permit permit) {
     this.reply = reply;
     this.permit = permit;
   }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.bridge;
+package io.rhizome.node.ingress;
 
+import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.OpenInferenceJson;
+import io.rhizome.node.engines.DeferredCall;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
-import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.InboundStream;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.io.IOException;
 import java.util.Map;
@@ -23,57 +25,36 @@ import java.util.concurrent.CompletionException;
 final class OpenInferenceRequests {
   private static final int MAX_METADATA_BYTES = 256 << 10;
 
-  private final EngineBridge.Dependencies parts;
+  private final Ingress.Dependencies parts;
 
-  OpenInferenceRequests(EngineBridge.Dependencies parts) {
+  OpenInferenceRequests(Ingress.Dependencies parts) {
     this.parts = parts;
   }
 
-  /** Runs a request. The caller releases {@code hold} when it has used the result. */
-  CompletableFuture<ModelInferResponse> infer(
-      InboundRequest inbound, CollectedAnswer answer, InFlightBytes.Hold hold) {
-    if (!hold.grow(inbound.message().length)) {
-      return CompletableFuture.failedFuture(
-          new RefusedException(ErrorCode.OVERLOADED, hold.refusal()));
-    }
-    return CompletableFuture.completedFuture(inbound)
-        .thenAcceptAsync(request -> send(request, answer, hold), parts.blocking())
-        .thenCompose(sent -> answer.body)
-        .thenApplyAsync(
-            body ->
-                answer.label(
-                    parse(body, answer, hold).setId(RequestHead.idIn(inbound.message())),
-                    inbound.request()),
-            parts.blocking());
-  }
-
-  private void send(InboundRequest inbound, CollectedAnswer answer, InFlightBytes.Hold hold) {
+  /** Converts an encoded {@code ModelInferRequest}. */
+  EngineRequest request(Target target, byte[] message) throws MalformedException, RefusedException {
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
     try {
-      EngineRequest message =
-          OpenInferenceJson.request(
-              inbound.request().model(), inbound.message(), parts.maxBytes(), hold);
-      // Serving accounts for the body from here on.
-      hold.shrink(message.body().length);
-      answer.call.set(
-          parts.serving().stream(
-              new InboundStream(
-                  message,
-                  inbound.request(),
-                  inbound.deadlineNanos(),
-                  inbound.timers(),
-                  inbound.caller()),
-              answer));
-    } catch (IOException | MalformedException | RefusedException e) {
-      throw new CompletionException(e);
+      RefusedException.reserveOrThrow(hold, message.length);
+      return OpenInferenceJson.request(target.model(), message, parts.maxBytes(), hold);
+    } catch (IOException e) {
+      throw new MalformedException("the request has no JSON form: " + e.getMessage(), e);
+    } finally {
+      hold.release();
     }
   }
 
-  private ModelInferResponse.Builder parse(
-      byte[] body, CollectedAnswer answer, InFlightBytes.Hold hold) {
+  /** Converts the answer to the request with that id, once it is complete. */
+  CompletableFuture<ModelInferResponse> response(CollectedAnswer answer, Target target, String id) {
+    return answer.body.thenApplyAsync(
+        body -> answer.label(parse(body, answer).setId(id), target), parts.threads().blocking());
+  }
+
+  private ModelInferResponse.Builder parse(byte[] body, CollectedAnswer answer) {
     try {
       int jsonBytes =
           answer.header(OpenInferenceJson.JSON_BYTES).map(Integer::parseInt).orElse(body.length);
-      return OpenInferenceJson.response(body, jsonBytes, parts.maxBytes(), hold);
+      return OpenInferenceJson.response(body, jsonBytes, parts.maxBytes(), answer.hold());
     } catch (MalformedException | NumberFormatException e) {
       throw malformed(e);
     } catch (RefusedException e) {
@@ -82,15 +63,18 @@ final class OpenInferenceRequests {
   }
 
   /** Asks a server for the tensors of a model. */
-  CompletableFuture<ModelMetadataResponse> metadata(Request request) {
+  CompletableFuture<ModelMetadataResponse> metadata(Target target, Caller caller) {
+    Request request = new RequestHints(Priority.STANDARD, "").request(target, 0, caller);
+    DeferredCall call = new DeferredCall();
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
-    CollectedAnswer answer = new CollectedAnswer(hold, MAX_METADATA_BYTES);
+    CollectedAnswer answer = new CollectedAnswer(hold, MAX_METADATA_BYTES, call);
     EngineRequest message =
         new EngineRequest("GET", "/v2/models/" + request.model(), Map.of(), new byte[0]);
     long deadlineNanos = System.nanoTime() + parts.defaultTimeoutNanos();
-    answer.call.set(
+    call.set(
         parts.serving().stream(
-            new InboundStream(message, request, deadlineNanos, parts.timers().get(), null),
+            new InboundStream(
+                message, request, deadlineNanos, parts.threads().loops().timers(), null),
             answer));
     return answer
         .body

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api;
+package io.rhizome.node.ingress;
 
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.protocol.MalformedException;
@@ -22,6 +22,9 @@ public record RequestHints(Priority priority, String affinity) {
 
   /** The header with an affinity key, such as a session id. */
   public static final String AFFINITY = "rhizome-affinity";
+
+  /** The hints of a job's items. */
+  static final RequestHints OF_JOBS = new RequestHints(Priority.BATCH, "");
 
   private static final int MAX_AFFINITY = 128;
 

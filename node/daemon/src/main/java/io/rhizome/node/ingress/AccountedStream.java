@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.ingress;
+
+import io.rhizome.node.access.Access.Permit;
+import io.rhizome.node.api.openai.AnswerMeter;
+import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.RequestBody;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InboundStream;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
+import io.rhizome.node.serving.TokenCounters;
+import io.rhizome.node.serving.TrialRequest;
+import io.rhizome.scheduler.Request;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes an engine's answer on and accounts for it: it reports the outcome to a rollout's trial,
+ * charges the tokens, and ends the tenant's permit. All this happens before the client sees the
+ * end, so its next request finds the accounts up to date.
+ */
+final class AccountedStream implements StreamReply {
+  private static final int FIRST_ERROR_STATUS = 400;
+
+  /** After these errors an engine may have worked on the prompt, although it sent nothing. */
+  private static final Set<ErrorCode> ABANDONED =
+      EnumSet.of(ErrorCode.CANCELLED, ErrorCode.DEADLINE_EXCEEDED);
+
+  private final Ingress.Dependencies parts;
+  private final Request request;
+  private final Permit permit;
+  private final TrialRequest trial;
+  private final StreamReply reply;
+
+  /** Null if the request costs no tokens: it is for tensors, or the engine refused it. */
+  private @Nullable AnswerMeter meter;
+
+  private String servedBy = "";
+
+  AccountedStream(
+      Ingress.Dependencies parts,
+      InboundStream inbound,
+      boolean usesTokens,
+      Permit permit,
+      TrialRequest trial,
+      StreamReply reply) {
+    this.parts = parts;
+    this.request = inbound.request();
+    this.permit = permit;
+    this.trial = trial;
+    this.reply = reply;
+    EngineRequest message = inbound.message();
+    // The size of a form's files says nothing about tokens.
+    int promptBytes = RequestBody.isForm(message.headers()) ? 0 : message.body().length;
+    this.meter = usesTokens ? new AnswerMeter(promptBytes, System.nanoTime()) : null;
+  }
+
+  @Override
+  public void onHead(int status, Map<String, String> headers) {
+    servedBy = headers.getOrDefault(SERVED_BY, "");
+    if (status >= FIRST_ERROR_STATUS) {
+      meter = null;
+      trial.end(false);
+    }
+    reply.onHead(status, headers);
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    if (meter != null) {
+      meter.add(bytes, System.nanoTime());
+    }
+    // The receiver may find an error in the chunk, and end the trial first.
+    reply.onChunk(bytes);
+    trial.end(true);
+  }
+
+  @Override
+  public void onCompleted() {
+    close(false);
+    reply.onCompleted();
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    close(ABANDONED.contains(error.code()));
+    reply.fail(error);
+  }
+
+  private void close(boolean abandoned) {
+    trial.end(false);
+    permit.end();
+    if (meter == null || !(meter.hasAnswer() || abandoned)) {
+      return;
+    }
+    String tenant = request.client().tenant();
+    parts.access().countTokens(tenant, meter.input() + meter.output());
+    TokenCounters counters = parts.serving().counters().tokens();
+    TokenCounters.User user = new TokenCounters.User(request.model(), tenant, servedBy);
+    if (meter.hasAnswer()) {
+      counters.add(
+          user, meter.input(), meter.output(), meter.firstTokenNanos(), meter.outputNanos());
+    } else {
+      counters.addUnanswered(user, meter.input());
+    }
+  }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.ingress;
+
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.api.openai.Embeddings;
+import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.serving.InboundRequest;
+import io.rhizome.node.serving.InboundStream;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.Reply;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers one request of OpenAI's embeddings API by a model that nodes run themselves. The JSON of
+ * the vectors is several times their size, so it is written in pieces, as the client takes them.
+ * All state changes in the {@link SynchronizationContext}.
+ */
+final class EmbeddingRun implements Reply, EngineCall {
+  private static final Logger log = LoggerFactory.getLogger(EmbeddingRun.class);
+
+  private final Ingress.Dependencies parts;
+  private final Embeddings embeddings;
+  private final DeferredCall running = new DeferredCall();
+  private final InFlightBytes.Hold hold;
+  private final SynchronizationContext context =
+      new SynchronizationContext((thread, error) -> onDefect(error));
+
+  /** The receiver of the answer; null once the request has ended. */
+  private @Nullable StreamReply reply;
+
+  private Embeddings.@Nullable Answer answer;
+  private long wantedPieces;
+  private boolean writing;
+
+  private EmbeddingRun(Ingress.Dependencies parts, Embeddings embeddings, StreamReply reply) {
+    this.parts = parts;
+    this.embeddings = embeddings;
+    this.reply = reply;
+    this.hold =
+        parts
+            .serving()
+            .inFlightBytes()
+            .sending(
+                () -> fail(new ServingError(ErrorCode.OVERLOADED, "the client reads too slowly")));
+  }
+
+  /** Refuses a request for anything but embeddings. */
+  static void requirePath(EngineRequest message, Target target) throws MalformedException {
+    if (!message.path().startsWith("/v1/embeddings")) {
+      throw new MalformedException(
+          "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer"
+              .formatted(target.model()));
+    }
+  }
+
+  /** Parses a request, if its model makes embeddings. */
+  static Parsed read(
+      Ingress.Dependencies parts, InboundStream inbound, Target target, ModelMetadataResponse model)
+      throws MalformedException, RefusedException {
+    if (!Embeddings.isOffered(model)) {
+      throw new MalformedException(
+          "model '%1$s' makes no embeddings; ask it at /v2/models/%1$s/infer"
+              .formatted(model.getName()));
+    }
+    byte[] body = inbound.message().body();
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
+    try {
+      RefusedException.reserveOrThrow(hold, (long) Embeddings.MEMORY_PER_BYTE * body.length);
+      ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
+      Embeddings embeddings = Embeddings.read(body, model, request);
+      hold.shrink((Embeddings.MEMORY_PER_BYTE - 1L) * body.length);
+      return new Parsed(
+          parts,
+          embeddings,
+          new InboundRequest(
+              TensorBody.encode(request, target, parts.maxBytes(), hold),
+              inbound.request(),
+              System.nanoTime() + parts.idleTimeoutNanos(),
+              inbound.timers(),
+              inbound.caller()));
+    } finally {
+      hold.release();
+    }
+  }
+
+  /** A request that is ready to run. */
+  record Parsed(Ingress.Dependencies parts, Embeddings embeddings, InboundRequest inbound) {
+    EngineCall start(StreamReply reply) {
+      EmbeddingRun run = new EmbeddingRun(parts, embeddings, reply);
+      run.running.set(parts.serving().serve(inbound, run));
+      return run;
+    }
+  }
+
+  @Override
+  public void request(int chunks) {
+    context.execute(
+        () -> {
+          wantedPieces += chunks;
+          hold.onClientRead();
+          writeNextPiece();
+        });
+  }
+
+  @Override
+  public void cancel() {
+    running.cancel();
+    fail(new ServingError(ErrorCode.CANCELLED, "cancelled by the caller"));
+  }
+
+  @Override
+  public void answer(InputStream response) {
+    try (response) {
+      RefusedException.reserveOrThrow(hold, response.available());
+      Embeddings.Answer vectors =
+          embeddings.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
+      context.execute(
+          () -> {
+            if (reply != null) {
+              answer = vectors;
+              reply.onHead(200, Map.of("content-type", "application/json"));
+              writeNextPiece();
+            }
+          });
+    } catch (RefusedException e) {
+      fail(e.error());
+    } catch (IOException e) {
+      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+    }
+  }
+
+  private void writeNextPiece() {
+    Embeddings.Answer vectors = answer;
+    if (vectors == null || writing || wantedPieces == 0) {
+      return;
+    }
+    writing = true;
+    wantedPieces--;
+    try {
+      parts
+          .threads()
+          .blocking()
+          .execute(
+              () -> {
+                byte[] piece = vectors.next();
+                boolean last = vectors.isComplete();
+                context.execute(() -> onPiece(piece, last));
+              });
+    } catch (RejectedExecutionException e) {
+      fail(ApiErrors.of(e));
+    }
+  }
+
+  private void onPiece(byte[] piece, boolean last) {
+    writing = false;
+    if (reply == null) {
+      return;
+    }
+    hold.awaitClient(piece.length);
+    reply.onChunk(piece);
+    if (last) {
+      end(StreamReply::onCompleted);
+    } else {
+      writeNextPiece();
+    }
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    context.execute(() -> end(receiver -> receiver.fail(error)));
+  }
+
+  private void end(Consumer<StreamReply> outcome) {
+    StreamReply receiver = reply;
+    reply = null;
+    answer = null;
+    hold.close();
+    if (receiver != null) {
+      outcome.accept(receiver);
+    }
+  }
+
+  private void onDefect(Throwable error) {
+    log.error("unexpected error in a request for embeddings", error);
+    fail(new ServingError(ErrorCode.INTERNAL, "internal error"));
+  }
+}

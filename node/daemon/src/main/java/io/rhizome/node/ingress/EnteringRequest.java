@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.ingress;
+
+import io.rhizome.node.access.Access.Permit;
+import io.rhizome.node.access.AccessException;
+import io.rhizome.node.access.Caller;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.Timers;
+import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.InboundRequest;
+import io.rhizome.node.serving.InboundStream;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.OtherVersions;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.TraceContext;
+import io.rhizome.scheduler.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request on its way through the guards, until {@link Serving} takes it over or it is refused.
+ * Its steps run one at a time, on any thread.
+ */
+final class EnteringRequest {
+  /** The handle of the sender, which exists before the request runs. */
+  final DeferredCall call = new DeferredCall();
+
+  private final Ingress.Dependencies parts;
+  private final Sender sender;
+  private final IngressBody body;
+  private final Consumer<ServingError> onRefused;
+  private final long arrivedNanos = System.nanoTime();
+
+  /** The timers of the event loop on which the request arrived. */
+  private final Timers timers;
+
+  private Caller caller = new Caller("", "", null);
+  private RequestHints hints = RequestHints.OF_JOBS;
+  private IngressBody.Name name = new IngressBody.Name("", 0);
+  private Target target = new Target("", 0);
+  private Permit permit = () -> {};
+
+  /** A step whose failure refuses the request. */
+  interface Step<T> {
+    void run(T value) throws MalformedException, RefusedException, AccessException;
+  }
+
+  EnteringRequest(
+      Ingress.Dependencies parts,
+      Sender sender,
+      IngressBody body,
+      Consumer<ServingError> onRefused) {
+    this.parts = parts;
+    this.sender = sender;
+    this.body = body;
+    this.onRefused = onRefused;
+    this.timers = parts.threads().loops().timers();
+  }
+
+  /**
+   * Checks the key, then resolves the name, then checks the tenant's models and limits. Runs {@code
+   * next} if the request passes, on a thread that may parse the body.
+   */
+  void admit(boolean usesTokens, Step<Target> next) {
+    try {
+      identify();
+    } catch (AccessException | MalformedException e) {
+      refuse(e);
+      return;
+    }
+    parse(
+        body.isLarge(),
+        body,
+        unparsed -> {
+          resolve(unparsed.name());
+          if (usesTokens) {
+            parts.access().requireTokens(caller.tenant());
+          }
+          if (sender instanceof Sender.Client) {
+            permit = parts.access().admit(caller);
+          }
+          next.run(target);
+        });
+  }
+
+  private void identify() throws AccessException, MalformedException {
+    if (sender instanceof Sender.Client client) {
+      caller = client.credentials().require(Permission.INFER);
+      hints = RequestHints.of(client.priority(), client.affinity());
+    } else if (sender instanceof Sender.JobItem item) {
+      caller = new Caller(item.tenant(), item.origin(), null);
+    }
+  }
+
+  private void resolve(IngressBody.Name asked) throws RefusedException, AccessException {
+    name = asked;
+    target =
+        names()
+            .resolve(asked.model(), asked.version(), ThreadLocalRandom.current())
+            .orElseThrow(
+                () ->
+                    new RefusedException(
+                        ErrorCode.UNKNOWN_MODEL,
+                        "policy does not give the name '%s' to version %d"
+                            .formatted(asked.model(), asked.version())));
+    try {
+      parts.access().requireModel(caller.tenant(), target.names());
+    } catch (AccessException e) {
+      parts.serving().counters().addFailed(ErrorCode.of(e.reason()));
+      throw e;
+    }
+  }
+
+  /** Runs the next step when a lookup completes, on a thread that may parse the body. */
+  <T> void after(CompletableFuture<T> lookup, Step<T> next) {
+    var unused =
+        lookup.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                parse(body.isLarge(), value, next);
+              } else {
+                refuse(failure);
+              }
+            });
+  }
+
+  /** Runs a step, off the event loops if it parses something large. */
+  <T> void parse(boolean large, T value, Step<T> step) {
+    try {
+      parts
+          .threads()
+          .execute(
+              large,
+              () -> {
+                try {
+                  step.run(value);
+                } catch (MalformedException
+                    | RefusedException
+                    | AccessException
+                    | RuntimeException e) {
+                  refuse(e);
+                }
+              });
+    } catch (RejectedExecutionException e) {
+      refuse(e);
+    }
+  }
+
+  private void refuse(Throwable failure) {
+    handOver().end();
+    onRefused.accept(ApiErrors.of(failure));
+  }
+
+  /** Releases the body, and passes the duty to end the tenant's permit to the caller. */
+  Permit handOver() {
+    body.release();
+    Permit held = permit;
+    permit = () -> {};
+    return held;
+  }
+
+  Caller caller() {
+    return caller;
+  }
+
+  Target target() {
+    return target;
+  }
+
+  /** Moves the request to another version of its model. */
+  void retarget(Target other) {
+    target = other;
+  }
+
+  /** Returns the fallback versions, and begins the request's part in a rollout's trial. */
+  OtherVersions others() {
+    return names().others(name.model(), name.version(), target);
+  }
+
+  private ModelNames names() {
+    return parts.served().names();
+  }
+
+  /** Returns the deadline of a request for tensors. */
+  long deadlineNanos() {
+    long usual =
+        sender instanceof Sender.JobItem item ? item.timeoutNanos() : parts.defaultTimeoutNanos();
+    return arrivedNanos + (body.timeoutNanos() == 0 ? usual : body.timeoutNanos());
+  }
+
+  /** Returns the deadline of generated text, which has none unless the client set one. */
+  long textDeadlineNanos() {
+    return body.timeoutNanos() == 0 ? Long.MAX_VALUE : deadlineNanos();
+  }
+
+  InboundRequest inbound(byte[] message) {
+    return new InboundRequest(
+        message, request(message.length), deadlineNanos(), timers, trace(), others());
+  }
+
+  InboundStream inbound(EngineRequest message, long deadlineNanos) {
+    return new InboundStream(
+        message, request(message.body().length), deadlineNanos, timers, trace());
+  }
+
+  private Request request(int bytes) {
+    Request request = hints.request(target, bytes, caller);
+    return sender instanceof Sender.JobItem item
+        ? request.withPath(request.path().withTried(item.avoided().apply(request)))
+        : request;
+  }
+
+  private @Nullable TraceContext trace() {
+    return sender instanceof Sender.Client client ? client.trace() : null;
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.ingress;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.ClientCredentials;
+import io.rhizome.node.serving.TraceContext;
+import io.rhizome.scheduler.Request;
+import java.util.SortedSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The origin of a request that enters the mesh at this node. */
+public sealed interface Sender {
+  /**
+   * A client at a public port.
+   *
+   * @param priority the header {@value RequestHints#CLASS}, if it was sent
+   * @param affinity the header {@value RequestHints#AFFINITY}, if it was sent
+   * @param trace the client's trace context; null if there is none or tracing is off
+   */
+  record Client(
+      ClientCredentials credentials,
+      @Nullable String priority,
+      @Nullable String affinity,
+      @Nullable TraceContext trace)
+      implements Sender {}
+
+  /**
+   * An item of a job, whose key was checked at submission. Items have the class {@code batch}. They
+   * do not count toward the tenant's rate and concurrency, which would lock its clients out.
+   *
+   * @param timeoutNanos the time limit, unless a language model answers
+   * @param avoided returns the holders that the job's objective excludes
+   */
+  record JobItem(
+      String tenant, String origin, long timeoutNanos, Function<Request, SortedSet<NodeId>> avoided)
+      implements Sender {}
+}
