@@ -259,6 +259,18 @@ public final class Access implements AutoCloseable {
     if (maxAgeNanos != Long.MAX_VALUE) {
       PolicyAge.require(ageNanos(), maxAgeNanos, names.get(0));
     }
+    requireListed(policy, tenant, names);
+  }
+
+  /** Checks that a caller may know of a model. A viewer may know of all. */
+  public void requireVisible(Caller caller, List<String> names) throws AccessException {
+    if (caller.role() != Role.VIEWER) {
+      requireListed(index, caller.tenant(), names);
+    }
+  }
+
+  private static void requireListed(AccessIndex policy, String tenant, List<String> names)
+      throws AccessException {
     if (tenant.isEmpty()) {
       return;
     }

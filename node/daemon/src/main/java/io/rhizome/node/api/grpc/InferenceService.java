@@ -8,12 +8,14 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Access;
+import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.ingress.RequestHints;
@@ -73,6 +75,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   private final Access access;
   private final Serving serving;
   private final ServedModels served;
+  private final VisibleModels visible;
   private final Ingress ingress;
   private final ModelControl control;
 
@@ -93,6 +96,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     this.access = access;
     this.serving = serving;
     this.served = served;
+    this.visible = new VisibleModels(served, access);
     this.ingress = ingress;
     this.control = control;
 
@@ -174,18 +178,17 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
         observer,
         () ->
             ModelReadyResponse.newBuilder()
-                .setReady(served.isReady(request.getName(), request.getVersion()))
+                .setReady(served.isReady(visible(request.getName()), request.getVersion()))
                 .build());
   }
 
   @Override
   public void modelMetadata(
       ModelMetadataRequest request, StreamObserver<ModelMetadataResponse> observer) {
-    // An operator's call has no tenant.
-    Caller caller = Objects.requireNonNullElse(AccessGuard.CALLER.get(), new Caller("", "", null));
+
     answerAsync(
         observer,
-        () -> ingress.metadata(request.getName(), request.getVersion(), caller),
+        () -> ingress.metadata(visible(request.getName()), request.getVersion(), caller()),
         found -> found);
   }
 
@@ -194,20 +197,20 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
       ModelConfigRequest request, StreamObserver<ModelConfigResponse> observer) {
     answerAsync(
         observer,
-        () -> served.config(request.getName(), request.getVersion()),
+        () -> served.config(visible(request.getName()), request.getVersion()),
         config -> ModelConfigResponse.newBuilder().setConfig(config).build());
   }
 
   @Override
   public void modelStatistics(
       ModelStatisticsRequest request, StreamObserver<ModelStatisticsResponse> observer) {
-    answer(observer, () -> served.statistics(request.getName(), request.getVersion()));
+    answer(observer, () -> visible.statistics(caller(), request.getName(), request.getVersion()));
   }
 
   @Override
   public void repositoryIndex(
       RepositoryIndexRequest request, StreamObserver<RepositoryIndexResponse> observer) {
-    answer(observer, () -> served.index(request.getReady()));
+    answer(observer, () -> visible.index(caller(), request.getReady()));
   }
 
   @Override
@@ -216,7 +219,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     String name = named(request.getRepositoryName(), request.getModelName());
     answerAsync(
         observer,
-        () -> control.load(name, request.getParametersMap().keySet()),
+        () -> control.load(visible(name), request.getParametersMap().keySet()),
         done ->
             RepositoryModelLoadResponse.newBuilder().setModelName(name).setIsLoaded(true).build());
   }
@@ -228,7 +231,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     String name = named(request.getRepositoryName(), request.getModelName());
     answerAsync(
         observer,
-        () -> control.unload(name, request.getParametersMap().keySet()),
+        () -> control.unload(visible(name), request.getParametersMap().keySet()),
         done ->
             RepositoryModelUnloadResponse.newBuilder()
                 .setModelName(name)
@@ -241,9 +244,19 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     return model.isEmpty() ? repository : model;
   }
 
+  private static Caller caller() {
+    return Objects.requireNonNull(AccessGuard.CALLER.get(), "AccessGuard comes first");
+  }
+
+  /** Returns a model's name, if the caller may know of the model. */
+  private String visible(String name) throws AccessException {
+    visible.require(caller(), name);
+    return name;
+  }
+
   /** Produces a response. */
   private interface Source<T> {
-    T get() throws MalformedException, ModelException;
+    T get() throws MalformedException, ModelException, AccessException;
   }
 
   private static <T> void answer(StreamObserver<T> observer, Source<T> source) {
@@ -255,8 +268,10 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     CompletableFuture<T> operation;
     try {
       operation = source.get();
-    } catch (MalformedException e) {
-      observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+    } catch (MalformedException | AccessException e) {
+      ServingError error = ApiErrors.of(e);
+      observer.onError(
+          error.code().grpc().toStatus().withDescription(error.message()).asException());
       return;
     } catch (ModelException e) {
       observer.onError(ModelResponses.toStatus(e));

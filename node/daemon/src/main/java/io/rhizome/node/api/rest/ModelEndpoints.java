@@ -13,9 +13,12 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.access.AccessException;
+import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.models.ModelException;
@@ -44,6 +47,7 @@ final class ModelEndpoints {
 
   private final RestGuard guard;
   private final ServedModels served;
+  private final VisibleModels visible;
   private final Ingress ingress;
   private final ModelControl control;
   private final BooleanSupplier ready;
@@ -52,14 +56,15 @@ final class ModelEndpoints {
 
   ModelEndpoints(
       RestGuard guard,
-      ServedModels served,
+      VisibleModels visible,
       Ingress ingress,
       ModelControl control,
       BooleanSupplier ready,
       InFlightBytes inFlight,
       RestErrors errors) {
     this.guard = guard;
-    this.served = served;
+    this.served = visible.served();
+    this.visible = visible;
     this.ingress = ingress;
     this.control = control;
     this.ready = ready;
@@ -69,54 +74,52 @@ final class ModelEndpoints {
 
   /** Handles a GET for a model version; fails with a {@link ModelException}. */
   private interface GetHandler {
-    CompletableFuture<HttpResponse> get(String model, String version)
-        throws MalformedException, ModelException;
+    CompletableFuture<HttpResponse> get(Caller caller, String model, String version)
+        throws MalformedException, ModelException, AccessException;
   }
 
   /** Handles a POST with a JSON body. */
   private interface PostHandler {
     CompletableFuture<HttpResponse> post(ServiceRequestContext ctx, JsonNode body)
-        throws MalformedException, ModelException;
+        throws MalformedException, ModelException, AccessException;
   }
 
   void addTo(ServerBuilder server) {
-    get(server, "/v2", (model, version) -> done(message(served.server())));
+    get(server, "/v2", (caller, m, v) -> done(message(served.server())));
     open(server, "/v2/health/live", (ctx, request) -> json(Map.of("live", true)));
     open(server, "/v2/health/ready", (ctx, request) -> ready());
-    get(server, "/v2/models", (m, v) -> done(models()));
-    get(server, "/v2/models/stats", (m, v) -> done(message(served.statistics("", ""))));
+    get(server, "/v2/models", (caller, m, v) -> done(models(caller)));
+    get(
+        server,
+        "/v2/models/stats",
+        (caller, m, v) -> done(message(visible.statistics(caller, "", ""))));
     for (String path : new String[] {MODEL, VERSION}) {
       get(
           server,
           path,
-          (m, v) ->
-              ingress
-                  .metadata(m, v, RestGuard.caller(ServiceRequestContext.current()))
-                  .thenApply(ModelEndpoints::message));
-      get(server, path + "/ready", (m, v) -> done(modelReady(m, v)));
+          (caller, m, v) -> ingress.metadata(m, v, caller).thenApply(ModelEndpoints::message));
+      get(server, path + "/ready", (caller, m, v) -> done(modelReady(m, v)));
       get(
           server,
           path + "/config",
-          (m, v) -> served.config(m, v).thenApply(ModelEndpoints::message));
-      get(server, path + "/stats", (m, v) -> done(message(served.statistics(m, v))));
+          (caller, m, v) -> served.config(m, v).thenApply(ModelEndpoints::message));
+      get(server, path + "/stats", (caller, m, v) -> done(message(served.statistics(m, v))));
     }
-    post(server, Permission.MODELS, "/v2/repository/index", (ctx, body) -> done(index(body)));
+    post(
+        server,
+        Permission.MODELS,
+        "/v2/repository/index",
+        (ctx, body) -> done(index(RestGuard.caller(ctx), body)));
     post(
         server,
         Permission.CONTROL,
         REPOSITORY + "/load",
-        (ctx, body) -> {
-          String model = String.valueOf(ctx.pathParam("model"));
-          return changed(ctx, "load", control.load(model, parameters(body)));
-        });
+        (ctx, body) -> changed(ctx, "load", control.load(model(ctx), parameters(body))));
     post(
         server,
         Permission.CONTROL,
         REPOSITORY + "/unload",
-        (ctx, body) -> {
-          String model = String.valueOf(ctx.pathParam("model"));
-          return changed(ctx, "unload", control.unload(model, parameters(body)));
-        });
+        (ctx, body) -> changed(ctx, "unload", control.unload(model(ctx), parameters(body))));
   }
 
   private void get(ServerBuilder server, String path, GetHandler answer) {
@@ -125,9 +128,19 @@ final class ModelEndpoints {
             respond(
                 () ->
                     answer.get(
-                        ctx.pathParams().getOrDefault("model", ""),
+                        RestGuard.caller(ctx),
+                        model(ctx),
                         ctx.pathParams().getOrDefault("version", "")));
     open(server, path, guard.of(Permission.MODELS, service));
+  }
+
+  /** Returns the model in the path, if the caller may know of it; empty if the path has none. */
+  private String model(ServiceRequestContext ctx) throws AccessException {
+    String model = ctx.pathParams().getOrDefault("model", "");
+    if (!model.isEmpty()) {
+      visible.require(RestGuard.caller(ctx), model);
+    }
+    return model;
   }
 
   private static void open(ServerBuilder server, String path, HttpService service) {
@@ -149,14 +162,15 @@ final class ModelEndpoints {
   }
 
   private interface Source {
-    CompletableFuture<HttpResponse> get() throws MalformedException, ModelException;
+    CompletableFuture<HttpResponse> get()
+        throws MalformedException, ModelException, AccessException;
   }
 
   private HttpResponse respond(Source source) {
     try {
       return HttpResponse.of(
           source.get().exceptionally(failure -> RestErrors.respond(errors.errorOf(failure))));
-    } catch (MalformedException | ModelException e) {
+    } catch (MalformedException | ModelException | AccessException e) {
       return RestErrors.respond(errors.errorOf(e));
     }
   }
@@ -204,18 +218,21 @@ final class ModelEndpoints {
   }
 
   /** The names of the models that are served, as KServe lists them. */
-  private HttpResponse models() {
+  private HttpResponse models(Caller caller) {
     List<String> names =
-        served.index(true).getModelsList().stream().map(ModelIndex::getName).distinct().toList();
+        visible.index(caller, true).getModelsList().stream()
+            .map(ModelIndex::getName)
+            .distinct()
+            .toList();
     return json(Map.of("models", names));
   }
 
-  private HttpResponse index(JsonNode body) throws MalformedException {
+  private HttpResponse index(Caller caller, JsonNode body) throws MalformedException {
     JsonNode readyOnly = body.path("ready");
     if (!readyOnly.isMissingNode() && !readyOnly.isBoolean()) {
       throw new MalformedException("ready must be true or false");
     }
-    ObjectNode index = MessageJson.of(served.index(readyOnly.asBoolean()));
+    ObjectNode index = MessageJson.of(visible.index(caller, readyOnly.asBoolean()));
     return HttpResponse.of(HttpStatus.OK, MediaType.JSON, index.path("models").toString());
   }
 

@@ -19,6 +19,7 @@ import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.TenantJobs;
+import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.engines.EnginePaths;
 import io.rhizome.node.ingress.Ingress;
@@ -144,7 +145,14 @@ public final class RestServer implements AutoCloseable {
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);
     RootEndpoint.addTo(builder, models::hasEngines);
-    new ModelEndpoints(guard, served, ingress, control, ready, serving.inFlightBytes(), errors)
+    new ModelEndpoints(
+            guard,
+            new VisibleModels(served, authenticator.access()),
+            ingress,
+            control,
+            ready,
+            serving.inFlightBytes(),
+            errors)
         .addTo(builder);
     new JobEndpoints(
             guard,

@@ -8,6 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
@@ -70,6 +71,30 @@ class RestAccessTest {
     HttpResponse<byte[]> refused = infer(viewer);
     assertThat(refused.statusCode()).isEqualTo(403);
     assertThat(text(refused)).contains("role viewer is not for inference");
+  }
+
+  @Test
+  void aTenantSeesOnlyItsOwnModels() throws Exception {
+    assertThat(infer(null).statusCode()).isEqualTo(200);
+    String client = node.policy.key("acme", Role.CLIENT);
+    String viewer = node.policy.key("acme", Role.VIEWER);
+    node.policy.put("Tenant", "acme", "{\"models\":[\"eye\"]}");
+
+    assertThat(text(get("/v2/models", client))).isEqualTo("{\"models\":[\"eye\"]}");
+    assertThat(text(get("/v2/models/stats", client))).doesNotContain("echo");
+    assertThat(text(node.post("/v2/repository/index", new byte[0], "x-api-key", client)))
+        .contains("eye")
+        .doesNotContain("echo");
+    for (String path : List.of("", "/ready", "/config", "/stats", "/versions/3/config")) {
+      assertThat(get("/v2/models/eye" + path, client).statusCode()).as(path).isEqualTo(200);
+      assertThat(get("/v2/models/echo" + path, client).statusCode()).as(path).isEqualTo(403);
+      assertThat(get("/v2/models/none" + path, client).statusCode()).as(path).isEqualTo(403);
+    }
+    assertThat(
+            node.post("/v2/repository/models/echo/unload", new byte[0], "x-api-key", client)
+                .statusCode())
+        .isEqualTo(403);
+    assertThat(text(get("/v2/models/stats", viewer))).contains("echo");
   }
 
   @Test
