@@ -86,6 +86,10 @@ public record BatchLine(String customId, String path, byte[] body) {
     Fields fields = new Fields(isUtf8 ? line : JsonObjects.fromUtf16(line, line.length, hold));
     try (JsonParser parser = JsonRequestBody.JSON.createParser(fields.utf8)) {
       parser.nextToken();
+      if (parser.currentLocation().getByteOffset() < 0) {
+        // The parser has detected UTF-32, for which it gives no offsets.
+        throw new MalformedException("the line is in neither UTF-8 nor UTF-16: save it in UTF-8");
+      }
       JsonObjects.fields("the line", parser, name -> fields.read(name, parser));
       requireEnd(fields.utf8, (int) parser.currentLocation().getByteOffset());
     } catch (JsonProcessingException e) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.JobResult;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -116,6 +117,16 @@ class BatchLineTest {
       assertThatThrownBy(() -> BatchLine.read(bytes(bad[0])))
           .isInstanceOf(MalformedException.class)
           .hasMessageContaining(bad[1]);
+    }
+  }
+
+  @Test
+  void refusesOtherEncodingsThatTheJsonParserWouldDetect() {
+    for (String encoding : List.of("UTF-32LE", "UTF-32BE", "X-UTF-32LE-BOM", "X-UTF-32BE-BOM")) {
+      assertThatThrownBy(
+              () -> BatchLine.read(LINE.replace("é", "e").getBytes(Charset.forName(encoding))))
+          .isInstanceOf(MalformedException.class)
+          .hasMessageContaining("save it in UTF-8");
     }
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.json;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rhizome.node.api.RefusedException;
@@ -27,7 +29,12 @@ class JobLinesFuzzTest {
 
         {"body":{"model":"m","stream":false},"x":[1],"url":"/v1/completions","custom_id":"b"}
         """;
-    List<byte[]> valid = List.of(file.getBytes(UTF_8), ("\ufeff" + file).getBytes(UTF_8)); // UTF16
+    List<byte[]> valid =
+        List.of(
+            file.getBytes(UTF_8),
+            ("\ufeff" + file).getBytes(UTF_8),
+            file.getBytes(UTF_16),
+            file.getBytes(UTF_16LE));
     Fuzzer.run(getClass(), JobLinesFuzzTest::fuzzerTestOneInput, 5_000, valid);
   }
 
