@@ -4,7 +4,6 @@ package io.rhizome.node.engines;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.rhizome.node.protocol.MalformedException;
 import java.io.ByteArrayOutputStream;
@@ -29,7 +28,11 @@ final class JsonEditor implements AutoCloseable {
       JsonFactory.builder()
           .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS) // Triton reads NaN in tensors.
           .streamReadConstraints(
-              StreamReadConstraints.builder().maxStringLength(MAX_STRING_LENGTH).build())
+              JsonRequestBody.JSON
+                  .streamReadConstraints()
+                  .rebuild()
+                  .maxStringLength(MAX_STRING_LENGTH)
+                  .build())
           .build();
 
   private final byte[] bytes;

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * A body that gives a field of nodes twice is refused, so that nodes and engines read the same.
  */
 public final class JsonRequestBody implements RequestBody {
-  /** Makes parsers for texts of any length, such as the images in a prompt. */
+  /**
+   * Makes parsers for texts of any length, such as the images in a prompt. Names are limited,
+   * because a factory keeps thousands of them for its later parsers.
+   */
   public static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(

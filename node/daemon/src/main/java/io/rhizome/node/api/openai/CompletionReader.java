@@ -4,13 +4,14 @@ package io.rhizome.node.api.openai;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.text.Excerpt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /** Extracts the text from the event stream of a completion. Not thread-safe. */
 public final class CompletionReader {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
   private static final String DATA = "data:";
   private static final String END = ApiRoute.of(TextGeneration.PATH).endMark();
 

@@ -3,6 +3,7 @@ package io.rhizome.node.api.openai;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.node.engines.JsonRequestBody;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +20,7 @@ final class EventSplitter {
   /** Enough bytes to recognise the end of an event whose other bytes have passed. */
   private static final int END_BYTES = 4;
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
   private static final byte[] NOTHING = {};
   private static final String DATA = "data:";
   private static final String USAGE = "\"usage\"";

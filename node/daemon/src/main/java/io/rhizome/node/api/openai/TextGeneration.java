@@ -12,6 +12,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
@@ -54,7 +55,7 @@ public record TextGeneration(String id, boolean streamed, ByteString prefix) {
   private static final String EXCLUDE_PROMPT = "exclude_input_in_output";
   private static final List<String> INPUTS = List.of(PROMPT, STREAM, SAMPLING, EXCLUDE_PROMPT);
   private static final int MAX_SAMPLING_CHARACTERS = 64 << 10;
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
 
   /** Triton's clients may send these numbers as strings. */
   private static final List<String> NUMBERS =

@@ -20,6 +20,7 @@ import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.api.json.SizeLimit;
+import io.rhizome.node.engines.JsonRequestBody;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
@@ -39,7 +40,7 @@ import java.util.function.BooleanSupplier;
 
 /** The REST endpoints for health, metadata, configuration, statistics and the model repository. */
 final class ModelEndpoints {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
   private static final SizeLimit BODY = new SizeLimit(64 << 10, "the most that this path takes");
   private static final String MODEL = "/v2/models/{model}";
   private static final String REPOSITORY = "/v2/repository/models/{model}";
