@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import javax.sound.sampled.AudioFileFormat;
+import javax.sound.sampled.AudioFormat;
+import javax.sound.sampled.AudioInputStream;
+import javax.sound.sampled.AudioSystem;
 import org.junit.jupiter.api.Test;
 
 class RecordingTest {
@@ -71,6 +78,22 @@ class RecordingTest {
           .hasMessage("a damaged recording: sample 1 is " + sample);
     }
     assertThat(read(wav(FLOAT, 1, 8_000, 32, 4).putFloat(44, 32_768))).containsExactly(32_768);
+  }
+
+  @Test
+  void rejectsARateThatIsNoNumber() throws Exception {
+    AudioFormat format = new AudioFormat(8_000, 16, 1, true, true);
+    ByteArrayOutputStream aiff = new ByteArrayOutputStream();
+    AudioSystem.write(
+        new AudioInputStream(new ByteArrayInputStream(new byte[2]), format, 1),
+        AudioFileFormat.Type.AIFF,
+        aiff);
+    ByteBuffer file = ByteBuffer.wrap(aiff.toByteArray());
+    // The rate is a float of 80 bits. Java reads the largest finite exponent, times zero, as NaN.
+    int rate = aiff.toString(ISO_8859_1).indexOf("COMM") + 16;
+    file.putShort(rate, (short) 0x7ffe).putLong(rate + Short.BYTES, 0);
+
+    assertThatThrownBy(() -> read(file)).hasMessageMatching("sound as .*NaN Hz.*");
   }
 
   private static float[] read(ByteBuffer file) {
