@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.text;
 
+import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -8,8 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.DumperOptions.ScalarStyle;
 import org.yaml.snakeyaml.nodes.MappingNode;
@@ -31,9 +30,12 @@ public final class YamlDocument {
   private static final List<Tag> PLAIN =
       List.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.TIMESTAMP);
 
+  /** YAML's own limit for a key without a question mark. */
+  private static final int MAX_KEY_CHARS = 1_024;
+
   private final String file;
   private final Scalars scalars;
-  private final SortedMap<String, Integer> lines = new TreeMap<>();
+  private final Node document;
   private final ObjectNode root;
 
   /** The JSON types that the scalars of a document get. */
@@ -50,6 +52,7 @@ public final class YamlDocument {
   YamlDocument(String file, Scalars scalars, Node document) {
     this.file = file;
     this.scalars = scalars;
+    this.document = document;
     if (!(value("", document) instanceof ObjectNode object)) {
       throw refuse("", "expected 'key: value' lines");
     }
@@ -90,11 +93,24 @@ public final class YamlDocument {
 
   /** Returns {@code file:line: } for a value or its nearest existing ancestor. */
   public String at(String pointer) {
-    String known = pointer;
-    while (!lines.containsKey(known)) {
-      known = known.substring(0, known.lastIndexOf('/'));
+    return at(line(document, JsonPointer.compile(pointer), line(document)));
+  }
+
+  /** Returns the line of the key or list item that a path leads to, or as near as it exists. */
+  private static int line(Node node, JsonPointer path, int nearest) {
+    int index = path.getMatchingIndex();
+    if (node instanceof SequenceNode list && index >= 0 && index < list.getValue().size()) {
+      Node item = list.getValue().get(index);
+      return line(item, path.tail(), line(item));
     }
-    return at(lines.getOrDefault(known, 1));
+    if (node instanceof MappingNode mapping) {
+      for (NodeTuple entry : mapping.getValue()) {
+        if (entry.getKeyNode() instanceof ScalarNode key && path.matchesProperty(key.getValue())) {
+          return line(entry.getValueNode(), path.tail(), line(key));
+        }
+      }
+    }
+    return nearest;
   }
 
   private String at(int line) {
@@ -122,7 +138,6 @@ public final class YamlDocument {
   }
 
   private JsonNode value(String pointer, Node node) {
-    lines.putIfAbsent(pointer, line(node));
     if (node.getAnchor() != null && scalars == Scalars.JSON) {
       throw refuse(pointer, "anchors and aliases are not allowed; write it out");
     }
@@ -152,11 +167,15 @@ public final class YamlDocument {
             at(line) + "a key must be plain text; anchors and '<<' are not allowed");
       }
       String field = key.getValue();
+      if (field.length() > MAX_KEY_CHARS) {
+        throw new InputException(
+            "%sa key has %d characters; the limit is %d"
+                .formatted(at(line), field.length(), MAX_KEY_CHARS));
+      }
       String below = child(pointer, field);
       if (object.has(field)) {
         throw new InputException(at(line) + "key '" + dotted(below) + "' appears twice");
       }
-      lines.put(below, line);
       requireNoLookalikes(below, key);
       object.set(field, value(below, entry.getValueNode()));
     }

@@ -85,4 +85,11 @@ class YamlDocumentTest {
       assertThat(YamlDocument.parse("f", text).root()).hasToString("{\"a\":\"1\",\"b\":[\"2\"]}");
     }
   }
+
+  @Test
+  void rejectsAKeyThatWouldBeCopiedForEveryValueBelowIt() {
+    assertThatThrownBy(() -> YamlDocument.parse("f", "a: 1\n? " + "k".repeat(1_025) + "\n: [0, 0]"))
+        .isInstanceOf(InputException.class)
+        .hasMessage("f:2: a key has 1025 characters; the limit is 1024");
+  }
 }

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.dataformat.yaml.util.StringQuotingChecker;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.InputException;
@@ -29,6 +30,9 @@ import org.yaml.snakeyaml.resolver.Resolver;
  */
 public final class ResourceYaml {
   static final int MAX_DEPTH = 16;
+
+  /** Policy cannot hold a longer document, and a schema would keep an error for each value. */
+  private static final int MAX_CHECKED_CHARS = 2 * PolicyLimits.MAX_BODY_BYTES;
 
   private static final YAMLMapper WRITER =
       YAMLMapper.builder(YAMLFactory.builder().stringQuotingChecker(new Quoting()).build())
@@ -63,6 +67,13 @@ public final class ResourceYaml {
       kind = Kind.parse(kindText.asText());
     } catch (IllegalArgumentException e) {
       throw new InputException(yaml.at("/kind") + e.getMessage(), e);
+    }
+    int chars = document.toString().length();
+    if (chars > MAX_CHECKED_CHARS) {
+      throw yaml.refuse(
+          "",
+          "the document has %d characters as JSON; a resource has at most %d bytes"
+              .formatted(chars, PolicyLimits.MAX_BODY_BYTES));
     }
     Schemas.check(kind, document)
         .ifPresent(

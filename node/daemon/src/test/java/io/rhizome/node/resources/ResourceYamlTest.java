@@ -269,4 +269,13 @@ class ResourceYamlTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("at character");
   }
+
+  @Test
+  void refusesADocumentThatPolicyCannotHoldBeforeItChecksEachValue() {
+    String yaml = "kind: Tenant\nname: a\nspec: {models: [" + "0,".repeat(40_000) + "]}";
+
+    assertThatThrownBy(() -> ResourceYaml.parse("f", yaml))
+        .hasMessageStartingWith("f:1: the document has 80")
+        .hasMessageEndingWith("a resource has at most 32768 bytes");
+  }
 }
