@@ -14,16 +14,22 @@ import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.node.mesh.ConnectionLimit;
+import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.CallLimits;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.PlacementServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** The public gRPC server, with a plaintext port, a TLS port or both. Set up by one thread. */
 public final class ApiServer implements AutoCloseable {
@@ -35,6 +41,23 @@ public final class ApiServer implements AutoCloseable {
   private static final int RESET_WINDOW_SECONDS = 10;
   private static final long IDLE_MINUTES = 5;
   private static final long OPEN_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int QUERY_BYTES = 256 << 10;
+  private static final int PREVIEW_BYTES = 1 << 20;
+
+  /**
+   * Keeps gRPC's own size limit above that of {@link CallMemory}, because gRPC reports a message
+   * that decompresses beyond its limit as an unknown error.
+   */
+  private static final long MARGIN_BYTES = 64 << 10;
+
+  /** The size limits of the methods whose messages may exceed {@link #QUERY_BYTES}. */
+  private static final Map<String, Integer> LARGER_MESSAGES =
+      Map.of(
+          RawMessages.MODEL_INFER.getFullMethodName(), Integer.MAX_VALUE,
+          RawMessages.MODEL_STREAM_INFER.getFullMethodName(), Integer.MAX_VALUE,
+          JobServiceGrpc.getSubmitJobMethod().getFullMethodName(), Integer.MAX_VALUE,
+          AdminServiceGrpc.getPushModelMethod().getFullMethodName(), Integer.MAX_VALUE,
+          PlacementServiceGrpc.getPreviewPlacementMethod().getFullMethodName(), PREVIEW_BYTES);
 
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<ServerServiceDefinition> services;
@@ -77,25 +100,31 @@ public final class ApiServer implements AutoCloseable {
     CallLimits limits =
         new CallLimits(loops::timers, method -> arrivalNanos(method, requests.arrivalNanos()));
     this.services =
-        List.of(
-            ServerInterceptors.intercept(inference, guard, limits),
-            ServerInterceptors.intercept(admin, guard, limits),
-            ServerInterceptors.intercept(engines, guard, limits),
-            ServerInterceptors.intercept(placement, guard, limits),
-            ServerInterceptors.intercept(rollouts, guard, limits),
-            ServerInterceptors.intercept(policy, guard, limits),
-            ServerInterceptors.intercept(jobs, guard, limits),
-            ServerInterceptors.intercept(health.getHealthService(), limits),
-            ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), limits),
-            ServerInterceptors.intercept(olderReflection(), limits));
-    this.memory =
-        new CallMemory(
-            inFlight, method -> OpenMethods.maxBytes(method).orElse(requests.maxBytes()));
+        Stream.of(
+                ServerInterceptors.intercept(inference, guard),
+                ServerInterceptors.intercept(admin, guard),
+                ServerInterceptors.intercept(engines, guard),
+                ServerInterceptors.intercept(placement, guard),
+                ServerInterceptors.intercept(rollouts, guard),
+                ServerInterceptors.intercept(policy, guard),
+                ServerInterceptors.intercept(jobs.definition(), guard),
+                health.getHealthService().bindService(),
+                ProtoReflectionServiceV1.newInstance().bindService(),
+                olderReflection().bindService())
+            .map(service -> ServerInterceptors.intercept(BoundedMessages.of(service), limits))
+            .toList();
+    this.memory = new CallMemory(inFlight, method -> maxBytes(method, requests.maxBytes()));
     this.jobs = jobs;
     this.loops = loops;
     this.blockingCalls = blockingCalls;
-    this.maxMessageBytes = requests.maxBytes();
+    this.maxMessageBytes = (int) Math.min(Integer.MAX_VALUE, requests.maxBytes() + MARGIN_BYTES);
     setReady(false);
+  }
+
+  /** Only messages that carry a model or its inputs may be as large as {@code most}. */
+  private static int maxBytes(String method, int most) {
+    int usual = Math.min(most, LARGER_MESSAGES.getOrDefault(method, QUERY_BYTES));
+    return OpenMethods.maxBytes(method).orElse(usual);
   }
 
   /** Many tools know only the first version of reflection. */

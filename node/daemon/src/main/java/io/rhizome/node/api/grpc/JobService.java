@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
@@ -17,7 +21,6 @@ import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ListJobsRequest;
 import io.rhizome.v1.ListJobsResponse;
 import io.rhizome.v1.ReadResultsRequest;
-import io.rhizome.v1.SubmitJobRequest;
 import io.rhizome.v1.UploadInfo;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -55,8 +58,18 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
     return Objects.requireNonNull(AccessGuard.CALLER.get(), "AccessGuard comes first");
   }
 
-  @Override
-  public StreamObserver<SubmitJobRequest> submitJob(StreamObserver<JobInfo> observer) {
+  /** The generated service, with {@code SubmitJob} in a form that leaves the items encoded. */
+  ServerServiceDefinition definition() {
+    MethodDescriptor<?, JobInfo> typed = JobServiceGrpc.getSubmitJobMethod();
+    ServerMethodDefinition<byte[], JobInfo> encoded =
+        ServerMethodDefinition.create(
+            BoundedMessages.withEncodedRequests(typed),
+            ServerCalls.asyncClientStreamingCall(this::receiveJob));
+    return BoundedMessages.replaceMethods(
+        bindService(), method -> method.getMethodDescriptor().equals(typed) ? encoded : method);
+  }
+
+  private StreamObserver<byte[]> receiveJob(StreamObserver<JobInfo> observer) {
     JobUploadStream submit =
         new JobUploadStream(jobs, caller(), (ServerCallStreamObserver<JobInfo>) observer);
     submit.scheduleIdleCheck(timers.get(), blocking);
@@ -88,7 +101,9 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   public void watchJob(JobRequest request, StreamObserver<JobInfo> observer) {
     try {
       watches.begin(
-          caller(), TenantJobs.id(request.getId()), (ServerCallStreamObserver<JobInfo>) observer);
+          Objects.requireNonNull(AccessGuard.CREDENTIALS.get(), "AccessGuard comes first"),
+          TenantJobs.id(request.getId()),
+          (ServerCallStreamObserver<JobInfo>) observer);
     } catch (JobException e) {
       observer.onError(JobErrors.toStatus(e));
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.AccessException;
@@ -13,6 +15,7 @@ import io.rhizome.node.runtime.Timers;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -25,13 +28,18 @@ import org.jspecify.annotations.Nullable;
  * are always kept for a resumed upload. An idle client is disconnected after one to two minutes.
  * Thread-safe; may block.
  */
-final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
+final class JobUploadStream implements StreamObserver<byte[]> {
   private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The target size of a batch, estimated from the size of the last item. */
   private static final int AHEAD_BYTES = 256 * 1024;
 
   private static final int MAX_AHEAD = 32;
+  private static final int MAX_SPEC_BYTES = 4 << 10;
+  private static final int SPEC_TAG =
+      SubmitJobRequest.SPEC_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int ITEM_TAG =
+      SubmitJobRequest.ITEM_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   private final TenantJobs jobs;
   private final Caller caller;
@@ -47,6 +55,7 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
     this.caller = caller;
     this.observer = observer;
     observer.setOnCancelHandler(this::end);
+    observer.setOnCloseHandler(this::end);
     observer.disableAutoRequest();
     requestBatch(AHEAD_BYTES);
   }
@@ -60,28 +69,55 @@ final class JobUploadStream implements StreamObserver<SubmitJobRequest> {
   }
 
   @Override
-  public synchronized void onNext(SubmitJobRequest message) {
+  public synchronized void onNext(byte[] message) {
     if (ended) {
       return;
     }
     receivedSinceCheck = true;
     ahead--;
-    int bytes = AHEAD_BYTES;
+    boolean first = submission == null;
     try {
-      switch (message.getPartCase()) {
-        case SPEC -> begin(message.getSpec());
-        case ITEM -> {
-          byte[] item = message.getItem().toByteArray();
-          bytes = item.length;
-          begun().add(item);
-        }
-        case PART_NOT_SET -> throw invalid("a message must have a spec or an item");
-      }
+      read(message);
+    } catch (IOException e) {
+      refuse(invalid("SubmitJobRequest: " + e.getMessage()));
+      return;
     } catch (JobException | AccessException | RuntimeException e) {
       refuse(e);
       return;
     }
-    requestBatch(bytes);
+    requestBatch(first ? AHEAD_BYTES : message.length);
+  }
+
+  /**
+   * Reads a {@code SubmitJobRequest}. An item stays encoded, because it could take a hundred times
+   * its size as objects. It is parsed within bounds when it runs.
+   */
+  private void read(byte[] message) throws IOException, JobException, AccessException {
+    CodedInputStream in = CodedInputStream.newInstance(message);
+    byte[] part = {};
+    int partTag = 0;
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag != SPEC_TAG && tag != ITEM_TAG) {
+        in.skipField(tag);
+      } else if (partTag == 0) {
+        partTag = tag;
+        part = in.readByteArray();
+      } else {
+        throw invalid("a message must have one spec or one item, not several");
+      }
+    }
+    switch (partTag) {
+      case SPEC_TAG -> begin(parseSpec(part));
+      case ITEM_TAG -> begun().add(part);
+      default -> throw invalid("a message must have a spec or an item");
+    }
+  }
+
+  private static JobSpec parseSpec(byte[] spec) throws IOException, JobException {
+    if (spec.length > MAX_SPEC_BYTES) {
+      throw invalid("spec has %d bytes; the limit is %d".formatted(spec.length, MAX_SPEC_BYTES));
+    }
+    return JobSpec.parseFrom(spec);
   }
 
   /** Schedules the idle check on the blocking executor; reschedules it if the executor is full. */

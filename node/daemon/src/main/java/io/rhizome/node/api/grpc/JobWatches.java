@@ -2,7 +2,9 @@
 package io.rhizome.node.api.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
-import io.rhizome.node.access.Caller;
+import io.rhizome.node.access.AccessException;
+import io.rhizome.node.access.ClientCredentials;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.JobMessages;
 import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -22,8 +24,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to {@value #MAX} job watches. Each polls its job twice a second and sends changes. A slow
- * client misses intermediate states.
+ * Up to {@value #MAX} job watches. Each checks its key and polls its job twice a second, and sends
+ * changes. A slow client misses intermediate states.
  */
 final class JobWatches {
   /** The maximum number of concurrent watches. */
@@ -44,7 +46,7 @@ final class JobWatches {
   }
 
   /** Watches until the job has ended. May block; called within the client's call. */
-  void begin(Caller caller, JobId id, ServerCallStreamObserver<JobInfo> observer) {
+  void begin(ClientCredentials credentials, JobId id, ServerCallStreamObserver<JobInfo> observer) {
     if (open.incrementAndGet() > MAX) {
       open.decrementAndGet();
       observer.onError(
@@ -53,7 +55,7 @@ final class JobWatches {
                   ErrorCode.OVERLOADED, "this node has " + MAX + " watches, as many as it may")));
       return;
     }
-    Watch watch = new Watch(caller, id, observer);
+    Watch watch = new Watch(credentials, id, observer);
     observer.setOnCancelHandler(watch::end);
     watch.poll();
   }
@@ -65,15 +67,15 @@ final class JobWatches {
 
   /** A single watch. Polls are sequential, so only one thread polls at a time. */
   private final class Watch {
-    private final Caller caller;
+    private final ClientCredentials credentials;
     private final JobId id;
     private final ServerCallStreamObserver<JobInfo> observer;
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile Cancellable timer = () -> {};
     private @Nullable JobInfo lastSent;
 
-    Watch(Caller caller, JobId id, ServerCallStreamObserver<JobInfo> observer) {
-      this.caller = caller;
+    Watch(ClientCredentials credentials, JobId id, ServerCallStreamObserver<JobInfo> observer) {
+      this.credentials = credentials;
       this.id = id;
       this.observer = observer;
     }
@@ -87,14 +89,14 @@ final class JobWatches {
           throw new JobException(
               JobException.Code.UNAVAILABLE, "the node is draining; ask another");
         }
-        JobStatus status = jobs.status(caller, id);
+        JobStatus status = jobs.status(credentials.require(Permission.INFER), id);
         boolean upToDate = sendIfChanged(JobMessages.info(status));
         if (upToDate && status.state() != JobStatus.State.RUNNING) {
           end();
           observer.onCompleted();
           return;
         }
-      } catch (JobException | RuntimeException e) {
+      } catch (JobException | AccessException | RuntimeException e) {
         end();
         observer.onError(JobErrors.toStatus(e));
         return;

@@ -40,6 +40,8 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
     this.models = models;
     this.observer = observer;
     observer.setOnCancelHandler(this::abort);
+    // The server also ends a call whose message exceeds a limit.
+    observer.setOnCloseHandler(this::abort);
   }
 
   @Override

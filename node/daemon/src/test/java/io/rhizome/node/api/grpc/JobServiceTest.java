@@ -17,6 +17,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.rhizome.node.access.Access;
+import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
@@ -118,7 +119,7 @@ class JobServiceTest {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
-            .addService(service)
+            .addService(service.definition())
             .intercept(
                 new AccessGuard(new PortAuthenticator(access, true), new AdminGuard(proofs)));
     builder.callExecutor(new BlockingCalls(blocking));
@@ -479,6 +480,48 @@ class JobServiceTest {
       throw new AssertionError("the watch ended");
     }
     return info;
+  }
+
+  private void deleteKey(String key) {
+    policy.delete(ApiKey.KIND, key.split("[.]", -1)[1]);
+  }
+
+  @Test
+  void aWatchOfAnUnchangedJobEndsWhenItsKeyIsDeleted() throws Exception {
+    submit(acme, spec("a"), 0, 1);
+    BlockingClientCall<?, JobInfo> watch = as(acme).watchJob(named("a"));
+    assertThat(read(watch).getId()).isEqualTo("a");
+
+    deleteKey(acme);
+    passTime();
+
+    refused(Status.Code.UNAUTHENTICATED, "key is not valid", watch::read);
+  }
+
+  @Test
+  void anUploadIsNotAcceptedAfterItsKeyIsDeleted() throws Exception {
+    BlockingClientCall<SubmitJobRequest, JobInfo> call = as(acme).submitJob();
+    assertThat(call.write(SubmitJobRequest.newBuilder().setSpec(spec("a")).build())).isTrue();
+    assertThat(call.write(item(0))).isTrue();
+    await().until(() -> jobs.arrived("a") == 1);
+
+    deleteKey(acme);
+    call.halfClose();
+
+    refused(Status.Code.UNAUTHENTICATED, "key is not valid", call::read);
+    assertThat(jobs.list()).isEmpty();
+  }
+
+  @Test
+  void resultsStopAfterTheirKeyIsDeleted() throws Exception {
+    submit(acme, spec("a"), 0, 1);
+    jobs.answer("a", 0, ModelInferResponse.getDefaultInstance());
+    jobs.onStatus(() -> deleteKey(acme));
+
+    BlockingClientCall<?, JobResult> results =
+        as(acme).readResults(ReadResultsRequest.newBuilder().setId("a").build());
+
+    refused(Status.Code.UNAUTHENTICATED, "key is not valid", results::read);
   }
 
   @Test
