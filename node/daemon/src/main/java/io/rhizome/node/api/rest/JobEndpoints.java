@@ -24,9 +24,11 @@ import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.text.MessageJson;
 import io.rhizome.v1.UploadInfo;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /** Jobs over REST, below {@code /v1/jobs}. */
 final class JobEndpoints {
@@ -139,7 +141,20 @@ final class JobEndpoints {
       sender.hold().release();
       throw e;
     }
-    return sender.send(ResponseHeaders.builder(HttpStatus.OK).contentType(LINES).build(), results);
+    return sender.send(
+        ResponseHeaders.builder(HttpStatus.OK).contentType(LINES).build(),
+        () -> nextIfAllowed(ctx, results));
+  }
+
+  /** A download has no time limit, so it can outlive its key. */
+  private static byte @Nullable [] nextIfAllowed(ServiceRequestContext ctx, JobResults results)
+      throws IOException, JobException {
+    try {
+      RestGuard.credentials(ctx).require(Permission.INFER);
+    } catch (AccessException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+    return results.next();
   }
 
   static RefusedException tooManyCalls() {

@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.access.AccessException;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.JobMessages;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.TenantJobs;
@@ -169,6 +170,8 @@ final class JobSubmit implements Subscriber<HttpObject> {
                 return;
               }
               try {
+                // An upload has no time limit, so it can outlive its key.
+                RestGuard.credentials(ctx).require(Permission.INFER);
                 step.run();
               } catch (JobException
                   | AccessException

@@ -2,9 +2,11 @@
 package io.rhizome.node.api.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobPlacement;
@@ -13,12 +15,15 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -298,6 +303,48 @@ class JobEndpointsTest {
 
   private HttpResponse<byte[]> get(String path, String key) throws Exception {
     return node.send(node.to(path).header("x-api-key", key).build());
+  }
+
+  private void deleteKey(String key) {
+    node.policy.delete(ApiKey.KIND, key.split("[.]", -1)[1]);
+  }
+
+  @Test
+  void anUploadIsNotAcceptedAfterItsKeyIsDeleted() throws Exception {
+    String key = node.policy.key("acme", Role.CLIENT);
+    SubmissionPublisher<ByteBuffer> body = new SubmissionPublisher<>();
+    var answer =
+        node.begin(
+            node.to("/v1/jobs?model=echo&id=a")
+                .header("x-api-key", key)
+                .POST(BodyPublishers.fromPublisher(body))
+                .build());
+    await().until(body::hasSubscribers);
+    body.submit(ByteBuffer.wrap(ITEM.getBytes(StandardCharsets.UTF_8)));
+    await().until(() -> node.jobs.arrived("a") == 1);
+
+    deleteKey(key);
+    body.close();
+
+    refused(answer.get(), 401, "key is not valid");
+    assertThat(node.jobs.list()).isEmpty();
+  }
+
+  @Test
+  void resultsStopAfterTheirKeyIsDeleted() throws Exception {
+    String key = node.policy.key("acme", Role.CLIENT);
+    node.send(
+        node.to("/v1/jobs?model=echo&id=a")
+            .header("x-api-key", key)
+            .POST(BodyPublishers.ofString(ITEM))
+            .build());
+    node.jobs.failItem("a", 0, "too dark");
+    HttpRequest results = node.to("/v1/jobs/a/results").header("x-api-key", key).build();
+    assertThat(text(node.send(results))).contains("too dark");
+
+    node.jobs.onStatus(() -> deleteKey(key));
+
+    assertThatThrownBy(() -> node.send(results)).isInstanceOf(IOException.class);
   }
 
   @Test
