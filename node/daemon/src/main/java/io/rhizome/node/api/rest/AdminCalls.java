@@ -19,6 +19,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Permission;
+import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.RequestFields;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.identity.OperatorProofs;
@@ -40,6 +41,10 @@ final class AdminCalls {
   private static final String NONCE = "Rhizome-Nonce";
   private static final String SIGNATURE = "Rhizome-Signature";
   private static final SizeLimit BODY = new SizeLimit(256 << 10, "the most that this path takes");
+
+  /** The memory that a byte of a body can take while its JSON and the YAML in it are parsed. */
+  private static final long PARSED_BYTES_PER_BYTE = 200;
+
   private static final ResponseHeaders OK =
       ResponseHeaders.builder(HttpStatus.OK)
           .contentType(MediaType.JSON)
@@ -58,6 +63,9 @@ final class AdminCalls {
     CompletableFuture<? extends JsonNode> handle(ServiceRequestContext ctx, JsonNode input);
   }
 
+  /** The budget that a body counts against, and the additional charge for its parsed form. */
+  private record Memory(InFlightBytes budget, long parsedBytesPerByte) {}
+
   AdminCalls(RestGuard guard, OperatorProofs proofs, InFlightBytes inFlight, RestErrors errors) {
     this.guard = guard;
     this.proofs = proofs;
@@ -67,7 +75,7 @@ final class AdminCalls {
 
   /** Serves callers that have a permission, or an operator's proof for the method and path. */
   HttpService guarded(Permission permission, Handler handler) {
-    HttpService service = open(handler);
+    HttpService service = serve(handler, new Memory(inFlight, PARSED_BYTES_PER_BYTE));
     HttpService withKey = guard.of(permission, service);
     return (ctx, request) -> {
       if (!hasProof(ctx)) {
@@ -82,13 +90,17 @@ final class AdminCalls {
     };
   }
 
-  /** Serves any caller. */
+  /** Serves any caller. The handler must not keep the parsed body after it returns. */
   HttpService open(Handler handler) {
+    return serve(handler, new Memory(guard.unknownCallers(), 0));
+  }
+
+  private HttpService serve(Handler handler, Memory memory) {
     return (ctx, request) ->
         HttpResponse.of(
             (ctx.method() == HttpMethod.GET
                     ? handleQuery(ctx, handler)
-                    : handleBody(ctx, request, handler))
+                    : handleBody(ctx, request, handler, memory))
                 .thenApply(json -> HttpResponse.of(OK, HttpData.ofUtf8(json.toString())))
                 .exceptionally(this::respond));
   }
@@ -105,19 +117,21 @@ final class AdminCalls {
 
   /** The body counts against the memory budget until the call ends, which bounds waiting calls. */
   private CompletableFuture<? extends JsonNode> handleBody(
-      ServiceRequestContext ctx, HttpRequest request, Handler handler) {
-    return BodyReader.read(ctx, request, inFlight, BODY)
+      ServiceRequestContext ctx, HttpRequest request, Handler handler, Memory memory) {
+    return BodyReader.read(ctx, request, memory.budget(), BODY)
         .thenCompose(
             body ->
-                parse(body.bytes())
+                parse(body, memory)
                     .thenCompose(input -> handler.handle(ctx, input))
                     .whenComplete((json, failure) -> body.release()));
   }
 
-  private static CompletableFuture<JsonNode> parse(byte[] body) {
+  private static CompletableFuture<JsonNode> parse(BodyReader.Body body, Memory memory) {
     try {
-      return CompletableFuture.completedFuture(ModelEndpoints.object(body));
-    } catch (MalformedException e) {
+      RefusedException.reserveOrThrow(
+          body.hold(), memory.parsedBytesPerByte() * body.bytes().length);
+      return CompletableFuture.completedFuture(ModelEndpoints.object(body.bytes()));
+    } catch (MalformedException | RefusedException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
