@@ -29,6 +29,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -54,6 +55,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
   private static final AttributeKey<String> NODE = AttributeKey.stringKey("rhizome.node");
   private static final AttributeKey<String> MODEL = AttributeKey.stringKey("rhizome.model");
+  private static final AttributeKey<String> CLASS = AttributeKey.stringKey("rhizome.class");
   private static final AttributeKey<String> PEER = AttributeKey.stringKey("rhizome.peer");
   private static final AttributeKey<String> STATUS =
       AttributeKey.stringKey("rpc.response.status_code");
@@ -183,6 +185,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
             .setSpanKind(SpanKind.SERVER)
             .setParent(parent)
             .setAttribute(MODEL, request.model())
+            .setAttribute(CLASS, request.priority().name().toLowerCase(Locale.ROOT))
             .setAttribute(VISITED, (long) request.path().visited().size())
             .startSpan());
   }
