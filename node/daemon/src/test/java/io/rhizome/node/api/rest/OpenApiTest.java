@@ -16,6 +16,7 @@ import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,8 +24,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class OpenApiTest {
+  /** The document describes these on their own, but the route {@code /v1/*} serves them. */
+  private static final List<String> ENGINE_ROUTES =
+      List.of(
+          "POST /v1/chat/completions",
+          "POST /v1/completions",
+          "POST /v1/embeddings",
+          "POST /v1/messages");
+
   @Test
-  void documentsEveryRoute() throws IOException {
+  void documentsEveryRouteAndServesEveryDocumentedOne() throws IOException {
     Set<String> documented = new TreeSet<>();
     for (var path : document().path("paths").properties()) {
       path.getValue()
@@ -32,8 +41,10 @@ class OpenApiTest {
           .forEachRemaining(method -> documented.add(normalize(method, path.getKey())));
     }
     try (RestFixture node = new RestFixture()) {
-      assertThat(documented)
-          .containsAll(node.routes().stream().flatMap(OpenApiTest::operations).distinct().toList());
+      List<String> served = node.routes().stream().flatMap(OpenApiTest::operations).toList();
+      assertThat(documented).containsAll(served).containsAll(ENGINE_ROUTES);
+      documented.removeAll(ENGINE_ROUTES);
+      assertThat(served).containsAll(documented).contains("POST /v1/*");
     }
   }
 
