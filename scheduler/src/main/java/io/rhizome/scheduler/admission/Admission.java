@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Admission control for the local executor: runs, queues or rejects each request.
+ * Admission control for the local executor or an engine: runs, queues or rejects each request.
  *
  * <p><b>Goals.</b> An overloaded node keeps its full throughput and meets deadlines. Rejections are
  * immediate. Low-priority traffic barely affects high-priority requests. No tenant or model can
@@ -35,6 +35,10 @@ import java.util.stream.Stream;
  * <p>While higher-priority requests arrive, one in {@value #KEPT_FREE} slots is reserved for them,
  * and lower-priority starts are paced ({@link StartRateLimiter}). Otherwise runs would start and
  * end together, and a request arriving just after them would wait for a whole run.
+ *
+ * <p><b>Engines.</b> Each model of an engine has its own queue, with {@link EngineSlots} slots. No
+ * slots are reserved and no starts are paced there: an answer may take minutes, and a slot that is
+ * left free would stay so until the next one ends.
  *
  * <p><b>Batching.</b> Requests are never delayed to form a batch. Requests that are queued anyway
  * share a model call if the model benefits from batching. A call occupies one slot.
@@ -71,7 +75,11 @@ public final class Admission<W> {
       List.of(Priority.BATCH, Priority.STANDARD, Priority.INTERACTIVE);
 
   private final AdmissionConfig config;
-  private final ConcurrencyLimit limit;
+  private final SlotLimit limit;
+
+  /** True for the executor, which all models share; false for one model of an engine. */
+  private final boolean ofExecutor;
+
   private final Map<Priority, ClassQueue<W>> queues = new EnumMap<>(Priority.class);
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
   private final StartRates rates = new StartRates();
@@ -80,10 +88,23 @@ public final class Admission<W> {
   private int running;
   private final RunTimes runTimes = new RunTimes();
 
-  /** Creates an idle admission controller. */
+  /** Creates an idle admission controller for the executor. */
   public Admission(AdmissionConfig config) {
+    this(config, new ConcurrencyLimit(config.initialLimit(), config.maxLimit()), true);
+  }
+
+  /**
+   * Creates an idle admission controller for one model of an engine. The driver reports to {@code
+   * slots}, and then calls {@link #onEnd} or {@link #onLimitChanged}.
+   */
+  public Admission(EngineSlots slots, int queueCapacity) {
+    this(new AdmissionConfig(1, EngineSlots.MAX, queueCapacity), slots, false);
+  }
+
+  private Admission(AdmissionConfig config, SlotLimit limit, boolean ofExecutor) {
     this.config = config;
-    this.limit = new ConcurrencyLimit(config.initialLimit(), config.maxLimit());
+    this.limit = limit;
+    this.ofExecutor = ofExecutor;
     for (Priority priority : Priority.values()) {
       queues.put(priority, new ClassQueue<>());
     }
@@ -127,8 +148,8 @@ public final class Admission<W> {
     if (wait > (ticket.deadlineNanos() - nowNanos) / PART_TO_WAIT) {
       String why = "it would wait about " + wait / 1_000_000 + " ms";
       refuse(nowNanos, ticket, why, wait, change);
-    } else if (waitingByModel.getOrDefault(ticket.model(), 0)
-            >= config.roomPerModel(ticket.priority())
+    } else if (ofExecutor
+        && waitingByModel.getOrDefault(ticket.model(), 0) >= config.roomPerModel(ticket.priority())
         && !displaceQueued(
             nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
       refuse(nowNanos, ticket, "too many requests for this model are queued", wait, change);
@@ -168,6 +189,13 @@ public final class Admission<W> {
       runTimes.add(ranNanos / ticket.call.size());
       limit.onEnd(nowNanos, ranNanos, nowNanos - ticket.handedNanos);
     }
+    fillSlots(nowNanos, change);
+    return change;
+  }
+
+  /** Starts the queued requests that the limit now allows. */
+  public Change<W> onLimitChanged(long nowNanos) {
+    Change<W> change = new Change<>(new ArrayList<>(0), new ArrayList<>(0), new ArrayList<>(0));
     fillSlots(nowNanos, change);
     return change;
   }
@@ -213,14 +241,19 @@ public final class Admission<W> {
   private boolean isDue(long nowNanos, Priority priority) {
     return running == 0
         || config.queueCapacity() == 0
-        || rates.moreUrgent(nowNanos, priority) == 0
+        || moreUrgentRate(nowNanos, priority) == 0
         || startLimiter.isDue(nowNanos);
   }
 
   /** Returns the concurrency limit that applies to a priority. */
   private int slots(long nowNanos, Priority priority) {
-    int all = limit.now();
-    return rates.moreUrgent(nowNanos, priority) > 0 ? all - all / KEPT_FREE : all;
+    int all = limit.of(nowNanos, priority);
+    return moreUrgentRate(nowNanos, priority) > 0 ? all - all / KEPT_FREE : all;
+  }
+
+  /** The starts per second of higher priorities, for which room is kept. */
+  private double moreUrgentRate(long nowNanos, Priority priority) {
+    return ofExecutor ? rates.moreUrgent(nowNanos, priority) : 0;
   }
 
   private void noteReached() {
@@ -262,7 +295,7 @@ public final class Admission<W> {
     ticket.running = call.size();
     running++;
     runTimes.onBusy(nowNanos);
-    if (rates.moreUrgent(nowNanos, ticket.priority()) > 0) {
+    if (moreUrgentRate(nowNanos, ticket.priority()) > 0) {
       startLimiter.onStart(nowNanos, Math.round(runTimes.nanos(nowNanos) / limit.now()));
     }
     for (Ticket<W> each : call) {
@@ -360,7 +393,7 @@ public final class Admission<W> {
     }
     double perRequest = runTimes.nanos(nowNanos) / limit.now();
     // Higher-priority requests keep arriving at their current rate and overtake this one.
-    double urgent = rates.moreUrgent(nowNanos, priority) * perRequest / NANOS_PER_SECOND;
+    double urgent = moreUrgentRate(nowNanos, priority) * perRequest / NANOS_PER_SECOND;
     return Math.round((ahead + 1) * perRequest / Math.max(LEAST_SHARE, 1 - urgent));
   }
 }

@@ -22,7 +22,7 @@ package io.rhizome.scheduler.admission;
  * microseconds. If the next window reverts an increase, the pause before the next increase doubles,
  * up to {@value #MAX_PAUSE} windows. The limit is at least 1. Not thread-safe.
  */
-final class ConcurrencyLimit {
+final class ConcurrencyLimit implements SlotLimit {
   private static final long WINDOW_NANOS = 100_000_000L;
   private static final int MIN_SAMPLES = 10;
   private static final long WAKE_UP_NANOS = 500_000L;
@@ -52,23 +52,18 @@ final class ConcurrencyLimit {
     this.limit = Math.max(1, Math.min(initial, this.max));
   }
 
-  /** The current limit, at least 1. */
-  int now() {
+  @Override
+  public int now() {
     return (int) limit;
   }
 
-  /** Records that all slots were occupied when a request arrived or ended. */
-  void onReached() {
+  @Override
+  public void onReached() {
     reached = true;
   }
 
-  /**
-   * Records a completed request.
-   *
-   * @param ranNanos the execution time
-   * @param tookNanos the time since submission to the executor
-   */
-  void onEnd(long nowNanos, long ranNanos, long tookNanos) {
+  @Override
+  public void onEnd(long nowNanos, long ranNanos, long tookNanos) {
     if (changed && nowNanos - tookNanos - changedNanos < 0) {
       // The request was submitted under the previous limit. Counting it would correct twice.
       return;
