@@ -2,24 +2,24 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.admission.EngineSlots;
 import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /**
- * Probes an engine periodically, sends it requests, and tracks its health and speed. Thread-safe.
+ * Probes an engine periodically, tracks its health, and sends it requests through an {@link
+ * EngineQueue} for each model. Thread-safe.
  */
 final class AttachedEngine {
-  /** The limit of concurrent requests. Further requests are rejected as overloaded. */
-  private static final int MAX_RUNNING = 512;
+  /** The most requests at the engine, of all models and with those that have no slot. */
+  private static final int MAX_RUNNING = 2 * EngineSlots.MAX;
 
   /** The assumed time for an engine to load a model. */
   private static final long LOAD_NANOS = 10_000_000_000L;
@@ -29,11 +29,11 @@ final class AttachedEngine {
   private final EngineInspector inspector;
   private final LongSupplier clock;
   private final EngineHealth health;
-  private final Map<String, EnginePace> paces = new HashMap<>();
 
-  /** The requests that got no answer yet. */
-  private final Set<Run> waiting = new HashSet<>();
+  /** The queues by the engine's names of their models. */
+  private final Map<String, EngineQueue> queues = new ConcurrentHashMap<>();
 
+  /** The number of this node's requests at the engine. */
   private int running;
 
   /** The latest report on the engine, with its models by their names in the mesh. */
@@ -58,6 +58,7 @@ final class AttachedEngine {
    *     wait for an engine that hangs
    */
   void tick(Runnable onChange, Predicate<String> servedElsewhere) {
+    tickQueues();
     synchronized (this) {
       if (!health.startProbe(clock.getAsLong())) {
         return;
@@ -91,22 +92,27 @@ final class AttachedEngine {
     SortedMap<String, EngineModel> models = new TreeMap<>();
     report.models().forEach(model -> models.putIfAbsent(settings.meshName(model.ownName()), model));
     known = new Known(report, Collections.unmodifiableSortedMap(models));
-    if (!report.models().isEmpty()) {
-      paces.keySet().retainAll(report.models().stream().map(EngineModel::ownName).toList());
-    }
+    // An engine that comes back may have other settings, so its slots are learned again.
+    Set<String> served =
+        report.models().stream().map(EngineModel::ownName).collect(Collectors.toSet());
+    queues
+        .entrySet()
+        .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
     return true;
   }
 
   private void giveUpWaiting(Predicate<String> servedElsewhere) {
-    List<Run> stuck;
-    synchronized (this) {
-      stuck = List.copyOf(waiting);
-    }
-    for (Run run : stuck) {
-      if (servedElsewhere.test(settings.meshName(run.model.ownName()))) {
-        run.giveUp();
-      }
-    }
+    queues.forEach(
+        (model, queue) -> {
+          if (servedElsewhere.test(settings.meshName(model))) {
+            queue.giveUpWaiting();
+          }
+        });
+  }
+
+  /** Frees the slots of requests whose clients have stalled. */
+  void tickQueues() {
+    queues.values().forEach(EngineQueue::tick);
   }
 
   Known known() {
@@ -119,96 +125,73 @@ final class AttachedEngine {
   }
 
   /** The load for a model that it serves. */
-  synchronized Load load(EngineModel model) {
-    EnginePace pace = paces.get(model.ownName());
+  Load load(EngineModel model) {
+    EngineQueue queue = queues.get(model.ownName());
     Load load =
-        pace == null
-            ? new Load(running, 1, 0, 0)
-            : pace.load(clock.getAsLong(), running, waiting.size());
+        queue == null
+            ? new Load(running(), 1, 0, 0)
+            : queue.load(Math.max(0, running() - queue.running()));
     return model.loaded()
         ? load
         : new Load(
             load.inFlight(), load.limit(), load.queueNanos() + LOAD_NANOS, load.serviceNanos());
   }
 
-  /** Sends a request for a model that it serves. */
-  EngineCall send(EngineModel model, EngineRequest request, EngineReply reply) {
-    Run run;
-    synchronized (this) {
-      if (running >= MAX_RUNNING) {
-        run = null;
-      } else {
-        running++;
-        // The time of a metadata request says nothing about the model's speed.
-        boolean timed = model.loaded() && request.method().equals("POST");
-        run = new Run(model, timed, reply, running, clock.getAsLong());
-        waiting.add(run);
-      }
+  /** Sends a request for a model that it serves, when the engine has a slot for it. */
+  EngineCall send(
+      EngineModel model, EngineRequest request, Requester requester, EngineReply reply) {
+    if (!EnginePaths.runsModel(request)) {
+      return sendNow(request, reply);
     }
-    if (run == null) {
-      String why = settings.address() + " has " + MAX_RUNNING + " requests already";
-      reply.onFailed(new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0));
-      return EngineCall.NONE;
-    }
-    EngineCall call = http.send(settings.address(), settings.key(), request, run);
-    run.call = call;
-    return call;
+    return queues
+        .computeIfAbsent(
+            model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
+        .offer(model, requester, queued -> sendNow(request, queued), reply);
   }
 
-  /** Measures the response to one request and forwards it. */
-  private final class Run implements EngineReply {
-    private final EngineModel model;
-    private final boolean timed;
-    private final EngineReply reply;
-    private final int number;
-    private final int prefillsAhead = waiting.size();
-    private final long sentNanos;
-    private volatile EngineCall call = EngineCall.NONE;
-    private volatile boolean givenUp;
-    private @Nullable EnginePace pace;
-    private long begunNanos;
-
-    Run(EngineModel model, boolean timed, EngineReply reply, int number, long sentNanos) {
-      this.model = model;
-      this.timed = timed;
-      this.reply = reply;
-      this.number = number;
-      this.sentNanos = sentNanos;
+  private EngineCall sendNow(EngineRequest request, EngineReply reply) {
+    boolean full;
+    synchronized (this) {
+      full = running >= MAX_RUNNING;
+      running += full ? 0 : 1;
     }
+    if (full) {
+      String why = settings.address() + " has " + MAX_RUNNING + " requests already";
+      return new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0).report(reply);
+    }
+    return http.send(settings.address(), settings.key(), request, new WatchedReply(reply));
+  }
 
-    /** Fails the attempt, so that another engine gets the request. */
-    void giveUp() {
-      givenUp = true;
-      call.cancel();
+  /** Forwards a response, and takes it as a sign of the engine's health. */
+  private final class WatchedReply implements EngineReply {
+    private final EngineReply reply;
+
+    WatchedReply(EngineReply reply) {
+      this.reply = reply;
     }
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
-      synchronized (AttachedEngine.this) {
-        waiting.remove(this);
-        long now = clock.getAsLong();
-        health.onBytes(now);
-        if (timed && status < 400) {
-          begunNanos = now;
-          pace = paces.computeIfAbsent(model.ownName(), name -> new EnginePace());
-          pace.onBegin(number, prefillsAhead, now - sentNanos);
-        }
-      }
+      onBytes();
       reply.onHead(status, headers);
     }
 
     @Override
     public void onChunk(byte[] bytes) {
+      onBytes();
+      reply.onChunk(bytes);
+    }
+
+    private void onBytes() {
       synchronized (AttachedEngine.this) {
         health.onBytes(clock.getAsLong());
       }
-      reply.onChunk(bytes);
     }
 
     @Override
     public void onCompleted() {
       synchronized (AttachedEngine.this) {
-        end();
+        running--;
       }
       reply.onCompleted();
     }
@@ -216,24 +199,12 @@ final class AttachedEngine {
     @Override
     public void onFailed(EngineFailure failure) {
       synchronized (AttachedEngine.this) {
-        waiting.remove(this);
-        end();
+        running--;
         if (failure.kind() != EngineFailure.Kind.CANCELLED) {
           health.probeSoon(clock.getAsLong());
         }
       }
-      reply.onFailed(
-          givenUp
-              ? new EngineFailure(
-                  EngineFailure.Kind.BROKEN, settings.address() + " does not answer", 0)
-              : failure);
-    }
-
-    private void end() {
-      running--;
-      if (pace != null) {
-        pace.onEnd(begunNanos, clock.getAsLong());
-      }
+      reply.onFailed(failure);
     }
   }
 }

@@ -61,6 +61,7 @@ public interface AttachedEngines {
       ModelServer server,
       ModelServer.Instance instance,
       EngineRequest request,
+      Requester requester,
       EngineReply reply) {
     return EngineFailure.noEngine(model).report(reply);
   }

@@ -20,6 +20,7 @@ final class EngineAttempts implements EngineCall {
 
   private final Iterator<Offer> offers;
   private final EngineRequest request;
+  private final Requester requester;
   private final EngineReply reply;
   private final SynchronizationContext context =
       new SynchronizationContext(
@@ -31,9 +32,11 @@ final class EngineAttempts implements EngineCall {
   private boolean cancelled;
 
   /** Gives the request to these engines, of which there is at least one. */
-  EngineAttempts(List<Offer> offers, EngineRequest request, EngineReply reply) {
+  EngineAttempts(
+      List<Offer> offers, EngineRequest request, Requester requester, EngineReply reply) {
     this.offers = offers.iterator();
     this.request = request;
+    this.requester = requester;
     this.reply = reply;
   }
 
@@ -50,7 +53,7 @@ final class EngineAttempts implements EngineCall {
       reply.onFailed(new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0));
       return;
     }
-    current = offer.engine().send(offer.model(), named, new Attempt());
+    current = offer.engine().send(offer.model(), named, requester, new Attempt());
     current.request(allowed);
   }
 

@@ -114,16 +114,20 @@ final class EngineInspector {
                     true,
                     model.path("max_model_len").asInt(),
                     true,
-                    true))
+                    true,
+                    0))
         .toList();
   }
 
   private static EngineReport llamaCpp(JsonNode list, JsonNode props) {
     int context = props.path("default_generation_settings").path("n_ctx").asInt();
+    int slots = props.path("total_slots").asInt();
     boolean images = props.path("modalities").path("vision").asBoolean(true);
     List<EngineModel> models =
         usable(list).stream()
-            .map(model -> new EngineModel(model.path("id").asText(), true, context, images, true))
+            .map(
+                model ->
+                    new EngineModel(model.path("id").asText(), true, context, images, true, slots))
             .toList();
     return EngineReport.ready(EngineKind.LLAMA_CPP, models);
   }
@@ -163,7 +167,8 @@ final class EngineInspector {
                   JsonNode run = running.get(name);
                   int context = run == null ? 0 : run.path("context_length").asInt();
                   Abilities able = abilities.getOrDefault(name, Abilities.UNKNOWN);
-                  return new EngineModel(name, run != null, context, able.images(), able.tools());
+                  return new EngineModel(
+                      name, run != null, context, able.images(), able.tools(), 0);
                 })
             .toList();
     return EngineReport.ready(EngineKind.OLLAMA, models);
@@ -182,7 +187,8 @@ final class EngineInspector {
                       !more.path("state").asText().equals("not-loaded"),
                       more.path("loaded_context_length").asInt(),
                       more.isMissingNode() || more.path("type").asText().equals("vlm"),
-                      true);
+                      true,
+                      0);
                 })
             .toList();
     return EngineReport.ready(EngineKind.LM_STUDIO, models);

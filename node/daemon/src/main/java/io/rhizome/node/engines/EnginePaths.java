@@ -66,7 +66,19 @@ public final class EnginePaths {
 
   private static final Pattern METADATA = Pattern.compile("/v2/models/[^/]+");
 
+  /** Paths that an engine answers without running the model. */
+  private static final Pattern WITHOUT_MODEL =
+      Pattern.compile(
+          "/api/show|/v1/(.*/)?(count_tokens|input_tokens|token-count|chat-prompt|cancel"
+              + "|(de)?tokenize|(de)?render|encode|decode)");
+
   private EnginePaths() {}
+
+  /** Returns whether a request needs a slot of the engine. */
+  static boolean runsModel(EngineRequest request) {
+    return request.method().equals("POST")
+        && !WITHOUT_MODEL.matcher(request.path().split("\\?", 2)[0]).matches();
+  }
 
   /**
    * Returns whether a path without query is one below {@code /v1/} that an engine may have. The

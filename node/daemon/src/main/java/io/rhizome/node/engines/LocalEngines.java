@@ -280,7 +280,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
 
   /** Starts due probes and updates the advertisement. Call it a few times a second. */
   public void tick() {
-    started.removeEnded();
+    started.tick();
     for (AttachedEngine engine : engines) {
       engine.tick(this::advertise, model -> isServedBesides(engine, model));
     }
@@ -339,7 +339,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
         requester,
         allowed.get(0).model().contextTokens(),
         reply,
-        (edited, answer) -> send(model, allowed, edited, answer));
+        (edited, answer) -> send(model, allowed, edited, requester, answer));
   }
 
   private Optional<String> objectionToSite(AttachedEngine engine, Requester requester) {
@@ -361,12 +361,17 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       ModelServer server,
       ModelServer.Instance instance,
       EngineRequest request,
+      Requester requester,
       EngineReply reply) {
-    return send(model, List.of(started.offer(model, server, instance)), request, reply);
+    return send(model, List.of(started.offer(model, server, instance)), request, requester, reply);
   }
 
   private static EngineCall send(
-      String model, List<Offer> offers, EngineRequest request, EngineReply reply) {
+      String model,
+      List<Offer> offers,
+      EngineRequest request,
+      Requester requester,
+      EngineReply reply) {
     List<Offer> open =
         offers.stream()
             .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
@@ -388,7 +393,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       reply.onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
       return EngineCall.NONE;
     }
-    EngineAttempts attempts = new EngineAttempts(able, request, reply);
+    EngineAttempts attempts = new EngineAttempts(able, request, requester, reply);
     attempts.start();
     return attempts;
   }

@@ -1,12 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.scheduler.Priority;
 import java.util.Optional;
 
 /** The sender of a request, and what policy allows it. Thread-safe; does not block. */
 public interface Requester {
   /** The tenant; empty for a caller without one. */
   String tenant();
+
+  /** The class of the request. */
+  Priority priority();
+
+  /** The time at which the sender stops waiting, on the node's clock. */
+  long deadlineNanos();
 
   /** Returns whether the tenant may use a model of that name. */
   boolean mayUse(String model);

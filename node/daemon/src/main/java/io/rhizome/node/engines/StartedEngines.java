@@ -46,7 +46,7 @@ final class StartedEngines {
     return new Started(
         server,
         new AttachedEngine(settings, http, clock),
-        new EngineModel(model, true, instance.contextTokens(), false, true));
+        new EngineModel(model, true, instance.contextTokens(), false, true, instance.slots()));
   }
 
   /** Returns the load of a model's busiest version. */
@@ -58,8 +58,9 @@ final class StartedEngines {
         .orElse(Load.UNKNOWN);
   }
 
-  /** Forgets the processes that have ended. */
-  void removeEnded() {
+  /** Frees the slots of stalled requests, and forgets the processes that have ended. */
+  void tick() {
+    byInstance.values().forEach(started -> started.engine().tickQueues());
     byInstance
         .entrySet()
         .removeIf(

@@ -7,6 +7,7 @@ import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.engines.EngineFailure;
 import io.rhizome.node.engines.EngineFailure.Kind;
 import io.rhizome.node.engines.EngineReply;
+import io.rhizome.node.engines.Requester;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.ModelUse;
@@ -26,6 +27,7 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
 
   private final ServingContext node;
   private final InboundStream inbound;
+  private final Requester requester;
   private final String model;
   private final Step.RunHere step;
   private final Executor context;
@@ -36,12 +38,14 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
   ModelServerRun(
       ServingContext node,
       InboundStream inbound,
+      Requester requester,
       Step.RunHere step,
       Executor context,
       EngineReply reply) {
     this.node = node;
     this.inbound = inbound;
     this.model = inbound.request().model();
+    this.requester = requester;
     this.step = step;
     this.context = context;
     this.reply = reply;
@@ -84,12 +88,12 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
                   server,
                   instance,
                   inbound.message(),
+                  requester,
                   new CountedReply(reply, counters, node.clock(), release)));
     } catch (InferenceException e) {
       use.end();
-      Kind kind = e.code() == InferenceException.Code.OVERLOADED ? Kind.OVERLOADED : Kind.REFUSED;
-      counters.addFailure(StreamExecution.errorCode(kind), 0);
-      reply.onFailed(new EngineFailure(kind, String.valueOf(e.getMessage()), RETRY_NANOS));
+      counters.addFailure(ErrorCode.UNAVAILABLE, 0);
+      reply.onFailed(new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), RETRY_NANOS));
     }
   }
 

@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.engines.Requester;
 import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.util.List;
 import java.util.Map;
@@ -15,13 +16,22 @@ import java.util.function.Supplier;
 
 /** Answers the questions of this node's engines about a request, from the current policy. */
 record PolicyRequester(
-    Request request, ModelAccess access, Routing routing, Supplier<MembershipView> membership)
+    Request request,
+    long deadlineNanos,
+    ModelAccess access,
+    Routing routing,
+    Supplier<MembershipView> membership)
     implements Requester {
   private static final String SITE = "site";
 
   @Override
   public String tenant() {
     return request.client().tenant();
+  }
+
+  @Override
+  public Priority priority() {
+    return request.priority();
   }
 
   @Override

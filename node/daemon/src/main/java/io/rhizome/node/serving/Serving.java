@@ -248,7 +248,8 @@ public final class Serving {
             () -> release(hold),
             waitingStreams::decrementAndGet,
             dispatch,
-            new PolicyRequester(limited.request(), access, routing, membership),
+            new PolicyRequester(
+                limited.request(), limited.deadlineNanos(), access, routing, membership),
             reply);
     execution.start();
     return execution;

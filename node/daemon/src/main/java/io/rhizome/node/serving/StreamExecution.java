@@ -176,7 +176,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     protected void begin() {
       String model = inbound.request().model();
       if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
-        ModelServerRun run = new ModelServerRun(node, inbound, step, context, this);
+        ModelServerRun run = new ModelServerRun(node, inbound, requester, step, context, this);
         engine = run;
         run.begin();
       } else {

@@ -55,8 +55,8 @@ class EngineInspectorTest {
     assertThat(report.kind()).isEqualTo(EngineKind.OLLAMA);
     assertThat(report.models())
         .containsExactly(
-            new EngineModel("llama3.2:3b", true, 4096, false, true),
-            new EngineModel("qwen3:8b", false, 0, true, true));
+            new EngineModel("llama3.2:3b", true, 4096, false, true, 0),
+            new EngineModel("qwen3:8b", false, 0, true, true, 0));
   }
 
   @Test
@@ -72,7 +72,7 @@ class EngineInspectorTest {
         .isEqualTo(
             EngineReport.ready(
                 EngineKind.LLAMA_CPP,
-                List.of(new EngineModel("tiny.gguf", true, 8192, false, true))));
+                List.of(new EngineModel("tiny.gguf", true, 8192, false, true, 4))));
   }
 
   @Test
@@ -97,15 +97,15 @@ class EngineInspectorTest {
 
     assertThat(inspect().models())
         .containsExactly(
-            new EngineModel("a", true, 2048, true, true),
-            new EngineModel("b", false, 0, false, true));
+            new EngineModel("a", true, 2048, true, true, 0),
+            new EngineModel("b", false, 0, false, true, 0));
   }
 
   @Test
   void readsTheContextLengthOfVllm() {
     page("/v1/models", "{\"data\":[{\"id\":\"m\",\"owned_by\":\"vllm\",\"max_model_len\":512}]}");
 
-    assertThat(inspect().models()).containsExactly(new EngineModel("m", true, 512, true, true));
+    assertThat(inspect().models()).containsExactly(new EngineModel("m", true, 512, true, true, 0));
   }
 
   @Test

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class RequestNeedsTest {
-  private static final EngineModel SMALL = new EngineModel("small", true, 100, false, false);
+  private static final EngineModel SMALL = new EngineModel("small", true, 100, false, false, 0);
 
   private static String objection(String body) {
     return RequestNeeds.of(body.getBytes(StandardCharsets.UTF_8)).objection(SMALL);

@@ -18,7 +18,7 @@ final class GgufEngine implements Engine {
   private static final String PROGRAM = "llama-server";
 
   /** The server needs a thread for each request, and spare ones to answer health probes. */
-  private static final int HTTP_THREADS = LlamaSupervisor.MAX_REQUESTS + 8;
+  private static final int HTTP_THREADS = GgufOptions.MAX_PARALLEL + 8;
 
   private final @Nullable Path configured;
 
@@ -52,7 +52,8 @@ final class GgufEngine implements Engine {
     add(command, "--model", ModelFiles.find(manifest, directory, ".gguf"));
     add(command, "--alias", manifest.name());
     command.addAll(arguments(options, device));
-    return LlamaSupervisor.start(manifest.name(), command, options.contextTokens());
+    return LlamaSupervisor.start(
+        manifest.name(), command, options.contextTokens(), options.parallel());
   }
 
   static List<String> arguments(GgufOptions options, Device device) {

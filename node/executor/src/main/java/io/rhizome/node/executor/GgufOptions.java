@@ -30,6 +30,7 @@ public record GgufOptions(
 
   private static final int DEFAULT_CONTEXT_TOKENS = 4_096;
   private static final int DEFAULT_PARALLEL = 2;
+  static final int MAX_PARALLEL = 64;
   private static final int MAX_CONTEXT_TOKENS = 1 << 24;
   private static final int MAX_THREADS = 512;
   private static final int MAX_CACHE_BYTES_PER_TOKEN = 1 << 28;
@@ -78,7 +79,7 @@ public record GgufOptions(
     }
     return new GgufOptions(
         number(parameters, CONTEXT, DEFAULT_CONTEXT_TOKENS, 1, MAX_CONTEXT_TOKENS),
-        number(parameters, PARALLEL, DEFAULT_PARALLEL, 1, LlamaSupervisor.MAX_REQUESTS),
+        number(parameters, PARALLEL, DEFAULT_PARALLEL, 1, MAX_PARALLEL),
         number(parameters, THREADS, 0, 0, MAX_THREADS),
         number(parameters, CACHE, 0, 0, MAX_CACHE_BYTES_PER_TOKEN),
         Boolean.parseBoolean(embeddings));

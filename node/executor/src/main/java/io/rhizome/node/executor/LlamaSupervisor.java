@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * replaces it if it exits or hangs. A failure of the first start fails the load instead.
  */
 final class LlamaSupervisor implements LoadedModel, ModelServer {
-  /** The limit of running and queued requests. */
-  static final int MAX_REQUESTS = 64;
+  /** Each request holds one permit, so that a stop can wait for all. The caller bounds them. */
+  private static final int PERMITS = Integer.MAX_VALUE;
 
   private static final Logger log = LoggerFactory.getLogger(LlamaSupervisor.class);
 
@@ -36,23 +36,25 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   private final String model;
   private final List<String> command;
   private final int contextTokens;
+  private final int slots;
   private final Thread thread = new Thread(this::supervise, "rhizome-llama-supervisor");
   private final CompletableFuture<Boolean> firstStart = new CompletableFuture<>();
-  private final Semaphore requests = new Semaphore(MAX_REQUESTS);
+  private final Semaphore requests = new Semaphore(PERMITS);
   private volatile @Nullable Instance instance;
   private volatile LlamaFailure lastFailure =
       new LlamaFailure(Cause.MACHINE, "llama-server was stopped");
 
-  private LlamaSupervisor(String model, List<String> command, int contextTokens) {
+  private LlamaSupervisor(String model, List<String> command, int contextTokens, int slots) {
     this.model = model;
     this.command = List.copyOf(command);
     this.contextTokens = contextTokens;
+    this.slots = slots;
   }
 
   /** Blocks until the server is ready. Fails with the server's own error. */
-  static LlamaSupervisor start(String model, List<String> command, int contextTokens)
+  static LlamaSupervisor start(String model, List<String> command, int contextTokens, int slots)
       throws InferenceException {
-    LlamaSupervisor supervisor = new LlamaSupervisor(model, command, contextTokens);
+    LlamaSupervisor supervisor = new LlamaSupervisor(model, command, contextTokens, slots);
     supervisor.thread.setDaemon(true);
     supervisor.thread.start();
     if (!supervisor.firstStart.join()) {
@@ -93,7 +95,7 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
       }
       long healthySinceNanos = System.nanoTime();
       log.info("llama-server runs model '{}' at {}", model, process.url);
-      instance = new Instance(process.url, process.key, contextTokens);
+      instance = new Instance(process.url, process.key, contextTokens, slots);
       firstStart.complete(true);
       lastFailure = awaitFailure(process);
       return System.nanoTime() - healthySinceNanos;
@@ -154,8 +156,7 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
           Code.NOT_LOADED, "model '" + model + "' is restarting; the node's log has the cause");
     }
     if (!requests.tryAcquire()) {
-      throw new InferenceException(
-          Code.OVERLOADED, "model '" + model + "' has " + MAX_REQUESTS + " requests already");
+      throw new InferenceException(Code.NOT_LOADED, "model '" + model + "' was unloaded");
     }
     return running;
   }
@@ -182,7 +183,7 @@ final class LlamaSupervisor implements LoadedModel, ModelServer {
   @Override
   public void close() {
     try {
-      if (!requests.tryAcquire(MAX_REQUESTS, DRAIN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+      if (!requests.tryAcquire(PERMITS, DRAIN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
         log.warn("model '{}' is unloaded although requests still run", model);
       }
       thread.interrupt();

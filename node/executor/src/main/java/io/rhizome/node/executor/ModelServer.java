@@ -11,15 +11,16 @@ public interface ModelServer {
    * @param url the address on loopback
    * @param key the API key
    * @param contextTokens the longest prompt with its answer
+   * @param slots the number of requests that it runs at once
    */
-  record Instance(String url, String key, int contextTokens) {}
+  record Instance(String url, String key, int contextTokens, int slots) {}
 
   /** Returns the running process; empty during a restart and after an unload. */
   Optional<Instance> instance();
 
   /**
-   * Begins a request, which the caller must {@link #release}. Fails with {@code OVERLOADED}, or
-   * with {@code NOT_LOADED} if no process runs.
+   * Begins a request, which the caller must {@link #release}. Fails with {@code NOT_LOADED} if no
+   * process runs.
    */
   Instance acquire() throws InferenceException;
 

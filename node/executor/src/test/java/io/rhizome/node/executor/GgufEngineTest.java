@@ -45,7 +45,7 @@ class GgufEngineTest {
     List<String> command =
         List.of("sh", "-c", "echo loading; echo error: bad tensor; echo bye; exit 3");
 
-    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1))
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
         .hasMessageContaining("status 3: error: bad tensor");
   }
 
@@ -53,7 +53,7 @@ class GgufEngineTest {
   void doesNotBlameAnEarlierErrorForAKill() {
     List<String> command = List.of("sh", "-c", "echo error: earlier; kill -9 $$");
 
-    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1))
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
         .hasMessageContaining("was killed")
         .hasMessageNotContaining("earlier");
   }
@@ -64,7 +64,7 @@ class GgufEngineTest {
         "mkdir \"$0/tried\" 2>/dev/null && echo \"couldn't bind\" || echo second start; exit 1";
     List<String> command = List.of("sh", "-c", script, directory.toString());
 
-    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1))
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
         .hasMessageContaining("second start");
   }
 
