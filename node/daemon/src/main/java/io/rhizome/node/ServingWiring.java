@@ -196,8 +196,7 @@ final class ServingWiring {
             cluster.config.engines(),
             cluster.config.data().resolve("engines.json"),
             new LocalEngines.Ports(
-                cluster.loops.group(),
-                cluster.blocking,
+                new ParserThreads(cluster.loops, cluster.blocking),
                 cluster.membership,
                 () -> cluster.advertisement.mesh().host(),
                 cluster.advertisement::setEngineModels,

@@ -5,9 +5,11 @@ import io.grpc.SynchronizationContext;
 import io.rhizome.node.engines.EngineFailure.Kind;
 import io.rhizome.node.engines.LocalEngines.Offer;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.ParserThreads;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +23,7 @@ final class EngineAttempts implements EngineCall {
   private final Iterator<Offer> offers;
   private final EngineRequest request;
   private final Requester requester;
+  private final ParserThreads threads;
   private final EngineReply reply;
   private final SynchronizationContext context =
       new SynchronizationContext(
@@ -33,7 +36,12 @@ final class EngineAttempts implements EngineCall {
 
   /** Gives the request to these engines, of which there is at least one. */
   EngineAttempts(
-      List<Offer> offers, EngineRequest request, Requester requester, EngineReply reply) {
+      List<Offer> offers,
+      EngineRequest request,
+      Requester requester,
+      ParserThreads threads,
+      EngineReply reply) {
+    this.threads = threads;
     this.offers = offers.iterator();
     this.request = request;
     this.requester = requester;
@@ -46,15 +54,34 @@ final class EngineAttempts implements EngineCall {
 
   private void next() {
     Offer offer = offers.next();
-    EngineRequest named;
+    current = EngineCall.NONE;
     try {
-      named = request.withModel(offer.model().ownName());
-    } catch (MalformedException e) {
-      reply.onFailed(new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0));
-      return;
+      threads.execute(request.isLarge(), () -> rename(offer));
+    } catch (RejectedExecutionException e) {
+      reply.onFailed(EngineFailure.noMemory());
     }
-    current = offer.engine().send(offer.model(), named, requester, new Attempt());
-    current.request(allowed);
+  }
+
+  /** Gives the request the engine's own name for the model. Runs on any thread. */
+  private void rename(Offer offer) {
+    try {
+      EngineRequest named = request.withModel(offer.model().ownName());
+      context.execute(() -> send(offer, named));
+    } catch (MalformedException e) {
+      EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
+      context.execute(() -> reply.onFailed(failure));
+    }
+  }
+
+  private void send(Offer offer, EngineRequest named) {
+    if (cancelled) {
+      reply.onFailed(new EngineFailure(Kind.CANCELLED, "cancelled by the caller", 0));
+    } else if (named.sharesBodyWith(request) || requester.reserve(named.body().length)) {
+      current = offer.engine().send(offer.model(), named, requester, new Attempt());
+      current.request(allowed);
+    } else {
+      reply.onFailed(EngineFailure.noMemory());
+    }
   }
 
   @Override

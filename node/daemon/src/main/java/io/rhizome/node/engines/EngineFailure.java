@@ -26,6 +26,10 @@ public record EngineFailure(Kind kind, String message, long retryNanos) {
     return new EngineFailure(Kind.REFUSED, "this node has no engine for model '" + model + "'", 0);
   }
 
+  static EngineFailure noMemory() {
+    return new EngineFailure(Kind.OVERLOADED, "too many large requests wait at this node", 0);
+  }
+
   /** Ends a request that no engine has received, and returns its call. */
   EngineCall report(EngineReply reply) {
     reply.onFailed(this);

@@ -2,9 +2,11 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.ParserThreads;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -42,7 +44,22 @@ public record EngineRequest(String method, String path, Map<String, String> head
         method,
         inBoth.matches() ? withName(inBoth, name) : path,
         headers,
-        body.length == 0 ? body : RequestBody.read(headers, body).withModel(name));
+        body.length == 0 ? body : bodyWithModel(name));
+  }
+
+  private byte[] bodyWithModel(String name) throws MalformedException {
+    RequestBody fields = RequestBody.read(headers, body);
+    return fields.model().equals(Optional.of(name)) ? body : fields.withModel(name);
+  }
+
+  /** Returns whether the body is too large to be parsed on an event loop. */
+  boolean isLarge() {
+    return body.length > ParserThreads.SMALL_BYTES;
+  }
+
+  /** Returns whether an edit of a request left its body alone, and so took no memory. */
+  boolean sharesBodyWith(EngineRequest other) {
+    return body == other.body;
   }
 
   private static String withName(Matcher path, String name) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.text.Excerpt;
@@ -34,6 +35,13 @@ public final class JsonRequestBody implements RequestBody {
                   .maxNameLength(1024)
                   .maxStringLength(Integer.MAX_VALUE)
                   .build())
+          .build();
+
+  /** Skips long texts like {@link #JSON}, but refuses to build one, such as a model's name. */
+  private static final JsonFactory SHORT_TEXTS =
+      JSON.rebuild()
+          .streamReadConstraints(
+              JSON.streamReadConstraints().rebuild().maxStringLength(1024).build())
           .build();
 
   private static final String MODEL = "model";
@@ -70,7 +78,7 @@ public final class JsonRequestBody implements RequestBody {
 
   /** Reads a body; nobody may write to the bytes afterwards. */
   public static JsonRequestBody read(byte[] bytes) throws MalformedException {
-    try (JsonParser parser = JSON.createParser(bytes)) {
+    try (JsonParser parser = SHORT_TEXTS.createParser(bytes)) {
       return read(bytes, parser);
     } catch (JsonProcessingException e) {
       throw new MalformedException("the body is not valid JSON: " + e.getOriginalMessage(), e);
@@ -100,7 +108,7 @@ public final class JsonRequestBody implements RequestBody {
         if (value != JsonToken.VALUE_STRING) {
           throw new MalformedException("field 'model' must be a string");
         }
-        model = new Model(parser.getText(), start(parser), end(parser));
+        model = new Model(name(parser), start(parser), end(parser));
       } else if (isField(STREAM, name, stream)) {
         stream = value == JsonToken.VALUE_TRUE;
       } else if (isField(STREAM_OPTIONS, name, usage)) {
@@ -116,6 +124,15 @@ public final class JsonRequestBody implements RequestBody {
       usage = new Usage(false, first, first, options);
     }
     return new JsonRequestBody(bytes, model, stream, usage);
+  }
+
+  private static String name(JsonParser parser) throws IOException, MalformedException {
+    try {
+      return parser.getText();
+    } catch (StreamConstraintsException e) {
+      throw new MalformedException(
+          "field 'model' is too long for a name; GET /v1/models has all", e);
+    }
   }
 
   private static boolean isField(String field, String name, @Nullable Object known)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.netty.channel.EventLoopGroup;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -9,6 +8,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.config.EngineEntry;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.scheduler.Load;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -55,8 +55,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
   /**
    * The dependencies on the rest of the node.
    *
-   * @param loops drive the connections
-   * @param blocking resolves host names
+   * @param threads drive the connections, resolve host names and parse large requests
    * @param membership the members and their advertisements
    * @param machine the address of this machine, as other nodes know it
    * @param advertise receives the models to advertise, whenever they change
@@ -67,8 +66,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
    * @param clock monotonic nanoseconds
    */
   public record Ports(
-      EventLoopGroup loops,
-      Executor blocking,
+      ParserThreads threads,
       Supplier<MembershipView> membership,
       Supplier<String> machine,
       Consumer<List<Residency>> advertise,
@@ -83,7 +81,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     this.file = file;
     this.isolation = new TenantIsolation(ports.meshKey());
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
-    this.http = new EngineHttp(ports.loops(), ports.blocking());
+    this.http = new EngineHttp(ports.threads().loops().group(), ports.threads().blocking());
     this.started = new StartedEngines(http, ports.clock());
     this.configured = entries.stream().map(EngineSettings::of).toList();
     configured.forEach(settings -> engines = with(newEngine(settings)));
@@ -334,12 +332,27 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     if (allowed.isEmpty()) {
       return refusal.report(reply);
     }
-    return isolation.call(
+    return parsing(
         request,
-        requester,
-        allowed.get(0).model().contextTokens(),
         reply,
-        (edited, answer) -> send(model, allowed, edited, requester, answer));
+        () ->
+            isolation.call(
+                request,
+                requester,
+                allowed.get(0).model().contextTokens(),
+                reply,
+                (edited, answer) -> send(model, allowed, edited, requester, answer)));
+  }
+
+  /** Starts a call that reads the request's body, off the event loops if the body is large. */
+  private EngineCall parsing(EngineRequest request, EngineReply reply, Supplier<EngineCall> start) {
+    DeferredCall call = new DeferredCall();
+    try {
+      ports.threads().execute(request.isLarge(), () -> call.set(start.get()));
+    } catch (RejectedExecutionException e) {
+      return EngineFailure.noMemory().report(reply);
+    }
+    return call;
   }
 
   private Optional<String> objectionToSite(AttachedEngine engine, Requester requester) {
@@ -363,10 +376,11 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       EngineRequest request,
       Requester requester,
       EngineReply reply) {
-    return send(model, List.of(started.offer(model, server, instance)), request, requester, reply);
+    List<Offer> offers = List.of(started.offer(model, server, instance));
+    return parsing(request, reply, () -> send(model, offers, request, requester, reply));
   }
 
-  private static EngineCall send(
+  private EngineCall send(
       String model,
       List<Offer> offers,
       EngineRequest request,
@@ -393,7 +407,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       reply.onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
       return EngineCall.NONE;
     }
-    EngineAttempts attempts = new EngineAttempts(able, request, requester, reply);
+    EngineAttempts attempts = new EngineAttempts(able, request, requester, ports.threads(), reply);
     attempts.start();
     return attempts;
   }

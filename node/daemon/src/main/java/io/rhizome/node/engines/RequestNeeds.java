@@ -40,6 +40,8 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
 
   private static final Set<String> IMAGE_TYPES = Set.of("image", "image_url", "input_image");
 
+  private static final int MAX_TYPE_LENGTH = 64;
+
   /** Fields whose text is data, not a part of the prompt. */
   private static final Pattern DATA =
       Pattern.compile(".*/(url|image_url|images/\\d+|data|file_data)");
@@ -63,14 +65,17 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
           }
           String path = parser.getParsingContext().pathAsPointer().toString();
           pointerCharacters += path.length();
+          int length = characters(body, parser);
           tools |= path.startsWith("/tools/");
           images |=
               IMAGE_DATA.matcher(path).matches()
-                  || (PART_TYPE.matcher(path).matches() && IMAGE_TYPES.contains(parser.getText()));
+                  || (PART_TYPE.matcher(path).matches()
+                      && length <= MAX_TYPE_LENGTH
+                      && IMAGE_TYPES.contains(parser.getText()));
           if (SEPARATE_TEXT.matcher(path).matches()) {
-            longest = Math.max(longest, parser.getTextLength());
+            longest = Math.max(longest, length);
           } else if (!DATA.matcher(path).matches()) {
-            characters += parser.getTextLength();
+            characters += length;
           }
         }
       }
@@ -80,6 +85,19 @@ record RequestNeeds(long tokens, boolean images, boolean tools) {
     // Ollama gives a request the context that it asks for.
     long tokens = ownContext ? 0 : (characters + longest) / MAX_CHARACTERS_PER_TOKEN;
     return new RequestNeeds(tokens, images, tools);
+  }
+
+  /** Counts the characters of the parser's string, which the parser could do only in a copy. */
+  private static int characters(byte[] body, JsonParser parser) {
+    int count = 0;
+    int at = (int) parser.currentTokenLocation().getByteOffset() + 1;
+    // A body that is not in UTF-8 has no offsets, and counts as short.
+    while (at > 0 && at < body.length && body[at] != '"') {
+      // The later bytes of a character in UTF-8 begin with the bits 10.
+      count += (body[at] & 0xc0) == 0x80 ? 0 : 1;
+      at += body[at] != '\\' ? 1 : at + 1 < body.length && body[at + 1] == 'u' ? 6 : 2;
+    }
+    return count;
   }
 
   /** The reason why a model cannot take such a request; empty if it can, as far as is known. */

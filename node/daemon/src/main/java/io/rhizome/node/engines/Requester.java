@@ -15,6 +15,11 @@ public interface Requester {
   /** The time at which the sender stops waiting, on the node's clock. */
   long deadlineNanos();
 
+  /**
+   * Counts an edited copy of the body until the request ends; false if there is no memory for it.
+   */
+  boolean reserve(int bytes);
+
   /** Returns whether the tenant may use a model of that name. */
   boolean mayUse(String model);
 

@@ -55,6 +55,9 @@ final class TenantIsolation {
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, String.valueOf(e.getMessage()), 0)
           .report(reply);
     }
+    if (!edited.sharesBodyWith(request) && !requester.reserve(edited.body().length)) {
+      return EngineFailure.noMemory().report(reply);
+    }
     if (!request.path().startsWith("/v1/responses")) {
       return send.apply(edited, reply);
     }

@@ -18,11 +18,17 @@ import java.util.function.Supplier;
 record PolicyRequester(
     Request request,
     long deadlineNanos,
+    InFlightBytes.Hold hold,
     ModelAccess access,
     Routing routing,
     Supplier<MembershipView> membership)
     implements Requester {
   private static final String SITE = "site";
+
+  @Override
+  public boolean reserve(int bytes) {
+    return hold.grow(bytes);
+  }
 
   @Override
   public String tenant() {

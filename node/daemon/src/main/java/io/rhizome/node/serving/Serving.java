@@ -249,14 +249,14 @@ public final class Serving {
             waitingStreams::decrementAndGet,
             dispatch,
             new PolicyRequester(
-                limited.request(), limited.deadlineNanos(), access, routing, membership),
+                limited.request(), limited.deadlineNanos(), hold, access, routing, membership),
             reply);
     execution.start();
     return execution;
   }
 
   private void release(InFlightBytes.Hold hold) {
-    hold.release();
+    hold.close();
     activeRequests.decrementAndGet();
   }
 

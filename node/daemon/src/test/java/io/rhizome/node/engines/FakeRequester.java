@@ -25,6 +25,11 @@ record FakeRequester(
   }
 
   @Override
+  public boolean reserve(int bytes) {
+    return bytes <= 1 << 20;
+  }
+
+  @Override
   public boolean mayUse(String model) {
     return models.isEmpty() || models.contains(model);
   }

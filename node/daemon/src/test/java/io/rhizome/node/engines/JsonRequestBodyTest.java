@@ -29,6 +29,14 @@ class JsonRequestBodyTest {
   }
 
   @Test
+  void refusesToBuildAHugeModelName() {
+    byte[] body = ("{\"model\":\"" + "m".repeat(1 << 20) + "\"}").getBytes(StandardCharsets.UTF_8);
+
+    assertThatThrownBy(() -> JsonRequestBody.read(body))
+        .hasMessageContaining("'model' is too long");
+  }
+
+  @Test
   void replacesTheNameOfTheModelAndNothingElse() throws Exception {
     String body =
         """

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
@@ -16,6 +14,8 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ParserThreads;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -34,8 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalEnginesTest {
-  private static final MultiThreadIoEventLoopGroup LOOPS =
-      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private static final EventLoops LOOPS = new EventLoops(1);
   private static final NodeId LOWER = id(1);
   private static final NodeId SELF = id(2);
   private static final String LIST =
@@ -57,7 +55,7 @@ class LocalEnginesTest {
 
   @AfterAll
   static void stop() {
-    var unused = LOOPS.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    LOOPS.close();
   }
 
   @AfterEach
@@ -73,8 +71,7 @@ class LocalEnginesTest {
             List.of(),
             dir.resolve("engines.json"),
             new LocalEngines.Ports(
-                LOOPS,
-                Runnable::run,
+                new ParserThreads(LOOPS, Runnable::run),
                 () -> members,
                 () -> "10.0.0.2",
                 held -> {},
@@ -135,6 +132,15 @@ class LocalEnginesTest {
     after.detach(url);
     assertThat(after.models()).isEmpty();
     assertThat(engines().list()).isEmpty();
+  }
+
+  @Test
+  void countsTheCopyThatRenamesALargeRequest() throws Exception {
+    list = LIST.replace(",\"max_model_len\":100", "");
+    LocalEngines engines = engines();
+    engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    assertThat(ask(engines, "a".repeat(1 << 20))).contains("too many large requests");
   }
 
   @Test

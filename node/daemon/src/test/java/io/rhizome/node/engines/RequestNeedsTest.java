@@ -33,6 +33,13 @@ class RequestNeedsTest {
   }
 
   @Test
+  void countsCharactersWhateverTheirEncoding() {
+    String text = "a\\n\\\"\\u00e9é語".repeat(200);
+
+    assertThat(objection("{\"prompt\":\"" + text + "\"}")).endsWith("the prompt about 200");
+  }
+
+  @Test
   void refusesImagesAndDoesNotCountTheirData() {
     String data = "data:image/png;base64," + "A".repeat(10_000);
     assertThat(
