@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.protocol.NestedFields;
 import io.rhizome.node.text.Excerpt;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
@@ -192,7 +193,7 @@ public final class OnnxFile {
         in.skipField(tag);
         continue;
       }
-      int end = in.pushLimit(in.readRawVarint32());
+      int end = NestedFields.enter(in);
       reader.read(WireFormat.getTagFieldNumber(tag), in);
       in.skipRawBytes(in.getBytesUntilLimit());
       in.popLimit(end);
@@ -343,7 +344,7 @@ public final class OnnxFile {
 
     private static List<Long> shape(CodedInputStream in) throws IOException {
       List<Long> dimensions = new ArrayList<>();
-      int end = in.pushLimit(in.readRawVarint32());
+      int end = NestedFields.enter(in);
       fields(
           in,
           (field, dimension) -> {

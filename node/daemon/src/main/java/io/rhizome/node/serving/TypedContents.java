@@ -6,6 +6,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.NestedFields;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.store.Datatype;
 import java.io.IOException;
@@ -56,7 +57,7 @@ final class TypedContents {
       if (wanted && WireFormat.getTagWireType(tag) == wireType()) {
         bytes += convertElement(in, raw);
       } else if (wanted && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-        int outerLimit = in.pushLimit(in.readRawVarint32());
+        int outerLimit = NestedFields.enter(in);
         while (in.getBytesUntilLimit() > 0) {
           bytes += convertElement(in, raw);
         }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -27,6 +28,12 @@ public final class Fuzzer {
 
   private static final int INFLATE_EVERY = 100;
   private static final byte[] EXTREMES = {0, 1, 0x7f, (byte) 0x80, (byte) 0xff};
+
+  /** Lengths near the limit of an int: as a varint, big-endian, little-endian and in decimal. */
+  private static final List<byte[]> HUGE_LENGTHS =
+      Stream.of("ffffffff07", "7fffffff", "ffffff7f", "32313437343833363437")
+          .map(HexFormat.of()::parseHex)
+          .toList();
 
   private final Random random = new Random(SEED);
   private final List<byte[]> valid;
@@ -94,7 +101,7 @@ public final class Fuzzer {
   private byte[] mutate(byte[] input) {
     int at = random.nextInt(input.length);
     int length = Math.min(input.length - at, 1 << random.nextInt(4));
-    return switch (random.nextInt(7)) {
+    return switch (random.nextInt(8)) {
       case 0 -> replace(input, at, 1, (byte) (input[at] ^ (1 << random.nextInt(Byte.SIZE))));
       case 1 -> replace(input, at, length, randomBytes(length));
       case 2 -> {
@@ -105,6 +112,7 @@ public final class Fuzzer {
       case 3 -> replace(input, at, length);
       case 4 -> replace(input, at, 0, slice(pickValid()));
       case 5 -> replace(input, at, length, slice(pickValid()));
+      case 6 -> replace(input, at, length, HUGE_LENGTHS.get(random.nextInt(HUGE_LENGTHS.size())));
       default -> Arrays.copyOf(input, at);
     };
   }

@@ -74,6 +74,14 @@ class OnnxFileTest {
   }
 
   @Test
+  void refusesALengthWhoseEndOverflows() {
+    ByteString hugeName = ByteString.fromHex("12ffffffff07");
+    assertThatThrownBy(() -> read(hugeName, output("y", 1)))
+        .isInstanceOf(ModelException.class)
+        .hasMessageContaining("a damaged ONNX file");
+  }
+
+  @Test
   void refusesGraphsThatAreNestedTooDeeply() throws Exception {
     assertThat(read(output("y", 1), nestedGraphs(100)).outputs()).hasSize(1);
     assertThatThrownBy(() -> read(output("y", 1), nestedGraphs(5_000)))

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
@@ -42,6 +45,27 @@ class InferMessageFuzzTest {
             .addRawInputContents(ByteString.copyFromUtf8("ab"));
     List<byte[]> valid = List.of(typed.build().toByteArray(), raw.build().toByteArray());
     Fuzzer.run(getClass(), InferMessageFuzzTest::fuzzerTestOneInput, 2_000, valid);
+  }
+
+  /** Contents in two fields are read as a stream, whose decoder does not check for overflow. */
+  @Test
+  void refusesALengthWhoseEndOverflows() {
+    ByteString padding = ByteString.fromHex("1001".repeat(200));
+    for (String datatype : List.of("INT32", "BYTES")) {
+      // The tags of packed numbers, of a string, and of an unknown field.
+      for (String tag : List.of("12", "42", "7a")) {
+        ByteString huge = ByteString.fromHex(tag + "ffffffff07").concat(padding);
+        ByteString input =
+            input(datatype).build().toByteString().concat(field(5, padding)).concat(field(5, huge));
+        assertThat(parses(PADDING.concat(field(5, input)).toByteArray())).isFalse();
+      }
+    }
+  }
+
+  private static ByteString field(int number, ByteString content) {
+    UnknownFieldSet.Field field =
+        UnknownFieldSet.Field.newBuilder().addLengthDelimited(content).build();
+    return UnknownFieldSet.newBuilder().addField(number, field).build().toByteString();
   }
 
   /** Small and large messages take different paths, so each input takes both. */

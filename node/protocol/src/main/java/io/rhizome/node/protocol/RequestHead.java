@@ -79,7 +79,7 @@ public record RequestHead(String modelName, String modelVersion, String id) {
     CodedInputStream in = CodedInputStream.newInstance(message);
     try {
       while (skipTo(in, ModelInferRequest.INPUTS_FIELD_NUMBER)) {
-        int outerLimit = in.pushLimit(in.readRawVarint32());
+        int outerLimit = NestedFields.enter(in);
         boolean named = false;
         while (skipTo(in, ModelInferRequest.InferInputTensor.NAME_FIELD_NUMBER)) {
           named = readsAs(in, name);

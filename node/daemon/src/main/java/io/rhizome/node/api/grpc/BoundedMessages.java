@@ -15,6 +15,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.rhizome.node.protocol.NestedFields;
 import io.rhizome.node.protocol.RawMessages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -102,7 +103,7 @@ final class BoundedMessages {
       } else if (field == null || wireType != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
         in.skipField(tag);
       } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
-        int outerLimit = in.pushLimit(in.readRawVarint32());
+        int outerLimit = NestedFields.enter(in);
         count = countFields(in, field.getMessageType(), count);
         in.popLimit(outerLimit);
       } else {
