@@ -29,6 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class EngineQueueIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
+  /** Fewer than the 64 requests from which a node on a slow machine sheds load. */
+  private static final int BURST = 60;
+
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private MockEngine small;
@@ -74,11 +77,12 @@ final class EngineQueueIT {
   @Test
   void anEngineThatBatchesGetsAWholeBurstBeforeItAnswers() {
     large.fail(Fault.STALL);
-    List<CompletableFuture<HttpResponse<String>>> burst = chats(100, "large", "standard", 50, true);
+    List<CompletableFuture<HttpResponse<String>>> burst =
+        chats(BURST, "large", "standard", 50, true);
 
     Awaitility.await()
         .atMost(LIMIT)
-        .until(() -> large.counters().running() + large.counters().waiting() == 100);
+        .until(() -> large.counters().running() + large.counters().waiting() == BURST);
 
     large.fail(Fault.NONE);
     assertThat(burst).allMatch(chat -> chat.join().statusCode() == 200);
