@@ -33,6 +33,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.placement.PlacementControl;
 import io.rhizome.node.rollout.RolloutDriver;
 import io.rhizome.node.runtime.BlockingCalls;
@@ -152,7 +153,8 @@ final class ApiWiring {
         new RouteExplainer(requests.serving, served.names(), cluster.id, cluster.region()),
         new LoadSurvey(requests.forwarder),
         new ActivitySurvey(
-            new ActivityClient(adminChannels, cluster.loops.current())::request, System::nanoTime),
+            new ActivityClient(new PeerCalls(adminChannels::to), cluster.loops.current())::request,
+            System::nanoTime),
         requests.serving::nodeLoad,
         paused -> {
           requests.serving.pause(paused);

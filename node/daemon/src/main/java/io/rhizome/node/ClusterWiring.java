@@ -22,6 +22,7 @@ import io.rhizome.node.identity.admission.InitialAdmissions;
 import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ShutdownSequence;
@@ -63,6 +64,7 @@ final class ClusterWiring {
   final Membership membership;
   final LinkTraffic traffic;
   final MeshChannels channels;
+  final PeerCalls peers;
 
   ClusterWiring(NodeConfig config, ShutdownSequence shutdown) throws IOException {
     this.config = config;
@@ -98,6 +100,7 @@ final class ClusterWiring {
     channels =
         shutdown.add(
             new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
+    peers = new PeerCalls(channels::to);
     meshId = admissions.known().mesh().orElseThrow();
   }
 

@@ -40,13 +40,13 @@ final class PlacementWiring {
                     models,
                     this::obstacleToLoad,
                     requests.names,
-                    cluster.channels)));
+                    cluster.peers)));
     LivePlacementPolicy rules =
         new LivePlacementPolicy(policy.store(), requests.routing, facts, rollouts::versions);
     replicas =
         new LocalReplicas(
             models, requests.serving, facts, rules, cluster.config.data().resolve("drained"));
-    driver = cluster.shutdown.add(new PlacementDriver(facts, rules, replicas, cluster.channels));
+    driver = cluster.shutdown.add(new PlacementDriver(facts, rules, replicas, cluster.peers));
     control = new PlacementControl(driver, rules, replicas, facts);
     models.setLoadRules(rules::loadRules);
     rules.watch(driver::onPolicyChange);

@@ -96,7 +96,7 @@ final class PolicyWiring {
             new GrpcPolicySource(cluster.channels, epochs, blocking),
             opening,
             voters::invite,
-            new GrpcEpochExchange(cluster.channels, epochs, blocking)::ask,
+            new GrpcEpochExchange(cluster.peers, epochs, blocking)::ask,
             epochs,
             cluster.membership,
             cluster.admitted),

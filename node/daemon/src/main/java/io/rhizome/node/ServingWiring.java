@@ -171,7 +171,7 @@ final class ServingWiring {
     AdmissionDriver admission =
         new AdmissionDriver(
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
-    ModelSource source = new GrpcModelSource(cluster.channels, cluster.blocking);
+    ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking);
     Models models =
         cluster.shutdown.add(
             Models.open(
@@ -239,7 +239,7 @@ final class ServingWiring {
             InstantSource.system());
     LocalInventory inventory =
         new LocalInventory(cluster.config, executor, accounts, cluster.membership);
-    LinkUsageExchange exchange = new LinkUsageExchange(cluster.channels, accounts);
+    LinkUsageExchange exchange = new LinkUsageExchange(cluster.peers, accounts);
     SiteMonitor monitor =
         cluster.shutdown.add(
             new SiteMonitor(

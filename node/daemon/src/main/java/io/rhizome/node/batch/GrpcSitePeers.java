@@ -6,7 +6,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -29,10 +28,12 @@ import io.rhizome.node.jobs.SitePeers;
 import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.node.mesh.BlockingClientStream;
 import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -66,6 +67,7 @@ public final class GrpcSitePeers implements SitePeers {
   private static final int MAX_JOBS = 1_000;
 
   private final MeshChannels channels;
+  private final PeerCalls calls;
   private final Supplier<MembershipView> membership;
   private final String site;
   private final ConcurrentMap<NodeId, PeerReport> reports = new ConcurrentHashMap<>();
@@ -79,6 +81,7 @@ public final class GrpcSitePeers implements SitePeers {
    */
   public GrpcSitePeers(MeshChannels channels, Supplier<MembershipView> membership, String site) {
     this.channels = channels;
+    this.calls = new PeerCalls(channels::to);
     this.membership = membership;
     this.site = site;
   }
@@ -160,44 +163,34 @@ public final class GrpcSitePeers implements SitePeers {
     SortedMap<String, NodeId> members = members();
     reports.keySet().retainAll(members.values());
     for (NodeId id : members.values()) {
-      ManagedChannel channel = channels.to(id);
-      if (channel != null) {
-        SiteServiceGrpc.newStub(channel)
-            .withDeadlineAfter(ASK_SECONDS, TimeUnit.SECONDS)
-            .getPart(GetPartRequest.getDefaultInstance(), new ReportObserver(id));
-      }
+      var unused =
+          calls
+              .call(
+                  id,
+                  SiteServiceGrpc.getGetPartMethod(),
+                  GetPartRequest.getDefaultInstance(),
+                  PeerCalls.within(Duration.ofSeconds(ASK_SECONDS)))
+              .whenComplete(
+                  (answer, error) -> {
+                    if (error == null) {
+                      onReport(id, answer);
+                    } else if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
+                      // After any other failure, the last report is left to expire.
+                      reports.remove(id);
+                    }
+                  });
     }
   }
 
-  private final class ReportObserver implements StreamObserver<GetPartResponse> {
-    private final NodeId id;
-
-    ReportObserver(NodeId id) {
-      this.id = id;
+  private void onReport(NodeId id, GetPartResponse answer) {
+    try {
+      reports.put(
+          id,
+          new PeerReport(
+              SiteMessages.fromMessage(answer), answer.getWallMillis(), System.nanoTime()));
+    } catch (MalformedException e) {
+      reports.remove(id);
     }
-
-    @Override
-    public void onNext(GetPartResponse answer) {
-      try {
-        reports.put(
-            id,
-            new PeerReport(
-                SiteMessages.fromMessage(answer), answer.getWallMillis(), System.nanoTime()));
-      } catch (MalformedException e) {
-        reports.remove(id);
-      }
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      // Let the last report expire, unless the peer does not offer the service.
-      if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-        reports.remove(id);
-      }
-    }
-
-    @Override
-    public void onCompleted() {}
   }
 
   private ManagedChannel channel(String peer) throws IOException {

@@ -8,7 +8,6 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GetLoadRequest;
@@ -25,7 +24,7 @@ import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Load;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,14 +37,16 @@ public final class GrpcForwarder implements Forwarder {
   private static final Logger log = LoggerFactory.getLogger(GrpcForwarder.class);
 
   /** The timeout of a load probe. A slower peer counts as failing. */
-  private static final long PROBE_TIMEOUT_MILLIS = 1_000;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
   private final MeshChannels channels;
+  private final PeerCalls calls;
   private final InFlightBytes inFlight;
 
   /** Creates a forwarder that charges responses to {@code inFlight}. */
   public GrpcForwarder(MeshChannels channels, InFlightBytes inFlight) {
     this.channels = channels;
+    this.calls = new PeerCalls(channels::to);
     this.inFlight = inFlight;
   }
 
@@ -115,54 +116,30 @@ public final class GrpcForwarder implements Forwarder {
 
   @Override
   public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
-    ManagedChannel channel = channels.to(peer);
-    if (channel == null) {
-      answer.onNoResponse("left the mesh");
-      return;
-    }
-    LoadObserver observer = new LoadObserver(router, answer);
     GetLoadRequest probe = GetLoadRequest.newBuilder().setModel(model).setRouter(router).build();
-    Context.ROOT.run(
-        () ->
-            ForwardServiceGrpc.newStub(channel)
-                .withDeadlineAfter(PROBE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-                .getLoad(probe, observer));
+    var unused =
+        calls
+            .call(
+                peer, ForwardServiceGrpc.getGetLoadMethod(), probe, PeerCalls.within(PROBE_TIMEOUT))
+            .whenComplete(
+                (load, error) -> {
+                  if (error == null) {
+                    report(load, router, answer);
+                  } else {
+                    answer.onNoResponse(
+                        error instanceof IOException
+                            ? "left the mesh"
+                            : String.valueOf(error.getMessage()));
+                  }
+                });
   }
 
-  private static final class LoadObserver implements StreamObserver<GetLoadResponse> {
-    private final String router;
-    private final LoadAnswer answer;
-    private boolean answered;
-
-    LoadObserver(String router, LoadAnswer answer) {
-      this.router = router;
-      this.answer = answer;
-    }
-
-    @Override
-    public void onNext(GetLoadResponse load) {
-      answered = true;
-      answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
-      answer.onEngineNames(load.getEngineNamesList());
-      answer.onLoad(
-          new Load(
-              load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),
-          HopReport.Payload.of(router, load.getWord()));
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      if (!answered) {
-        answer.onNoResponse(String.valueOf(error.getMessage()));
-      }
-    }
-
-    @Override
-    public void onCompleted() {
-      if (!answered) {
-        answer.onNoResponse("the peer closed the call without a response");
-      }
-    }
+  private static void report(GetLoadResponse load, String router, LoadAnswer answer) {
+    answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
+    answer.onEngineNames(load.getEngineNamesList());
+    answer.onLoad(
+        new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),
+        HopReport.Payload.of(router, load.getWord()));
   }
 
   /** Charges a response to the memory budget while it arrives. */

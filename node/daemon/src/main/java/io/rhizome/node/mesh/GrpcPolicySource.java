@@ -6,7 +6,6 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
@@ -20,8 +19,8 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -32,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcPolicySource implements PolicySource {
   private static final int MAX_MESSAGE_BYTES =
       2 * (PolicyLimits.MAX_STATE_BYTES + PolicyLimits.MAX_RECORDS_BYTES);
-  private static final long PROPOSE_SECONDS = 10;
+  private static final Duration PROPOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Function<NodeId, @Nullable ManagedChannel> channels;
+  private final PeerCalls calls;
   private final Epochs epochs;
   private final Executor threads;
 
@@ -52,6 +52,7 @@ public final class GrpcPolicySource implements PolicySource {
   GrpcPolicySource(
       Function<NodeId, @Nullable ManagedChannel> channels, Epochs epochs, Executor threads) {
     this.channels = channels;
+    this.calls = new PeerCalls(channels);
     this.epochs = epochs;
     this.threads = threads;
   }
@@ -80,42 +81,18 @@ public final class GrpcPolicySource implements PolicySource {
 
   @Override
   public CompletionStage<Long> propose(NodeId voter, Proposal proposal) {
-    ManagedChannel channel = channels.apply(voter);
-    if (channel == null) {
-      return CompletableFuture.failedFuture(new IOException("the node is not a usable member"));
-    }
     ProposeRequest request =
         ProposeRequest.newBuilder()
             .setProposal(ByteString.copyFrom(PolicyCodec.encode(proposal)))
             .build();
-    ProposalObserver observer = new ProposalObserver();
-    Context.ROOT.run(
-        () ->
-            PolicyFeedServiceGrpc.newStub(channel)
-                .withExecutor(threads)
-                .withDeadlineAfter(PROPOSE_SECONDS, TimeUnit.SECONDS)
-                .propose(request, observer));
-    return observer.version;
-  }
-
-  /** The answer to one proposal. */
-  private static final class ProposalObserver implements StreamObserver<ProposeResponse> {
-    final CompletableFuture<Long> version = new CompletableFuture<>();
-
-    @Override
-    public void onNext(ProposeResponse response) {
-      version.complete(response.getVersion());
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      version.completeExceptionally(PolicyErrors.fromStatus(error));
-    }
-
-    @Override
-    public void onCompleted() {
-      version.completeExceptionally(new IOException("the peer closed the call without a response"));
-    }
+    return PeerCalls.convert(
+        calls.call(
+            voter,
+            PolicyFeedServiceGrpc.getProposeMethod(),
+            request,
+            PeerCalls.within(PROPOSE_TIMEOUT).withExecutor(threads)),
+        ProposeResponse::getVersion,
+        error -> error instanceof IOException ? error : PolicyErrors.fromStatus(error));
   }
 
   /** Receives one voter's policy feed. */

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.mesh;
 
-import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LinkUsageServiceGrpc;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.sites.SiteAccounts;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Serves and calls {@code rhizome.mesh.v1.LinkUsageService}. Thread-safe; does not block. */
 public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(LinkUsageExchange.class);
-  private static final long TIMEOUT_SECONDS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private final MeshChannels channels;
+  private final PeerCalls calls;
   private final SiteAccounts accounts;
 
-  public LinkUsageExchange(MeshChannels channels, SiteAccounts accounts) {
-    this.channels = channels;
+  public LinkUsageExchange(PeerCalls calls, SiteAccounts accounts) {
+    this.calls = calls;
     this.accounts = accounts;
   }
 
@@ -34,27 +33,24 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
   /** Starts an exchange, unless this node has no counts for the peer. */
   public void startWith(NodeId peer) {
     UsageCounts counts = accounts.countsFor(peer);
-    ManagedChannel channel = counts.getCountsCount() == 0 ? null : channels.to(peer);
-    if (channel != null) {
-      LinkUsageServiceGrpc.newStub(channel)
-          .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .exchangeUsage(counts, new Receiver());
+    if (counts.getCountsCount() == 0) {
+      return;
     }
-  }
-
-  private final class Receiver implements StreamObserver<UsageCounts> {
-    @Override
-    public void onNext(UsageCounts counts) {
-      accounts.merge(counts);
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      // The peer is unreachable or runs an older release. A later exchange carries the counts.
-      log.debug("cannot exchange link usage: {}", error.toString());
-    }
-
-    @Override
-    public void onCompleted() {}
+    var unused =
+        calls
+            .call(
+                peer,
+                LinkUsageServiceGrpc.getExchangeUsageMethod(),
+                counts,
+                PeerCalls.within(TIMEOUT))
+            .thenAccept(accounts::merge)
+            .whenComplete(
+                (done, error) -> {
+                  if (error != null) {
+                    // The peer is unreachable or runs an older release. A later exchange carries
+                    // the counts.
+                    log.debug("cannot exchange link usage: {}", error.toString());
+                  }
+                });
   }
 }

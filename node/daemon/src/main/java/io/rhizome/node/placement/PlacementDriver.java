@@ -3,7 +3,8 @@ package io.rhizome.node.placement;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.runtime.RoundDriver;
 import io.rhizome.scheduler.placement.IntentRunner;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
@@ -17,12 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,9 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class PlacementDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlacementDriver.class);
 
-  /** The most calls of peers and operators that wait for the thread. */
-  private static final int MAX_WAITING = 1_024;
-
   private final PlacementView view;
   private final LivePlacementPolicy policy;
   private final LocalReplicas replicas;
@@ -44,75 +37,30 @@ public final class PlacementDriver implements AutoCloseable {
   private final IntentRunner runner = new IntentRunner(new ReplicaHost());
   private final PlacementAgent agent;
   private final ShardOwner owner;
-  private final Semaphore waiting = new Semaphore(MAX_WAITING);
-  private final ScheduledThreadPoolExecutor thread =
-      new ScheduledThreadPoolExecutor(
-          1, work -> new Thread(work, "rhizome-placement"), new ThreadPoolExecutor.DiscardPolicy());
-  private State state = State.STOPPED;
+  private final RoundDriver thread = new RoundDriver("placement", new PlacementRounds());
+  private volatile boolean started;
   private volatile boolean progressed;
-
-  private enum State {
-    STOPPED,
-    IDLE,
-    RUNNING
-  }
 
   /** Creates a driver that does nothing before {@link #start}. */
   public PlacementDriver(
-      PlacementView view,
-      LivePlacementPolicy policy,
-      LocalReplicas replicas,
-      MeshChannels channels) {
+      PlacementView view, LivePlacementPolicy policy, LocalReplicas replicas, PeerCalls calls) {
     this.view = view;
     this.policy = policy;
     this.replicas = replicas;
-    peers = new PlacementPeers(channels);
+    peers = new PlacementPeers(calls);
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
   }
 
   /** Takes part in placement. Call it after the node has loaded the models of its last run. */
-  public synchronized void start() {
-    state = State.IDLE;
+  public void start() {
+    started = true;
     onPolicyChange();
   }
 
   /** Begins the rounds if policy has got its first Placement. */
-  public synchronized void onPolicyChange() {
-    if (state == State.IDLE && policy.hasDocuments()) {
-      state = State.RUNNING;
-      replicas.meter.setCounting(true);
-      execute(this::runRound);
-    }
-  }
-
-  private void runRound() {
-    try {
-      replicas.meter.update(System.nanoTime());
-      if (progressed) {
-        progressed = false;
-        runner.onProgress();
-      }
-      owner.onRound(System.nanoTime());
-      if (policy.isEnforcing()) {
-        agent.onRound(System.nanoTime());
-      }
-    } finally {
-      scheduleRound();
-    }
-  }
-
-  private synchronized void scheduleRound() {
-    if (policy.hasDocuments()) {
-      var unused =
-          thread.schedule(
-              () -> execute(this::runRound),
-              PlacementTiming.roundNanos(view.membership()),
-              TimeUnit.NANOSECONDS);
-    } else {
-      state = State.IDLE;
-      replicas.meter.setCounting(false);
-    }
+  public void onPolicyChange() {
+    thread.wake();
   }
 
   private void send(PlacementAgent.Call call) {
@@ -124,7 +72,7 @@ public final class PlacementDriver implements AutoCloseable {
     var unused =
         answer.whenComplete(
             (reply, error) ->
-                execute(
+                thread.execute(
                     () -> {
                       if (error == null) {
                         agent.onAnswer(System.nanoTime(), call, reply);
@@ -139,17 +87,16 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
-  synchronized CompletableFuture<ShardOwner.Answer> onReport(
-      NodeId from, Shards shards, NodeReport report) {
-    return state == State.RUNNING && policy.isEnforcing()
-        ? submit(() -> owner.onReport(System.nanoTime(), from, shards, report))
+  CompletableFuture<ShardOwner.Answer> onReport(NodeId from, Shards shards, NodeReport report) {
+    return thread.isRunning() && policy.isEnforcing()
+        ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report))
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
   }
 
   /** The report of this node for all models. */
   CompletableFuture<NodeReport> report() {
-    return submit(agent::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
+    return thread.submit(agent::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Asks all living nodes for their reports. Blocks for a few seconds at most. */
@@ -168,34 +115,39 @@ public final class PlacementDriver implements AutoCloseable {
     return PlacementNode.of(view, reports, model -> true);
   }
 
-  private <T> CompletableFuture<T> submit(Supplier<T> work) {
-    if (!waiting.tryAcquire()) {
-      return CompletableFuture.failedFuture(
-          new RejectedExecutionException(MAX_WAITING + " placement calls wait already"));
-    }
-    return CompletableFuture.supplyAsync(
-        () -> {
-          waiting.release();
-          return work.get();
-        },
-        thread);
-  }
-
-  private void execute(Runnable work) {
-    thread.execute(
-        () -> {
-          try {
-            work.run();
-          } catch (RuntimeException e) {
-            log.error("a placement step failed", e);
-          }
-        });
-  }
-
   @Override
-  public synchronized void close() {
-    state = State.STOPPED;
-    thread.shutdownNow();
+  public void close() {
+    thread.close();
+  }
+
+  private final class PlacementRounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return started && policy.hasDocuments();
+    }
+
+    @Override
+    public void runRound() {
+      replicas.meter.update(System.nanoTime());
+      if (progressed) {
+        progressed = false;
+        runner.onProgress();
+      }
+      owner.onRound(System.nanoTime());
+      if (policy.isEnforcing()) {
+        agent.onRound(System.nanoTime());
+      }
+    }
+
+    @Override
+    public long intervalNanos() {
+      return PlacementTiming.roundNanos(view.membership());
+    }
+
+    @Override
+    public void onRunning(boolean running) {
+      replicas.meter.setCounting(running);
+    }
   }
 
   private final class ReplicaHost implements IntentRunner.Host {
@@ -210,7 +162,7 @@ public final class PlacementDriver implements AutoCloseable {
       var unused =
           replicas
               .execute(intent, () -> progressed = true)
-              .whenComplete((done, error) -> execute(() -> end(intent, error)));
+              .whenComplete((done, error) -> thread.execute(() -> end(intent, error)));
     }
 
     private void end(Move intent, @Nullable Throwable error) {

@@ -2,11 +2,10 @@
 package io.rhizome.node.rollout;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.grpc.ManagedChannel;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutState;
-import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -14,6 +13,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.Kind;
+import io.rhizome.node.runtime.RoundDriver;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
@@ -31,10 +31,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -55,13 +51,11 @@ public final class RolloutDriver implements AutoCloseable {
 
   private final Ports ports;
   private final RolloutFile file;
-  private final ScheduledThreadPoolExecutor thread =
-      new ScheduledThreadPoolExecutor(
-          1, work -> new Thread(work, "rhizome-rollouts"), new ThreadPoolExecutor.DiscardPolicy());
-  private final AtomicBoolean started = new AtomicBoolean();
+  private final RoundDriver thread = new RoundDriver("rollouts", new RolloutRounds());
   private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
   private final List<String> ignored = new ArrayList<>();
   private Map<String, LiveRollout> rollouts = Map.of();
+  private volatile boolean started;
   private volatile Map<String, LiveRollout> published = Map.of();
   private volatile ListRolloutsResponse status = ListRolloutsResponse.getDefaultInstance();
 
@@ -77,7 +71,7 @@ public final class RolloutDriver implements AutoCloseable {
       Models models,
       Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
-      MeshChannels channels) {}
+      PeerCalls peers) {}
 
   private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
 
@@ -112,30 +106,24 @@ public final class RolloutDriver implements AutoCloseable {
   }
 
   private void onPolicyChange(PolicySnapshot policy) {
-    if (!started.get() && policy.list(Kind.ROLLOUT.text()).isEmpty()) {
+    if (!started && policy.list(Kind.ROLLOUT.text()).isEmpty()) {
       return;
     }
     boolean pending = changedPolicy.getAndSet(policy) != null;
-    if (!started.getAndSet(true)) {
-      var unused =
-          thread.scheduleWithFixedDelay(this::tick, 0, Rollout.ROUND_NANOS, TimeUnit.NANOSECONDS);
-    } else if (!pending) {
+    started = true;
+    if (!thread.wake() && !pending) {
       thread.execute(this::tick);
     }
   }
 
   private void tick() {
-    try {
-      PolicySnapshot policy = changedPolicy.getAndSet(null);
-      if (policy != null) {
-        readDocuments(policy);
-      }
-      MembershipView members = ports.membership().get();
-      if (members.member(members.self()).isPresent()) {
-        runRound(new RolloutViews(members, ports.admitted().getAsInt(), rollouts.keySet()));
-      }
-    } catch (RuntimeException e) {
-      log.error("a rollout round failed", e);
+    PolicySnapshot policy = changedPolicy.getAndSet(null);
+    if (policy != null) {
+      readDocuments(policy);
+    }
+    MembershipView members = ports.membership().get();
+    if (members.member(members.self()).isPresent()) {
+      runRound(new RolloutViews(members, ports.admitted().getAsInt(), rollouts.keySet()));
     }
   }
 
@@ -224,15 +212,29 @@ public final class RolloutDriver implements AutoCloseable {
                   thread);
     }
     for (NodeId peer : decided.effects().peers()) {
-      ManagedChannel channel = ports.channels().to(peer);
-      if (channel != null) {
-        RolloutPeerService.call(channel, rollout.publishedState(), rollout::receive);
-      }
+      RolloutPeerService.call(ports.peers(), peer, rollout.publishedState(), rollout::receive);
     }
   }
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
+  }
+
+  private final class RolloutRounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return started;
+    }
+
+    @Override
+    public void runRound() {
+      tick();
+    }
+
+    @Override
+    public long intervalNanos() {
+      return Rollout.ROUND_NANOS;
+    }
   }
 }

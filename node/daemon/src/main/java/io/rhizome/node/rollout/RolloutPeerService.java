@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RolloutState;
-import java.util.concurrent.TimeUnit;
+import io.rhizome.node.mesh.PeerCalls;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /** Both ends of the exchange of rollout states between nodes. Does not block. */
 public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeerServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(RolloutPeerService.class);
-  private static final long TIMEOUT_SECONDS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final RolloutDriver driver;
 
@@ -29,25 +30,17 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
   }
 
   /** Calls a peer. A failure needs no handling, because the next round picks other peers. */
-  static void call(ManagedChannel channel, RolloutState ours, Consumer<RolloutState> theirs) {
-    RolloutPeerServiceGrpc.newStub(channel)
-        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .exchange(
-            ours,
-            new StreamObserver<>() {
-              @Override
-              public void onNext(RolloutState state) {
-                theirs.accept(state);
-              }
-
-              @Override
-              public void onError(Throwable error) {
-                log.debug(
-                    "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
-              }
-
-              @Override
-              public void onCompleted() {}
-            });
+  static void call(PeerCalls calls, NodeId peer, RolloutState ours, Consumer<RolloutState> theirs) {
+    var unused =
+        calls
+            .call(peer, RolloutPeerServiceGrpc.getExchangeMethod(), ours, PeerCalls.within(TIMEOUT))
+            .thenAccept(theirs)
+            .whenComplete(
+                (done, error) -> {
+                  if (error != null) {
+                    log.debug(
+                        "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
+                  }
+                });
   }
 }

@@ -4,29 +4,27 @@ package io.rhizome.node.api.overview;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.GetActivityRequest;
-import io.rhizome.node.api.AdminChannels;
-import io.rhizome.node.api.LastResponse;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.v1.NodeActivity;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /** Requests activity reports from nodes. Thread-safe and non-blocking. */
 public final class ActivityClient {
-  private static final long TIMEOUT_SECONDS = 2;
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_REPORT_BYTES = 64 << 10;
 
-  private final AdminChannels channels;
+  private final PeerCalls calls;
   private final Executor loop;
 
   /**
    * Creates a client.
    *
    * @param loop the event loop that makes all calls, so that they need only one connection per peer
-   *     and are not cancelled with the call of the viewer that started them
    */
-  public ActivityClient(AdminChannels channels, Executor loop) {
-    this.channels = channels;
+  public ActivityClient(PeerCalls calls, Executor loop) {
+    this.calls = calls;
     this.loop = loop;
   }
 
@@ -36,10 +34,10 @@ public final class ActivityClient {
   }
 
   private CompletableFuture<NodeActivity> call(NodeId node) {
-    var stub =
-        ActivityServiceGrpc.newStub(channels.to(node))
-            .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .withMaxInboundMessageSize(MAX_REPORT_BYTES);
-    return LastResponse.of(stub::getActivity, GetActivityRequest.getDefaultInstance());
+    return calls.call(
+        node,
+        ActivityServiceGrpc.getGetActivityMethod(),
+        GetActivityRequest.getDefaultInstance(),
+        PeerCalls.within(TIMEOUT).withMaxInboundMessageSize(MAX_REPORT_BYTES));
   }
 }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.mesh;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes unary calls to peers. Thread-safe; does not block.
+ *
+ * <p>A call is independent of the gRPC call during which it starts: it inherits neither deadline
+ * nor cancellation. It is never retried. Cancelling its future cancels it.
+ */
+public final class PeerCalls {
+  private final Function<NodeId, ? extends @Nullable Channel> channels;
+
+  /** Converts a response, or throws if it is malformed. */
+  @FunctionalInterface
+  public interface Decoder<R, T> {
+    T decode(R response) throws Exception;
+  }
+
+  /** Calls over {@code channels}, which returns null for a node that is not a usable member. */
+  public PeerCalls(Function<NodeId, ? extends @Nullable Channel> channels) {
+    this.channels = channels;
+  }
+
+  /** Returns the options of a call that starts now and fails after {@code timeout}. */
+  public static CallOptions within(Duration timeout) {
+    return CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /**
+   * Calls a method of a peer. The result completes on an event loop, unless the options name an
+   * executor. It fails with an {@link IOException} if the peer is not a usable member, and
+   * otherwise with the call's status, which is {@code UNIMPLEMENTED} if the peer's release lacks
+   * the method.
+   */
+  public <Q, R> CompletableFuture<R> call(
+      NodeId peer, MethodDescriptor<Q, R> method, Q request, CallOptions options) {
+    Channel channel = channels.apply(peer);
+    if (channel == null) {
+      return CompletableFuture.failedFuture(
+          new IOException("node " + peer.shortName() + " is not a usable member"));
+    }
+    CompletableFuture<R> response = new CompletableFuture<>();
+    Context.ROOT.run(
+        () -> {
+          ClientCall<Q, R> call = channel.newCall(method, options);
+          ClientCalls.asyncUnaryCall(call, request, new Completing<>(response));
+          var unused =
+              response.whenComplete(
+                  (value, error) -> {
+                    if (response.isCancelled()) {
+                      call.cancel("cancelled by the caller", null);
+                    }
+                  });
+        });
+    return response;
+  }
+
+  /**
+   * Converts the outcome of a call for a port with its own types. Unlike a dependent stage, the
+   * result does not wrap failures, and cancels the call if it ends first.
+   */
+  public static <R, T> CompletableFuture<T> convert(
+      CompletableFuture<R> call, Decoder<R, T> decoder, UnaryOperator<Throwable> failure) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    var unused =
+        call.whenComplete(
+            (response, error) -> {
+              if (error != null) {
+                result.completeExceptionally(failure.apply(error));
+                return;
+              }
+              try {
+                result.complete(decoder.decode(response));
+              } catch (Exception e) {
+                result.completeExceptionally(e);
+              }
+            });
+    var unusedToo = result.whenComplete((value, error) -> call.cancel(false));
+    return result;
+  }
+
+  private record Completing<R>(CompletableFuture<R> response) implements StreamObserver<R> {
+    @Override
+    public void onNext(R value) {
+      response.complete(value);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      response.completeExceptionally(error);
+    }
+
+    @Override
+    public void onCompleted() {
+      if (!response.isDone()) {
+        onError(
+            Status.INTERNAL
+                .withDescription("the peer closed the call without a response")
+                .asRuntimeException());
+      }
+    }
+  }
+}
