@@ -71,6 +71,16 @@ final class SpanCollector implements AutoCloseable {
     return spans.stream().filter(span -> span.traceId().equals(traceId)).toList();
   }
 
+  /** Returns the values of a text attribute in the spans that began at or after a wall time. */
+  List<String> texts(String attribute, long sinceNanos) {
+    return spans.stream()
+        .filter(received -> received.span().getStartTimeUnixNano() >= sinceNanos)
+        .flatMap(received -> received.span().getAttributesList().stream())
+        .filter(pair -> pair.getKey().equals(attribute))
+        .map(pair -> pair.getValue().getStringValue())
+        .toList();
+  }
+
   private void take(HttpExchange exchange) throws IOException {
     try (exchange) {
       ExportTraceServiceRequest request =
