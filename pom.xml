@@ -82,6 +82,10 @@
     <errorprone.version>2.42.0</errorprone.version>
     <google-java-format.version>1.28.0</google-java-format.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <!-- What a plain `mvn verify` runs; the profile `full` turns on the other tests. -->
+    <test.excluded.tags>slow</test.excluded.tags>
+    <test.integration.classes>FirstStepsIT</test.integration.classes>
+    <test.nightly>false</test.nightly>
     <!-- JVMs that run the unit tests of a module. -->
     <test.forks>2</test.forks>
     <!-- JVM flags for tests; modules that need more override it. -->
@@ -443,6 +447,9 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <includes>
+              <include>**/${test.integration.classes}.java</include>
+            </includes>
             <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -523,6 +530,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
+          <excludedGroups>${test.excluded.tags}</excludedGroups>
           <forkCount>${test.forks}</forkCount>
           <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
@@ -562,6 +570,48 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- All tests: .ci/run. -->
+      <id>full</id>
+      <properties>
+        <test.excluded.tags />
+        <test.integration.classes>*IT</test.integration.classes>
+      </properties>
+    </profile>
+    <profile>
+      <!-- All tests, with those of endurance at full length: .ci/nightly. -->
+      <id>nightly</id>
+      <properties>
+        <test.excluded.tags />
+        <test.integration.classes>*IT</test.integration.classes>
+        <test.nightly>true</test.nightly>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=NAME runs that class even if it is slow, in whichever module has it. -->
+      <id>named-unit-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.excluded.tags />
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dit.test=NAME runs that class in whichever module has it. -->
+      <id>named-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
     <profile>
       <!-- Compiles the product and nothing else, without the code checks: for a first run, which
            changes no code. deploy/build-if-needed uses it; `mvn verify` checks everything. -->

@@ -14,7 +14,6 @@
   <name>Rhizome integration tests</name>
 
   <properties>
-    <nightly>false</nightly>
     <!-- MemoryIT's 64 clients keep their requests outside of the heap. -->
     <test.jvm.flags>-Xmx768m -XX:MaxDirectMemorySize=3g</test.jvm.flags>
   </properties>
@@ -157,7 +156,7 @@
           <systemPropertyVariables>
             <!-- Has the libraries of earlier releases. -->
             <maven.repository>${settings.localRepository}</maven.repository>
-            <rhizome.nightly>${nightly}</rhizome.nightly>
+            <rhizome.nightly>${test.nightly}</rhizome.nightly>
           </systemPropertyVariables>
           <properties>
             <!-- Two classes run at a time. The longest start first (@Order), and those that share a mesh say SAME_THREAD. -->
@@ -183,14 +182,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Tests of endurance at full length; other builds run them until each promise has held once. -->
-      <id>nightly</id>
-      <properties>
-        <nightly>true</nightly>
-      </properties>
-    </profile>
-  </profiles>
 </project>

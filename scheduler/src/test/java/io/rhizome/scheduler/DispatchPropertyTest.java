@@ -27,10 +27,12 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 import org.jspecify.annotations.Nullable;
 
 /** Dispatches requests among nodes with inconsistent views that randomly fail, hang or respond. */
+@Tag("slow")
 class DispatchPropertyTest {
   private static final DispatchConfig CONFIG = DispatchConfig.DEFAULT;
   private static final int REQUESTS = 20;

@@ -16,6 +16,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests {@link Download} with packet loss, a peer that sends corrupt data, a peer that fails, and a
  * crash of the downloading node.
  */
+@Tag("slow")
 class DownloadSimulationTest {
   private static final long SECOND = 1_000_000_000L;
   private static final int CHUNKS = 400;

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests membership with fifty nodes. Every failure reports the seed that reproduces it. */
+@Tag("slow")
 class MembershipSimulationTest {
   private static final int NODES = 50;
   private static final Duration JOIN = Duration.ofSeconds(60);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs each experiment on a small mesh to test the measurement itself, not the protocol's
  * performance.
  */
+@Tag("slow")
 class ExperimentsTest {
   private static final GossipConfig CONFIG = GossipConfig.defaults();
   private static final long SEED = 21;

@@ -10,9 +10,11 @@ import io.rhizome.gossip.Member.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the measuring classes that the experiments use. */
+@Tag("slow")
 class PopulationTest {
   @Test
   void mutualShareMatchesAScanOfAllViews() {

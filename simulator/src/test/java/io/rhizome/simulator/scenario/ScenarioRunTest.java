@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.simulator.invariant.InvariantViolation.Origin;
 import io.rhizome.simulator.scenario.ScenarioRun.Outcome;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ScenarioRunTest {
   @Test
   void anExpectationThatIsNotMetFailsWithTheSeedAndTheCommand() throws Exception {

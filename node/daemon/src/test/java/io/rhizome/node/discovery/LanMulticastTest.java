@@ -21,10 +21,12 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two nodes that gossip on real sockets, and real multicast where this machine has it. */
+@Tag("slow")
 class LanMulticastTest {
   private static final String GROUP = "224.0.0.251";
   private static final int PATIENCE_MILLIS = 2_000;

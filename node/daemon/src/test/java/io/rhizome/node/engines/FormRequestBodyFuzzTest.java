@@ -10,8 +10,10 @@ import io.rhizome.node.protocol.MalformedException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class FormRequestBodyFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(256 << 10, 200, Set.of(MalformedException.class));

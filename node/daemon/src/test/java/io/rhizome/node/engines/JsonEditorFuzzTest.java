@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Covers the two scanners that translate a tenant's ids: in requests and in answers. */
+@Tag("slow")
 class JsonEditorFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(512 << 10, 300, Set.of(MalformedException.class));

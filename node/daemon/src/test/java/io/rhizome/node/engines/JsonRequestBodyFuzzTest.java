@@ -8,8 +8,10 @@ import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class JsonRequestBodyFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(512 << 10, 50, Set.of(MalformedException.class));

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the decoder alone. The gossip module's {@code PacketFuzzTest} covers what follows it. */
+@Tag("slow")
 class GossipCodecFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(64 << 10, 0, Set.of(MalformedPacketException.class));

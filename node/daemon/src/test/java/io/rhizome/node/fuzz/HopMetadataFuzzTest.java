@@ -11,9 +11,11 @@ import io.rhizome.node.protocol.MalformedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads each input as the header of a forwarded request and as the trailer of its answer. */
+@Tag("slow")
 class HopMetadataFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(64 << 10, 0, Set.of(MalformedException.class));

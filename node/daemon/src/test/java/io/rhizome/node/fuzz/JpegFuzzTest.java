@@ -2,8 +2,10 @@
 package io.rhizome.node.fuzz;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class JpegFuzzTest {
   @Test
   void decodesOrRefusesAnyFile() throws Exception {

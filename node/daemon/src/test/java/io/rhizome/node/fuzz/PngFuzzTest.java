@@ -4,8 +4,10 @@ package io.rhizome.node.fuzz;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.zip.CRC32;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class PngFuzzTest {
   private static final int SIGNATURE_BYTES = 8;
 

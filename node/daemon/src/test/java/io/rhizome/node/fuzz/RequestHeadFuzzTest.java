@@ -12,8 +12,10 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class RequestHeadFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(64 << 10, 40, Set.of(MalformedException.class));

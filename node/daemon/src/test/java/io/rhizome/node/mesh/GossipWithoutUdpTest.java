@@ -27,6 +27,7 @@ import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * socket is bound to IPv6 while the others use only IPv4, and nothing listens at its advertised
  * address.
  */
+@Tag("slow")
 class GossipWithoutUdpTest {
   private static final int CUT_OFF = 2;
   private static final int STOPPED = 3;

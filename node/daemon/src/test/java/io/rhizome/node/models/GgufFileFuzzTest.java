@@ -12,8 +12,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class GgufFileFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(256 << 10, 20, Set.of(ModelException.class));

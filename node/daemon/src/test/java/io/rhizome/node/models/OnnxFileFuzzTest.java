@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class OnnxFileFuzzTest {
   private static final ParserContract CONTRACT =
       new ParserContract(256 << 10, 100, Set.of(ModelException.class));

@@ -28,12 +28,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A starting voter learns that another node has declared an epoch. */
 @Timeout(60)
+@Tag("slow")
 class QuorumMemberTest {
   private static final NodeId SELF = node(1);
   private static final EpochStatement NEWER =

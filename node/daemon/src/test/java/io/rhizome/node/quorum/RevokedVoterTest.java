@@ -35,6 +35,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A mesh that grows from one to three voters has two, over real Raft, and one of them is revoked.
  */
 @Timeout(90)
+@Tag("slow")
 class RevokedVoterTest {
   private static final NodeId STAYS = node(1);
   private static final NodeId REVOKED = node(2);

@@ -14,8 +14,10 @@ import io.rhizome.node.runtime.ParserThreads;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class InferMessageFuzzTest {
   private static final int MAX_TENSOR_BYTES = 1 << 20;
   private static final ParserContract CONTRACT =

@@ -15,10 +15,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files are forced by {@code sync FILE}, in a process with the library. */
+@Tag("slow")
 final class PowerLossTest {
   @TempDir Path directory;
   private Path policy = Path.of("");

@@ -13,9 +13,11 @@ import io.rhizome.node.serving.CallMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Covers {@link InferRequestReader} and its helpers. Bytes after a {@code #} are binary data. */
+@Tag("slow")
 class InferRequestFuzzTest {
   private static final int MAX_TENSOR_BYTES = 1 << 20;
   private static final ParserContract CONTRACT =

@@ -13,9 +13,11 @@ import io.rhizome.node.serving.CallMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Covers {@link JsonLines} and {@link BatchLine}. */
+@Tag("slow")
 class JobLinesFuzzTest {
   private static final SizeLimit LIMIT = new SizeLimit(256 << 10, "the test's limit");
   private static final ParserContract CONTRACT =

@@ -9,9 +9,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Covers {@link EventSplitter} and {@link CompletionReader}. */
+@Tag("slow")
 class EventStreamFuzzTest {
   /** A chunk may be a single byte, and an event a few, so their fixed costs count for each byte. */
   private static final ParserContract CONTRACT =

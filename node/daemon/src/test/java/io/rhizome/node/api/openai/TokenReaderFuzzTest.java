@@ -7,8 +7,10 @@ import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class TokenReaderFuzzTest {
   private static final ParserContract CONTRACT = new ParserContract(64 << 10, 100, Set.of());
 

@@ -9,8 +9,10 @@ import io.rhizome.node.protocol.MalformedException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class CameraFormFuzzTest {
   private static final String TYPE = "multipart/form-data; boundary=b";
   private static final ParserContract CONTRACT =

@@ -14,9 +14,11 @@ import java.time.Duration;
 import org.apache.ignite.IgniteState;
 import org.apache.ignite.Ignition;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests nodes whose stores changed independently and then join one site. */
+@Tag("slow")
 final class DivergedStoresTest extends IgniteSiteFixture {
   @Test
   void twoClustersMergeAndKeepAllResults() throws Exception {

@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.List;
 import org.apache.ignite.Ignition;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 final class IgniteSiteTest extends IgniteSiteFixture {
   @Test
   void aSiteOfOneKeepsEachResultOnceAndFindsAllAfterARestart() throws Exception {

@@ -34,10 +34,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the order of disk forces, and the failures that stop a voter. */
+@Tag("slow")
 class DurabilityTest {
   private static final MemberId OTHER = MemberId.from("other");
 

@@ -30,12 +30,14 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Voters that lose each other, their process, their log or their disk. */
 @Timeout(120)
+@Tag("slow")
 class FaultsTest {
   @TempDir private Path directory;
   private Voters voters;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * {@code -Drhizome.walk.steps=10000} the length. A seed reproduces its failure.
  */
 @Timeout(1200)
+@Tag("slow")
 class RaftWalkTest {
   private static final int STEPS = Integer.getInteger("rhizome.walk.steps", 800);
 

@@ -23,12 +23,14 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A majority of the voters is permanently lost, and a survivor starts a new epoch. */
 @Timeout(120)
+@Tag("slow")
 class RecoveryTest {
   @TempDir private Path directory;
   private Voters voters;

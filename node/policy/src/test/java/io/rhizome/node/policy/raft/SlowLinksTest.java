@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Voters that are 600 ms of round trip apart, over links that lose two of forty messages, in a row.
  */
 @Timeout(120)
+@Tag("slow")
 class SlowLinksTest {
   private static final int ONE_WAY_MILLIS = 300;
   private static final int LOST_OF = 40;
