@@ -413,7 +413,7 @@ public final class Dispatch {
       steps.add(new Step.RunHere(attemptCount, version, left, attempt.cold));
     }
     if (!decision.ask().isEmpty()) {
-      steps.add(new Step.Ask(decision.ask(), router.name()));
+      steps.add(new Step.ProbeLoad(decision.ask(), router.name()));
     }
   }
 

@@ -41,7 +41,7 @@ public final class DispatchDriver {
     Attempt attempt(Step.Forward step);
 
     /** Asks nodes for their load. */
-    void ask(Step.Ask step);
+    void probeLoad(Step.ProbeLoad step);
 
     /** Called when a pending attempt fails. */
     default void onRejected(Attempt attempt, Failure failure) {}
@@ -51,10 +51,10 @@ public final class DispatchDriver {
      *
      * @param connection true for a connection failure, false for a time-out
      */
-    void onDoubt(NodeId peer, boolean connection);
+    void onUnresponsive(NodeId peer, boolean connection);
 
     /** Called with a router payload received from a peer. */
-    void onWord(NodeId peer, RouterWord word);
+    void onPayload(NodeId peer, RouterPayload payload);
 
     /** The request failed. Nothing is running any more. */
     void onFailed(DispatchError error);
@@ -99,18 +99,18 @@ public final class DispatchDriver {
    * @param load the peer's load
    * @param elapsedNanos the time that the request spent on the peer
    * @param retryNanos the retry delay of an overloaded peer; 0 if unknown
-   * @param word the router payload, or null
+   * @param payload the router payload, or null
    * @param other a holder that an overloaded peer suggests instead, or null
    */
   public record Report(
       Load load,
       long elapsedNanos,
       long retryNanos,
-      @Nullable RouterWord word,
-      @Nullable Hearsay other) {}
+      @Nullable RouterPayload payload,
+      @Nullable RelayedLoad other) {}
 
   /** A node's load as reported by another node. */
-  public record Hearsay(NodeId node, Load load, long ageNanos) {}
+  public record RelayedLoad(NodeId node, Load load, long ageNanos) {}
 
   /** Creates the driver for a new request. */
   public DispatchDriver(Port port, Peers peers, Request request, Dispatch dispatch) {
@@ -195,7 +195,7 @@ public final class DispatchDriver {
   public void onBroken(Attempt attempt, Failure failure) {
     // An abandoned attempt is no evidence of a peer failure.
     if (remove(attempt)) {
-      port.onDoubt(Objects.requireNonNull(attempt.peer()), true);
+      port.onUnresponsive(Objects.requireNonNull(attempt.peer()), true);
       fail(attempt, failure, null);
     }
   }
@@ -226,8 +226,8 @@ public final class DispatchDriver {
         begin(port.attempt(forward));
       } else if (step instanceof Step.GiveUp giveUp) {
         giveUp(giveUp);
-      } else if (step instanceof Step.Ask ask) {
-        port.ask(ask);
+      } else if (step instanceof Step.ProbeLoad probe) {
+        port.probeLoad(probe);
       } else {
         end();
         port.onFailed(((Step.Fail) step).error());
@@ -253,7 +253,7 @@ public final class DispatchDriver {
         recordAbandoned(attempt);
         NodeId peer = attempt.peer();
         if (step.silent() && peer != null) {
-          port.onDoubt(peer, false);
+          port.onUnresponsive(peer, false);
         }
         attempt.cancel();
       }
@@ -295,16 +295,16 @@ public final class DispatchDriver {
         now - attempt.sentNanos - report.elapsedNanos(),
         request.bytes(),
         report.load());
-    RouterWord word = report.word();
-    if (word != null) {
-      port.onWord(step.to(), word);
+    RouterPayload payload = report.payload();
+    if (payload != null) {
+      port.onPayload(step.to(), payload);
     }
-    Hearsay other = report.other();
+    RelayedLoad other = report.other();
     if (other != null
         && other.ageNanos() <= MAX_INDIRECT_AGE_NANOS
         && !other.node().equals(view.self())
         && view.node(other.node()).isPresent()) {
-      peers.onHearsay(now - other.ageNanos(), other.node(), request.model(), other.load());
+      peers.onRelayedLoad(now - other.ageNanos(), other.node(), request.model(), other.load());
     }
     return holder ? report.load() : null;
   }

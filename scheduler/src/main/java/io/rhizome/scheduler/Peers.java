@@ -114,18 +114,18 @@ public final class Peers {
    * Records a peer's load as reported by a third, overloaded node. A newer report from the peer
    * itself wins. Does not prove that the peer is reachable.
    */
-  public void onHearsay(long reportedAtNanos, NodeId peer, String model, Load load) {
+  public void onRelayedLoad(long reportedAtNanos, NodeId peer, String model, Load load) {
     if (of(peer).onIndirectLoad(reportedAtNanos, load)) {
       notifyRouters(reportedAtNanos, peer, model, load);
     }
   }
 
   /** Delivers a peer's router payload to the local routers of the same name. */
-  public void onWord(long nowNanos, NodeId peer, String model, RouterWord word) {
-    if (word.hasValidSize()) {
+  public void onPayload(long nowNanos, NodeId peer, String model, RouterPayload payload) {
+    if (payload.hasValidSize()) {
       for (Router router : routers.get()) {
-        if (router.name().equals(word.router())) {
-          router.onWord(nowNanos, model, peer, word.bytes());
+        if (router.name().equals(payload.router())) {
+          router.onPayload(nowNanos, model, peer, payload.bytes());
         }
       }
     }

@@ -20,10 +20,24 @@ import java.util.random.RandomGenerator;
  */
 public interface Router {
   /** The maximum size of a router payload. */
-  int MAX_WORD_BYTES = 64;
+  int MAX_PAYLOAD_BYTES = 64;
 
   /** The empty router payload, which is not sent. */
-  byte[] NO_WORD = {};
+  byte[] NO_PAYLOAD = {};
+
+  /**
+   * The earlier name of {@link #MAX_PAYLOAD_BYTES}.
+   *
+   * @deprecated use that constant
+   */
+  @Deprecated int MAX_WORD_BYTES = MAX_PAYLOAD_BYTES;
+
+  /**
+   * The earlier name of {@link #NO_PAYLOAD}.
+   *
+   * @deprecated use that constant
+   */
+  @Deprecated byte[] NO_WORD = NO_PAYLOAD;
 
   /** The name that configuration uses, such as {@code power_of_two}. */
   String name();
@@ -67,18 +81,38 @@ public interface Router {
    *
    * @param model the requested model; clients can send arbitrary names
    * @param self the local node
-   * @return at most {@value #MAX_WORD_BYTES} bytes, not modified afterwards; a larger payload is a
+   * @return at most {@value #MAX_PAYLOAD_BYTES} bytes, not modified afterwards; a larger payload is a
    *     defect and is not sent
    */
-  default byte[] word(long nowNanos, String model, NodeId self) {
-    return NO_WORD;
+  default byte[] payload(long nowNanos, String model, NodeId self) {
+    return word(nowNanos, model, self);
   }
 
   /**
    * Called with the router payload of a holder or relay, before the accompanying outcome.
    *
-   * @param word 1 to {@value #MAX_WORD_BYTES} unvalidated bytes; ignore a malformed payload
+   * @param payload 1 to {@value #MAX_PAYLOAD_BYTES} unvalidated bytes; ignore a malformed payload
    */
+  default void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
+    onWord(nowNanos, model, peer, payload);
+  }
+
+  /**
+   * The earlier name of {@link #payload}, which calls this method unless it is overridden.
+   *
+   * @deprecated override {@link #payload}
+   */
+  @Deprecated
+  default byte[] word(long nowNanos, String model, NodeId self) {
+    return NO_PAYLOAD;
+  }
+
+  /**
+   * The earlier name of {@link #onPayload}, which calls this method unless it is overridden.
+   *
+   * @deprecated override {@link #onPayload}
+   */
+  @Deprecated
   default void onWord(long nowNanos, String model, NodeId peer, byte[] word) {}
 
   /** Called about once per second. */

@@ -47,8 +47,8 @@ public sealed interface Step {
    *
    * @param router the name of the requesting router
    */
-  record Ask(List<NodeId> nodes, String router) implements Step {
-    public Ask {
+  record ProbeLoad(List<NodeId> nodes, String router) implements Step {
+    public ProbeLoad {
       nodes = List.copyOf(nodes);
     }
   }

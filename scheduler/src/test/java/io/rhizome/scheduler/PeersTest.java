@@ -47,8 +47,8 @@ class PeersTest {
     }
 
     @Override
-    public void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
-      heard.add(model + " " + peer.shortName() + " says " + word.length);
+    public void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
+      heard.add(model + " " + peer.shortName() + " says " + payload.length);
     }
 
     @Override
@@ -82,16 +82,16 @@ class PeersTest {
 
   @Test
   void deliversAPayloadOnlyToRoutersOfTheSameName() {
-    peers.onWord(0, A, MODEL, new RouterWord("listening", new byte[Router.MAX_WORD_BYTES]));
-    peers.onWord(0, B, MODEL, new RouterWord("another", new byte[1]));
+    peers.onPayload(0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES]));
+    peers.onPayload(0, B, MODEL, new RouterPayload("another", new byte[1]));
 
     assertThat(heard).containsExactly(MODEL + " " + A.shortName() + " says 64");
   }
 
   @Test
   void dropsPayloadsOfInvalidSize() {
-    peers.onWord(0, A, MODEL, new RouterWord("listening", new byte[Router.MAX_WORD_BYTES + 1]));
-    peers.onWord(0, A, MODEL, new RouterWord("listening", Router.NO_WORD));
+    peers.onPayload(0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES + 1]));
+    peers.onPayload(0, A, MODEL, new RouterPayload("listening", Router.NO_PAYLOAD));
 
     assertThat(heard).isEmpty();
   }
@@ -137,7 +137,7 @@ class PeersTest {
   @Test
   void aNewerIndirectReportUpdatesLoadButNotReachability() {
     Load busy = new Load(9, 8, 5 * MILLI, MILLI);
-    peers.onHearsay(SECOND, A, MODEL, busy);
+    peers.onRelayedLoad(SECOND, A, MODEL, busy);
 
     assertThat(view(SECOND, A).load()).isEqualTo(busy);
     assertThat(view(SECOND, A, true, Reachability.NONE).reachability())
@@ -145,7 +145,7 @@ class PeersTest {
     assertThat(heard).containsExactly(MODEL + " " + A.shortName());
 
     report(2 * SECOND, A, MILLI, SMALL, IDLE);
-    peers.onHearsay(2 * SECOND - 1, A, MODEL, busy);
+    peers.onRelayedLoad(2 * SECOND - 1, A, MODEL, busy);
     assertThat(view(2 * SECOND, A).load()).isEqualTo(IDLE);
     assertThat(heard).hasSize(2);
   }

@@ -186,7 +186,7 @@ class SlowLinkDispatchTest {
     }
 
     @Override
-    public void ask(Step.Ask step) {
+    public void probeLoad(Step.ProbeLoad step) {
       long asked = clock.now();
       for (NodeId id : peers.toAsk(asked, step.nodes())) {
         Holder holder = holder(id);
@@ -199,10 +199,10 @@ class SlowLinkDispatchTest {
     }
 
     @Override
-    public void onDoubt(NodeId peer, boolean connection) {}
+    public void onUnresponsive(NodeId peer, boolean connection) {}
 
     @Override
-    public void onWord(NodeId peer, RouterWord word) {}
+    public void onPayload(NodeId peer, RouterPayload payload) {}
 
     @Override
     public void onFailed(DispatchError error) {

@@ -96,17 +96,17 @@ class ExamplesTest {
   @Test
   void qRoutingSharesItsEstimateAndPeersRouteByIt() {
     Router holder = new QRouting();
-    assertThat(holder.word(0, MODEL, node(2))).describedAs("it ran nothing yet").isEmpty();
+    assertThat(holder.payload(0, MODEL, node(2))).describedAs("it ran nothing yet").isEmpty();
     holder.onOutcome(0, REQUEST, new Outcome(node(2), null, 3 * MILLI, null));
     holder.onOutcome(0, REQUEST, new Outcome(node(1), null, 7 * MILLI, null));
-    byte[] word = holder.word(0, MODEL, node(2));
+    byte[] payload = holder.payload(0, MODEL, node(2));
     Router entry = new QRouting();
-    entry.onWord(0, MODEL, node(0), ByteBuffer.allocate(8).putDouble(9.0 * MILLI).array());
-    entry.onWord(0, MODEL, node(1), ByteBuffer.allocate(8).putDouble(9.0 * MILLI).array());
+    entry.onPayload(0, MODEL, node(0), ByteBuffer.allocate(8).putDouble(9.0 * MILLI).array());
+    entry.onPayload(0, MODEL, node(1), ByteBuffer.allocate(8).putDouble(9.0 * MILLI).array());
 
-    entry.onWord(0, MODEL, node(2), word);
+    entry.onPayload(0, MODEL, node(2), payload);
 
-    assertThat(ByteBuffer.wrap(word).getDouble()).isEqualTo(3.0 * MILLI);
+    assertThat(ByteBuffer.wrap(payload).getDouble()).isEqualTo(3.0 * MILLI);
     assertThat(chosen(entry, busyHere(0)).get(node(2))).isGreaterThan(900);
   }
 
@@ -117,10 +117,10 @@ class ExamplesTest {
       router.onOutcome(0, REQUEST, new Outcome(node(i), null, (i + 1L) * 5 * MILLI, null));
     }
 
-    router.onWord(0, MODEL, node(2), new byte[] {1});
+    router.onPayload(0, MODEL, node(2), new byte[] {1});
     for (double nonsense : new double[] {-1, Double.NaN, Double.POSITIVE_INFINITY}) {
-      router.onWord(0, MODEL, node(2), ByteBuffer.allocate(8).putDouble(nonsense).array());
-      router.onWord(0, MODEL, node(0), ByteBuffer.allocate(8).putDouble(nonsense).array());
+      router.onPayload(0, MODEL, node(2), ByteBuffer.allocate(8).putDouble(nonsense).array());
+      router.onPayload(0, MODEL, node(0), ByteBuffer.allocate(8).putDouble(nonsense).array());
     }
 
     assertThat(chosen(router, busyHere(0)).get(node(0))).isGreaterThan(900);

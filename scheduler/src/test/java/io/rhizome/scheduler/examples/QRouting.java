@@ -50,14 +50,14 @@ public final class QRouting implements Router {
   }
 
   @Override
-  public synchronized byte[] word(long nowNanos, String model, NodeId self) {
+  public synchronized byte[] payload(long nowNanos, String model, NodeId self) {
     Double own = q.get(new Key(model, self));
-    return own == null ? NO_WORD : ByteBuffer.allocate(Double.BYTES).putDouble(own).array();
+    return own == null ? NO_PAYLOAD : ByteBuffer.allocate(Double.BYTES).putDouble(own).array();
   }
 
   @Override
-  public synchronized void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
-    double nanos = word.length == Double.BYTES ? ByteBuffer.wrap(word).getDouble() : -1;
+  public synchronized void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
+    double nanos = payload.length == Double.BYTES ? ByteBuffer.wrap(payload).getDouble() : -1;
     if (nanos >= 0 && nanos < 1e12) {
       learn(model, peer, nanos);
     }

@@ -7,7 +7,7 @@ import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Router;
-import io.rhizome.scheduler.RouterWord;
+import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
 import io.rhizome.scheduler.resilience.Resilience;
@@ -78,14 +78,14 @@ final class RoutedNode {
   }
 
   /** Returns the router payload that accompanies a load report for the model, or null. */
-  @Nullable RouterWord routerPayload(String model) {
-    return RouterWord.of(router, now(), model, id);
+  @Nullable RouterPayload routerPayload(String model) {
+    return RouterPayload.of(router, now(), model, id);
   }
 
   /** Handles the payload of a peer's router. */
-  void onRouterPayload(NodeId peer, String model, @Nullable RouterWord word) {
-    if (word != null) {
-      peers.onWord(now(), peer, model, word);
+  void onRouterPayload(NodeId peer, String model, @Nullable RouterPayload payload) {
+    if (payload != null) {
+      peers.onPayload(now(), peer, model, payload);
     }
   }
 
@@ -111,13 +111,13 @@ final class RoutedNode {
 
   private void replyToProbe(RoutedNode asker, String model, long askedAt) {
     Load load = load();
-    RouterWord word = routerPayload(model);
+    RouterPayload payload = routerPayload(model);
     mesh.send(
         this,
         asker.number,
         there -> {
           there.peers.onLoad(there.now(), askedAt, id, model, load);
-          there.onRouterPayload(id, model, word);
+          there.onRouterPayload(id, model, payload);
         },
         () -> {});
   }

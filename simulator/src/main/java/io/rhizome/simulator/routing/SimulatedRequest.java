@@ -8,13 +8,13 @@ import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchConfig;
 import io.rhizome.scheduler.DispatchDriver;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
-import io.rhizome.scheduler.DispatchDriver.Hearsay;
+import io.rhizome.scheduler.DispatchDriver.RelayedLoad;
 import io.rhizome.scheduler.DispatchDriver.Report;
 import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
-import io.rhizome.scheduler.RouterWord;
+import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.Step;
 import org.jspecify.annotations.Nullable;
 
@@ -107,7 +107,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
   }
 
   @Override
-  public void ask(Step.Ask step) {
+  public void probeLoad(Step.ProbeLoad step) {
     node.probeLoad(step.nodes(), request.model());
   }
 
@@ -117,13 +117,13 @@ final class SimulatedRequest implements DispatchDriver.Port {
   }
 
   @Override
-  public void onDoubt(NodeId peer, boolean connection) {
+  public void onUnresponsive(NodeId peer, boolean connection) {
     node.onPeerFailure(RoutingMesh.number(peer), connection);
   }
 
   @Override
-  public void onWord(NodeId peer, RouterWord word) {
-    node.onRouterPayload(peer, request.model(), word);
+  public void onPayload(NodeId peer, RouterPayload payload) {
+    node.onRouterPayload(peer, request.model(), payload);
   }
 
   @Override
@@ -145,15 +145,15 @@ final class SimulatedRequest implements DispatchDriver.Port {
       return;
     }
     Load load = node.load();
-    RouterWord word = node.routerPayload(request.model());
+    RouterPayload payload = node.routerPayload(request.model());
     boolean full = failure != null && failure.kind() == Failure.Kind.OVERLOADED;
-    Hearsay other =
+    RelayedLoad other =
         full
             ? Candidates.elsewhere(request, node.view(), node.random)
-                .map(there -> new Hearsay(there.id(), there.load(), there.loadAgeNanos()))
+                .map(there -> new RelayedLoad(there.id(), there.load(), there.loadAgeNanos()))
                 .orElse(null)
             : null;
-    Report report = new Report(load, node.now() - arrivedNanos, load.queueNanos(), word, other);
+    Report report = new Report(load, node.now() - arrivedNanos, load.queueNanos(), payload, other);
     node.mesh.send(node, from.origin().number, there -> from.ended(failure, report), () -> {});
   }
 

@@ -57,17 +57,17 @@ class SimulatedRouterPayloadsTest {
     }
 
     @Override
-    public byte[] word(long nowNanos, String model, NodeId self) {
+    public byte[] payload(long nowNanos, String model, NodeId self) {
       assertThat(self).isEqualTo(RoutingMesh.id(node));
-      byte[] word = new byte[bytes];
-      word[0] = (byte) node;
-      return word;
+      byte[] payload = new byte[bytes];
+      payload[0] = (byte) node;
+      return payload;
     }
 
     @Override
-    public void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
-      assertThat(peer).isEqualTo(RoutingMesh.id(word[0]));
-      heard.add(word[0] + " to " + node);
+    public void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
+      assertThat(peer).isEqualTo(RoutingMesh.id(payload[0]));
+      heard.add(payload[0] + " to " + node);
     }
   }
 

@@ -409,8 +409,10 @@ public record NodeConfig(
               .formatted(NodeState.MAX_CELL_BYTES, bytes));
       return "";
     }
-    return cell;
-  }
+    if (!cell.isEmpty()) {
+      settings.warning("mesh.cell", "'mesh.cell' has no effect; group nodes with the label 'site'");
+    }
+    return cell; }
 
   private static SortedMap<String, String> labels(Settings settings) {
     SortedMap<String, String> labels = new TreeMap<>();

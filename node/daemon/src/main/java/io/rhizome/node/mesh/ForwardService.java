@@ -87,9 +87,9 @@ final class ForwardService {
             .setLimit(load.limit())
             .setQueueNanos(load.queueNanos())
             .setServiceNanos(load.serviceNanos());
-    HopReport.Payload word = serving.routerPayload(request.getRouter(), request.getModel());
-    if (word != null) {
-      answer.setWord(word.bytes());
+    HopReport.Payload payload = serving.routerPayload(request.getRouter(), request.getModel());
+    if (payload != null) {
+      answer.setWord(payload.bytes());
     }
     if (request.getModel().isEmpty()) {
       answer.addAllGpus(GpuMessages.toMessages(serving.nodeLoad().gpus()));

@@ -21,14 +21,14 @@ final class LoadProbes {
   private final RouterPayloads payloads;
   private final ClusterViewBuilder view;
   private final Forwarder forwarder;
-  private final Consumer<NodeId> doubt;
+  private final Consumer<NodeId> onUnreachable;
   private final LongSupplier clock;
 
   /**
    * Creates the probes of one load domain.
    *
    * @param model the domain's engine model; empty for the executor domain
-   * @param doubt called, on any thread, with each peer that could not be reached
+   * @param onUnreachable called, on any thread, with each peer that could not be reached
    */
   LoadProbes(
       String model,
@@ -36,14 +36,14 @@ final class LoadProbes {
       RouterPayloads payloads,
       ClusterViewBuilder view,
       Forwarder forwarder,
-      Consumer<NodeId> doubt,
+      Consumer<NodeId> onUnreachable,
       LongSupplier clock) {
     this.model = model;
     this.peers = peers;
     this.payloads = payloads;
     this.view = view;
     this.forwarder = forwarder;
-    this.doubt = doubt;
+    this.onUnreachable = onUnreachable;
     this.clock = clock;
   }
 
@@ -52,7 +52,7 @@ final class LoadProbes {
     if (peers.onFailure(clock.getAsLong(), peer, connection)) {
       log.info("ejecting {} until it responds again", view.nameOf(peer));
     }
-    doubt.accept(peer);
+    onUnreachable.accept(peer);
   }
 
   /** Probes peers on behalf of a router, except those that were probed recently. */

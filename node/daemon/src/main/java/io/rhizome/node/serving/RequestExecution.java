@@ -15,7 +15,7 @@ import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
-import io.rhizome.scheduler.RouterWord;
+import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.Step;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -129,7 +129,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   @Override
-  public final void ask(Step.Ask step) {
+  public final void probeLoad(Step.ProbeLoad step) {
     domain.probes().probe(step.nodes(), request.model(), step.router());
   }
 
@@ -140,7 +140,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   @Override
-  public final void onDoubt(NodeId peer, boolean connection) {
+  public final void onUnresponsive(NodeId peer, boolean connection) {
     if (!connection) {
       node.counters().addRejection(false, Failure.Kind.SILENT);
     }
@@ -148,8 +148,8 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   @Override
-  public final void onWord(NodeId peer, RouterWord word) {
-    node.payloads().onPayload(peer, request.model(), word);
+  public final void onPayload(NodeId peer, RouterPayload payload) {
+    node.payloads().onPayload(peer, request.model(), payload);
   }
 
   @Override
@@ -249,16 +249,16 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (report == null) {
       return null;
     }
-    HopReport.Payload word = report.word();
+    HopReport.Payload payload = report.payload();
     HopReport.Alternative other = report.alternative();
     return new DispatchDriver.Report(
         new Load(report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()),
         report.elapsedNanos(),
         retryNanos,
-        word == null ? null : RouterPayloads.read(word),
+        payload == null ? null : RouterPayloads.read(payload),
         other == null
             ? null
-            : new DispatchDriver.Hearsay(
+            : new DispatchDriver.RelayedLoad(
                 other.node(),
                 new Load(other.inFlight(), other.limit(), other.queueNanos(), other.serviceNanos()),
                 other.ageNanos()));

@@ -6,7 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Router;
-import io.rhizome.scheduler.RouterWord;
+import io.rhizome.scheduler.RouterPayload;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +51,7 @@ final class RouterPayloads {
   /** Returns a router's payload for the model, or null if it has none. */
   HopReport.@Nullable Payload payloadOf(Router router, String model) {
     try {
-      RouterWord payload = RouterWord.of(router, clock.getAsLong(), model, self);
+      RouterPayload payload = RouterPayload.of(router, clock.getAsLong(), model, self);
       return payload == null
           ? null
           : new HopReport.Payload(payload.router(), ByteString.copyFrom(payload.bytes()));
@@ -61,14 +61,14 @@ final class RouterPayloads {
     }
   }
 
-  static RouterWord read(HopReport.Payload payload) {
-    return new RouterWord(payload.router(), payload.bytes().toByteArray());
+  static RouterPayload read(HopReport.Payload payload) {
+    return new RouterPayload(payload.router(), payload.bytes().toByteArray());
   }
 
   /** Delivers a peer's payload to the local routers. */
-  void onPayload(NodeId peer, String model, RouterWord payload) {
+  void onPayload(NodeId peer, String model, RouterPayload payload) {
     try {
-      peers.onWord(clock.getAsLong(), peer, model, payload);
+      peers.onPayload(clock.getAsLong(), peer, model, payload);
     } catch (RuntimeException e) {
       logOnce(payload.router(), "failed on a payload from " + peer.shortName(), e);
     }

@@ -87,7 +87,7 @@ public final class Serving {
    * @param membership the current gossip membership
    * @param models this node's models
    * @param forwarder sends requests to peers
-   * @param doubt called, on any thread, with each peer that could not be reached
+   * @param onUnreachable called, on any thread, with each peer that could not be reached
    * @param engines the engines attached to this node
    * @param streamIdleTimeout the time without progress after which a stream ends
    * @param tracing null if tracing is off
@@ -98,7 +98,7 @@ public final class Serving {
       ReadyModels models,
       Executor executor,
       Forwarder forwarder,
-      Consumer<NodeId> doubt,
+      Consumer<NodeId> onUnreachable,
       AttachedEngines engines,
       Duration streamIdleTimeout,
       @Nullable Tracing tracing) {}
@@ -147,13 +147,13 @@ public final class Serving {
     this.engineNames = new EngineNames(dependencies.engines(), dependencies.forwarder());
     this.domains =
         new LoadDomains(
-            domain("", peers, admission::load, dependencies.doubt()),
+            domain("", peers, admission::load, dependencies.onUnreachable()),
             model ->
                 domain(
                     model,
                     new Peers(routing::engineRouters),
                     nowNanos -> engines.load(model),
-                    dependencies.doubt()));
+                    dependencies.onUnreachable()));
     this.counters = new RequestCounters(System::currentTimeMillis, peers::ejections);
     this.context =
         new ServingContext(
@@ -174,8 +174,8 @@ public final class Serving {
   }
 
   private LoadDomain domain(
-      String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> doubt) {
-    LoadProbes probes = new LoadProbes(model, known, payloads, view, forwarder, doubt, clock);
+      String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> onUnreachable) {
+    LoadProbes probes = new LoadProbes(model, known, payloads, view, forwarder, onUnreachable, clock);
     return new LoadDomain(view, known, probes, ownLoad);
   }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class RouterPayloadsTest {
   private static final Request REQUEST = Request.entering("digits", 0, 100);
   private static final ServingError FULL = new ServingError(ErrorCode.OVERLOADED, "full", 1_000);
-  private static final ByteString WORD = ByteString.copyFromUtf8("hello");
+  private static final ByteString PAYLOAD = ByteString.copyFromUtf8("hello");
 
   private final ServingFixture mesh = new ServingFixture();
   private final PayloadRouter router = new PayloadRouter();
@@ -54,31 +54,31 @@ class RouterPayloadsTest {
     }
 
     @Override
-    public byte[] word(long nowNanos, String model, NodeId self) {
+    public byte[] payload(long nowNanos, String model, NodeId self) {
       if (fails) {
         throw new IllegalArgumentException("cannot say it");
       }
-      byte[] word = new byte[payloadBytes];
-      Arrays.fill(word, (byte) model.length());
-      return word;
+      byte[] payload = new byte[payloadBytes];
+      Arrays.fill(payload, (byte) model.length());
+      return payload;
     }
 
     @Override
-    public void onWord(long nowNanos, String model, NodeId peer, byte[] word) {
+    public void onPayload(long nowNanos, String model, NodeId peer, byte[] payload) {
       if (fails) {
         throw new IllegalArgumentException("makes no sense");
       }
-      heard.add(model + " " + peer.shortName() + " " + word.length);
+      heard.add(model + " " + peer.shortName() + " " + payload.length);
     }
   }
 
-  private static HopReport report(HopReport.Payload word) {
-    return new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0).withPayload(word);
+  private static HopReport report(HopReport.Payload payload) {
+    return new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 1_000, 0).withPayload(payload);
   }
 
   @Test
   void aRouterWithoutAPayloadAddsNothing() {
-    assertThat(mesh.serving.report(REQUEST, null, 0).word()).isNull();
+    assertThat(mesh.serving.report(REQUEST, null, 0).payload()).isNull();
     assertThat(mesh.serving.routerPayload("hot_cold", "digits")).isNull();
   }
 
@@ -86,11 +86,11 @@ class RouterPayloadsTest {
   void attachesThePayloadToResponsesAndRejections() {
     mesh.routing.chooses(router);
     router.payloadBytes = 3;
-    HopReport.Payload word =
+    HopReport.Payload payload =
         new HopReport.Payload("talking", ByteString.copyFrom(new byte[] {6, 6, 6}));
 
-    assertThat(mesh.serving.report(REQUEST, null, 0).word()).isEqualTo(word);
-    assertThat(mesh.serving.report(REQUEST, FULL, 0).word()).isEqualTo(word);
+    assertThat(mesh.serving.report(REQUEST, null, 0).payload()).isEqualTo(payload);
+    assertThat(mesh.serving.report(REQUEST, FULL, 0).payload()).isEqualTo(payload);
     assertThat(mesh.serving.report(REQUEST, FULL, 0).outcome()).isEqualTo(Outcome.OVERLOADED);
   }
 
@@ -108,9 +108,9 @@ class RouterPayloadsTest {
   @Test
   void omitsAnOversizedOrFailingPayloadFromTheReport() {
     mesh.routing.chooses(router);
-    router.payloadBytes = Router.MAX_WORD_BYTES + 1;
+    router.payloadBytes = Router.MAX_PAYLOAD_BYTES + 1;
     assertThat(mesh.serving.report(REQUEST, null, 0))
-        .returns(null, HopReport::word)
+        .returns(null, HopReport::payload)
         .returns(Outcome.ANSWERED, HopReport::outcome);
 
     router.fails = true;
@@ -126,7 +126,7 @@ class RouterPayloadsTest {
       mesh.sent
           .get(mesh.sent.size() - 1)
           .result()
-          .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload(name, WORD)));
+          .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload(name, PAYLOAD)));
       assertThat(client.response().getModelName()).isEqualTo("a");
     }
 
@@ -143,7 +143,7 @@ class RouterPayloadsTest {
     mesh.sent
         .get(0)
         .result()
-        .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload("talking", WORD)));
+        .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload("talking", PAYLOAD)));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
     assertThat(client.ends()).isEqualTo(1);
@@ -156,7 +156,7 @@ class RouterPayloadsTest {
     mesh.request(List.of());
     assertThat(mesh.askedFor).containsExactly("talking");
 
-    mesh.answers.get(0).onLoad(new Load(0, 8, 0, 1_000), new HopReport.Payload("talking", WORD));
+    mesh.answers.get(0).onLoad(new Load(0, 8, 0, 1_000), new HopReport.Payload("talking", PAYLOAD));
 
     assertThat(router.heard).containsExactly("digits " + A.shortName() + " 5");
   }

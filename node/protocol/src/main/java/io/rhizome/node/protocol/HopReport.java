@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     network time
  * @param retryNanos after an overload rejection, the suggested retry delay; 0 if unknown
  * @param alternative after an overload rejection, a holder that may have capacity; null if unknown
- * @param word the payload from the receiver's router to the sender's, or null
+ * @param payload the payload from the receiver's router to the sender's, or null
  */
 public record HopReport(
     Outcome outcome,
@@ -45,7 +45,7 @@ public record HopReport(
     long elapsedNanos,
     long retryNanos,
     @Nullable Alternative alternative,
-    @Nullable Payload word) {
+    @Nullable Payload payload) {
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
@@ -107,7 +107,7 @@ public record HopReport(
   /** Returns a copy with the given alternative. */
   public HopReport with(@Nullable Alternative other) {
     return new HopReport(
-        outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, other, word);
+        outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, other, payload);
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
@@ -162,7 +162,7 @@ public record HopReport(
   /** The trailer's value. */
   public byte[] encode() {
     Alternative other = alternative;
-    Payload payload = word;
+    
     byte[] name = payload == null ? null : payload.router.getBytes(StandardCharsets.UTF_8);
     int payloadSize = payload == null || name == null ? 0 : 2 + name.length + payload.bytes.size();
     ByteBuffer out =
@@ -211,7 +211,7 @@ public record HopReport(
         Math.max(0, in.getLong()),
         in.remaining() >= Long.BYTES ? Math.max(0, in.getLong()) : 0,
         in.remaining() >= ALTERNATIVE_SIZE ? alternative(in) : null,
-        in.hasRemaining() ? word(in) : null);
+        in.hasRemaining() ? payload(in) : null);
   }
 
   private static @Nullable Alternative alternative(ByteBuffer in) {
@@ -229,7 +229,7 @@ public record HopReport(
     return node.equals(NO_NODE) ? null : other;
   }
 
-  private static @Nullable Payload word(ByteBuffer in) {
+  private static @Nullable Payload payload(ByteBuffer in) {
     ByteString router = readLengthPrefixed(in);
     ByteString bytes = router == null ? null : readLengthPrefixed(in);
     return router == null || bytes == null || !router.isValidUtf8()

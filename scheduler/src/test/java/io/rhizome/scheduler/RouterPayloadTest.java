@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-class RouterWordTest {
+class RouterPayloadTest {
   /** A router whose payload has the given size. */
   private record Talkative(int count) implements Router {
     @Override
@@ -26,28 +26,28 @@ class RouterWordTest {
     }
 
     @Override
-    public byte[] word(long nowNanos, String model, NodeId self) {
+    public byte[] payload(long nowNanos, String model, NodeId self) {
       return new byte[count];
     }
   }
 
   @Test
   void anEmptyPayloadIsNotSent() {
-    assertThat(RouterWord.of(new RandomChoice(), 0, MODEL, node(0))).isNull();
-    assertThat(RouterWord.of(new Talkative(0), 0, MODEL, node(0))).isNull();
+    assertThat(RouterPayload.of(new RandomChoice(), 0, MODEL, node(0))).isNull();
+    assertThat(RouterPayload.of(new Talkative(0), 0, MODEL, node(0))).isNull();
   }
 
   @Test
   void aPayloadHasTheRoutersNameAndUpToSixtyFourBytes() {
-    RouterWord word = Objects.requireNonNull(RouterWord.of(new Talkative(64), 0, MODEL, node(0)));
+    RouterPayload payload = Objects.requireNonNull(RouterPayload.of(new Talkative(64), 0, MODEL, node(0)));
 
-    assertThat(word.router()).isEqualTo("talkative");
-    assertThat(word.bytes()).hasSize(64);
+    assertThat(payload.router()).isEqualTo("talkative");
+    assertThat(payload.bytes()).hasSize(64);
   }
 
   @Test
   void anOversizedPayloadIsRejected() {
-    assertThatThrownBy(() -> RouterWord.of(new Talkative(65), 0, MODEL, node(0)))
+    assertThatThrownBy(() -> RouterPayload.of(new Talkative(65), 0, MODEL, node(0)))
         .isInstanceOf(IllegalStateException.class)
         .hasMessage("router talkative returned a payload of 65 bytes; the limit is 64");
   }

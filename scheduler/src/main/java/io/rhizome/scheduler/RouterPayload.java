@@ -8,32 +8,32 @@ import org.jspecify.annotations.Nullable;
  * A router payload: opaque bytes sent with a load report to a peer's routers of the same name.
  *
  * @param router the router's name
- * @param bytes 1 to {@value Router#MAX_WORD_BYTES} bytes in the router's own format; must not be
+ * @param bytes 1 to {@value Router#MAX_PAYLOAD_BYTES} bytes in the router's own format; must not be
  *     modified
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
-public record RouterWord(String router, byte[] bytes) {
+public record RouterPayload(String router, byte[] bytes) {
   /**
    * Obtains a router's payload.
    *
    * @return null if the payload is empty
    * @throws IllegalStateException if the payload is too large
    */
-  public static @Nullable RouterWord of(Router router, long nowNanos, String model, NodeId self) {
-    byte[] word = router.word(nowNanos, model, self);
-    if (word.length == 0) {
+  public static @Nullable RouterPayload of(Router router, long nowNanos, String model, NodeId self) {
+    byte[] payload = router.payload(nowNanos, model, self);
+    if (payload.length == 0) {
       return null;
     }
-    if (word.length > Router.MAX_WORD_BYTES) {
+    if (payload.length > Router.MAX_PAYLOAD_BYTES) {
       throw new IllegalStateException(
           "router %s returned a payload of %d bytes; the limit is %d"
-              .formatted(router.name(), word.length, Router.MAX_WORD_BYTES));
+              .formatted(router.name(), payload.length, Router.MAX_PAYLOAD_BYTES));
     }
-    return new RouterWord(router.name(), word);
+    return new RouterPayload(router.name(), payload);
   }
 
   /** True if the payload is neither empty nor too large. */
   boolean hasValidSize() {
-    return bytes.length > 0 && bytes.length <= Router.MAX_WORD_BYTES;
+    return bytes.length > 0 && bytes.length <= Router.MAX_PAYLOAD_BYTES;
   }
 }
