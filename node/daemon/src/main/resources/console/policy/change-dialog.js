@@ -68,6 +68,11 @@ function Review({ plan, onApplied }) {
         <${Difference} change=${change} />
       `,
     )}
+    ${(plan.warnings ?? []).map(
+      (warning) => html`
+        <p class="warn">${warning}</p>
+      `,
+    )}
     <${Problem} error=${apply.error} />
     <button class="primary" aria-disabled=${apply.busy} onClick=${apply.run}>Sign and apply</button>
   `;

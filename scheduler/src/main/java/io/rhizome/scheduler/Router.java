@@ -81,8 +81,8 @@ public interface Router {
    *
    * @param model the requested model; clients can send arbitrary names
    * @param self the local node
-   * @return at most {@value #MAX_PAYLOAD_BYTES} bytes, not modified afterwards; a larger payload is a
-   *     defect and is not sent
+   * @return at most {@value #MAX_PAYLOAD_BYTES} bytes, not modified afterwards; a larger payload is
+   *     a defect and is not sent
    */
   default byte[] payload(long nowNanos, String model, NodeId self) {
     return word(nowNanos, model, self);

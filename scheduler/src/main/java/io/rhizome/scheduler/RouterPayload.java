@@ -19,7 +19,8 @@ public record RouterPayload(String router, byte[] bytes) {
    * @return null if the payload is empty
    * @throws IllegalStateException if the payload is too large
    */
-  public static @Nullable RouterPayload of(Router router, long nowNanos, String model, NodeId self) {
+  public static @Nullable RouterPayload of(
+      Router router, long nowNanos, String model, NodeId self) {
     byte[] payload = router.payload(nowNanos, model, self);
     if (payload.length == 0) {
       return null;

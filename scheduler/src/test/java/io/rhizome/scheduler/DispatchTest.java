@@ -63,7 +63,8 @@ class DispatchTest extends DispatchFixture {
     router.ask.add(node(3));
 
     assertThat(dispatch().start(holders(0, 1)))
-        .containsExactly(forward(1, 1, DEADLINE), new Step.ProbeLoad(List.of(node(3)), router.name()));
+        .containsExactly(
+            forward(1, 1, DEADLINE), new Step.ProbeLoad(List.of(node(3)), router.name()));
   }
 
   @Test

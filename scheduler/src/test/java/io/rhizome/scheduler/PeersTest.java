@@ -82,7 +82,8 @@ class PeersTest {
 
   @Test
   void deliversAPayloadOnlyToRoutersOfTheSameName() {
-    peers.onPayload(0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES]));
+    peers.onPayload(
+        0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES]));
     peers.onPayload(0, B, MODEL, new RouterPayload("another", new byte[1]));
 
     assertThat(heard).containsExactly(MODEL + " " + A.shortName() + " says 64");
@@ -90,7 +91,8 @@ class PeersTest {
 
   @Test
   void dropsPayloadsOfInvalidSize() {
-    peers.onPayload(0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES + 1]));
+    peers.onPayload(
+        0, A, MODEL, new RouterPayload("listening", new byte[Router.MAX_PAYLOAD_BYTES + 1]));
     peers.onPayload(0, A, MODEL, new RouterPayload("listening", Router.NO_PAYLOAD));
 
     assertThat(heard).isEmpty();

@@ -9,6 +9,7 @@ import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -58,13 +59,15 @@ final class ApplyCommand implements Callable<Integer> {
     }
   }
 
-  /** Warns about model versions that policy refers to but no node has loaded. */
+  /** Warns about fields without effect, and about model versions that no node has loaded. */
   private void warn(List<ResourceDocument> documents, PolicyView view) {
     List<NodeInfo> nodes = view.nodes();
-    if (!nodes.isEmpty()) {
-      documents.stream()
-          .flatMap(document -> UnheldVersions.warnings(document, nodes).stream())
-          .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
+    for (ResourceDocument document : documents) {
+      List<String> warnings = new ArrayList<>(document.warnings());
+      if (!nodes.isEmpty()) {
+        warnings.addAll(UnheldVersions.warnings(document, nodes));
+      }
+      warnings.forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
     }
   }
 

@@ -412,7 +412,8 @@ public record NodeConfig(
     if (!cell.isEmpty()) {
       settings.warning("mesh.cell", "'mesh.cell' has no effect; group nodes with the label 'site'");
     }
-    return cell; }
+    return cell;
+  }
 
   private static SortedMap<String, String> labels(Settings settings) {
     SortedMap<String, String> labels = new TreeMap<>();

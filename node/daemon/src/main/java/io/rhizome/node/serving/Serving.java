@@ -175,7 +175,8 @@ public final class Serving {
 
   private LoadDomain domain(
       String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> onUnreachable) {
-    LoadProbes probes = new LoadProbes(model, known, payloads, view, forwarder, onUnreachable, clock);
+    LoadProbes probes =
+        new LoadProbes(model, known, payloads, view, forwarder, onUnreachable, clock);
     return new LoadDomain(view, known, probes, ownLoad);
   }
 

@@ -76,6 +76,12 @@ class ConfigReportTest {
   }
 
   @Test
+  void warnsOfASettingThatHasNoEffect() throws Exception {
+    assertThat(read("mesh: {cell: hall-1}\n").warnings())
+        .containsExactly(file + ":1: 'mesh.cell' has no effect; group nodes with the label 'site'");
+  }
+
+  @Test
   void warnsOfAMisspeltEnvironmentVariable() throws Exception {
     environment.put("RHIZOME_MESH_PROT", "1");
     environment.put("RHIZOME_HEAP", "1g");

@@ -78,6 +78,19 @@ class ResourceYamlTest {
       """;
 
   @Test
+  void warnsOfFieldsThatHaveNoEffect() {
+    String yaml =
+        "{kind: Mesh, name: mesh, spec: {defaults: {timeout: 5s}, policy: {maxAge: 1h, replaceVoterAfter: 5m}}}";
+
+    assertThat(ResourceYaml.parse("mesh.yaml", yaml).get(0).warnings())
+        .satisfiesExactly(
+            warning ->
+                assertThat(warning).startsWith("mesh.yaml:1: 'spec.defaults': Has no effect"),
+            warning ->
+                assertThat(warning).contains("'spec.policy.replaceVoterAfter'", "rhizome.yaml"));
+  }
+
+  @Test
   void readsEveryKindAndPrintsWhatItReads() {
     List<ResourceDocument> documents = ResourceYaml.parse("all.yaml", ALL);
 

@@ -143,7 +143,8 @@ class RouterPayloadsTest {
     mesh.sent
         .get(0)
         .result()
-        .onAnswer(ServingFixture.answerFrom("a"), report(new HopReport.Payload("talking", PAYLOAD)));
+        .onAnswer(
+            ServingFixture.answerFrom("a"), report(new HopReport.Payload("talking", PAYLOAD)));
 
     assertThat(client.response().getModelName()).isEqualTo("a");
     assertThat(client.ends()).isEqualTo(1);

@@ -107,7 +107,15 @@ public record HopReport(
   /** Returns a copy with the given alternative. */
   public HopReport with(@Nullable Alternative other) {
     return new HopReport(
-        outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, other, payload);
+        outcome,
+        inFlight,
+        limit,
+        queueNanos,
+        serviceNanos,
+        elapsedNanos,
+        retryNanos,
+        other,
+        payload);
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
@@ -162,7 +170,7 @@ public record HopReport(
   /** The trailer's value. */
   public byte[] encode() {
     Alternative other = alternative;
-    
+
     byte[] name = payload == null ? null : payload.router.getBytes(StandardCharsets.UTF_8);
     int payloadSize = payload == null || name == null ? 0 : 2 + name.length + payload.bytes.size();
     ByteBuffer out =

@@ -109,7 +109,9 @@ public final class PolicyJson {
     ResourceDocument.requireDistinct(documents);
     ObjectNode root = NODES.objectNode().put("mesh", mesh).put("basis", policy.version());
     ArrayNode changes = root.putArray("changes");
+    ArrayNode warnings = root.putArray("warnings");
     for (ResourceDocument document : documents) {
+      document.warnings().forEach(warnings::add);
       PlannedChange planned = PlannedChange.of(document, policy);
       changes.add(
           change(planned.change(), planned.old().map(Resource::body).orElse(null))
