@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class TokenReaderFuzzTest {
-  private static final ParserContract CONTRACT = new ParserContract(64 << 10, 100, Set.of());
+  /** Jazzer allocates at each comparison of names, far more than the reader does. */
+  private static final ParserContract CONTRACT = new ParserContract(4 << 20, 100, Set.of());
 
   @Test
   void readsTheSameCountsOfAnyAnswerHoweverItIsSplit() throws Exception {
