@@ -180,6 +180,11 @@
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
         <artifactId>rhizome-node-daemon</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -19,6 +19,7 @@
     <module>executor</module>
     <module>policy</module>
     <module>jobs</module>
+    <module>client</module>
     <module>daemon</module>
     <module>cli</module>
   </modules>

@@ -23,6 +23,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
       <artifactId>rhizome-node-daemon</artifactId>
     </dependency>
     <!-- `rhizome sim`: found when it is called, and never by the code of a node. -->
@@ -45,6 +49,11 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -49,6 +49,10 @@
       <artifactId>rhizome-node-jobs</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>

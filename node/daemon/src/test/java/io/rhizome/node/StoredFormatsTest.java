@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.Roster;
 import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.models.ManifestJson;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.manifest.ManifestJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

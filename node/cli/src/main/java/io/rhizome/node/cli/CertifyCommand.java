@@ -3,15 +3,15 @@ package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.MeshAuthority;
 import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.Roster;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -81,7 +81,8 @@ final class CertifyCommand implements Callable<Integer> {
       for (Resource node : chosen) {
         Roster.Entry entry = EntryBody.parse(node.key(), node.body());
         Set<String> known = hosts(entry, up);
-        NodeCertificate made = authority.certify(entry.key(), known, Instant.now());
+        NodeCertificate made =
+            new NodeCertificate(entry.id(), authority.certify(entry.key(), known, Instant.now()));
         ResourceKey key = NodeCertificate.key(entry.id());
         changes.add(Change.put(key, made.body(), view.version(key)));
         certified.put(entry.name(), known);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.InitialAdmissions;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

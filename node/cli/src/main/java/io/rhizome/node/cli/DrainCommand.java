@@ -2,8 +2,8 @@
 package io.rhizome.node.cli;
 
 import io.grpc.StatusException;
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
 import io.rhizome.v1.DrainNodeRequest;
 import io.rhizome.v1.DrainNodeResponse;

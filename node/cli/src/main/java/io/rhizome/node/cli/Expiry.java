@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
 import java.time.Duration;
 

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.ResourceYaml;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.NodeAddress.Transport;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.config.NodeConfig.PemFiles;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;

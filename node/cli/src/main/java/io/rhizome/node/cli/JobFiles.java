@@ -2,10 +2,9 @@
 package io.rhizome.node.cli;
 
 import com.google.protobuf.ByteString;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.text.NaturalOrder;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -2,9 +2,9 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.MeshAuthority;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

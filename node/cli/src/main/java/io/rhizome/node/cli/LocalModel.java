@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ConversionAdvice;
-import io.rhizome.node.models.GgufFile;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;
-import io.rhizome.node.models.OnnxFile;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli;
 
 import com.google.protobuf.ByteString;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -10,6 +9,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import io.rhizome.store.Datatype;
+import io.rhizome.text.ConfigException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;

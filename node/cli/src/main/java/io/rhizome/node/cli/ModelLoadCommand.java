@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;
 import java.io.IOException;

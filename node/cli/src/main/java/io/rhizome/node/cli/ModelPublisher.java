@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.PushModelResponse;

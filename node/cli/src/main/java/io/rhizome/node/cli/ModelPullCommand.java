@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.hub.Checksum;
-import io.rhizome.node.hub.HubClient;
-import io.rhizome.node.hub.HubFile;
-import io.rhizome.node.hub.HubReference;
-import io.rhizome.node.hub.HubSnapshot;
-import io.rhizome.node.hub.Progress;
-import io.rhizome.node.models.GgufFile;
+import io.rhizome.node.cli.hub.Checksum;
+import io.rhizome.node.cli.hub.HubClient;
+import io.rhizome.node.cli.hub.HubFile;
+import io.rhizome.node.cli.hub.HubReference;
+import io.rhizome.node.cli.hub.HubSnapshot;
+import io.rhizome.node.cli.hub.Progress;
+import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ModelException;
-import io.rhizome.node.models.OnnxFile;
 import io.rhizome.store.FileTrees;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;

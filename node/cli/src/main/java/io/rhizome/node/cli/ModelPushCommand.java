@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

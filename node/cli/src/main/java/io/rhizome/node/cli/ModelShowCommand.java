@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.models.ManifestJson;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.ModelFile;

@@ -2,7 +2,7 @@
 package io.rhizome.node.cli;
 
 import io.grpc.StatusException;
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.UnloadModelRequest;
 import picocli.CommandLine.Command;
 

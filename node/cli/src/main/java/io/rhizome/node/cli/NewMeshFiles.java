@@ -2,15 +2,15 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.MeshAuthority;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,8 +158,9 @@ final class NewMeshFiles {
       Identity identity = Identity.loadOrCreate(home.resolve("identity").resolve("node.key"));
       admitted.add(Roster.Entry.of(nodeName(i), identity, labels(i)));
       if (authority != null) {
-        authority
-            .certify(identity.publicKey(), List.of(hosts.get(i - 1)), Instant.now())
+        new NodeCertificate(
+                identity.nodeId(),
+                authority.certify(identity.publicKey(), List.of(hosts.get(i - 1)), Instant.now()))
             .write(home.resolve("identity").resolve(NodeCertificate.FILE));
       }
       DurableFiles.replacePrivate(home.resolve(NodeConfig.FILE), yaml(i));

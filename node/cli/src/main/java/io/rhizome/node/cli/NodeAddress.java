@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.text.ConfigException;
 import org.jspecify.annotations.Nullable;
 
 /**

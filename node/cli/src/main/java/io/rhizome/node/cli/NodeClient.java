@@ -15,13 +15,14 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.OperatorProof;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.OperatorProof;
+import io.rhizome.node.keys.TlsProfile;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.EngineServiceGrpc;
@@ -89,7 +90,11 @@ final class NodeClient implements AutoCloseable {
       return builder.usePlaintext();
     }
     try {
-      return builder.sslContext(MeshTls.publicClient(trust, credentials.client()));
+      SslContextBuilder tls = SslContextBuilder.forClient().trustManager(trust);
+      Identity self = credentials.client();
+      return builder.sslContext(
+          TlsProfile.build(
+              self == null ? tls : tls.keyManager(self.privateKey(), self.certificate())));
     } catch (SSLException e) {
       throw new IllegalStateException("this machine does not support TLS 1.3", e);
     }

@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.PauseNodeRequest;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.access.ApiKey;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;
@@ -10,6 +9,7 @@ import io.rhizome.node.identity.admission.RevokedBody;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.Kind;
+import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayDeque;

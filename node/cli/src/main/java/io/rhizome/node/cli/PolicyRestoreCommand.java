@@ -2,8 +2,8 @@
 package io.rhizome.node.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.Change;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

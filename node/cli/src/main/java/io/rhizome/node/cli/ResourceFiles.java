@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
+import io.rhizome.text.ConfigException;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;

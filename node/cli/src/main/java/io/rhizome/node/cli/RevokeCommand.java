@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;
@@ -9,6 +8,7 @@ import io.rhizome.node.identity.admission.RevokedBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.store.ProcessingStep;
+import io.rhizome.text.ConfigException;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Path;

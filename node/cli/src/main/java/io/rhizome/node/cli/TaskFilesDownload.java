@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import io.rhizome.node.cli.hub.HubClient;
+import io.rhizome.node.cli.hub.HubException;
+import io.rhizome.node.cli.hub.HubReference;
+import io.rhizome.node.cli.hub.HubSnapshot;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
-import io.rhizome.node.hub.HubClient;
-import io.rhizome.node.hub.HubException;
-import io.rhizome.node.hub.HubReference;
-import io.rhizome.node.hub.HubSnapshot;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.text.NaturalOrder;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.LinkActivity;
 import io.rhizome.v1.ModelActivity;

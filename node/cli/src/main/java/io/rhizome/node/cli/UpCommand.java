@@ -2,9 +2,9 @@
 package io.rhizome.node.cli;
 
 import io.rhizome.node.Node;
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;

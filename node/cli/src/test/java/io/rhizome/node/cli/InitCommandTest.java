@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.TreeMap;

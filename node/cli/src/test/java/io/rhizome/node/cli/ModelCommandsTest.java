@@ -3,7 +3,7 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.identity.Identity;
+import io.rhizome.node.keys.Identity;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

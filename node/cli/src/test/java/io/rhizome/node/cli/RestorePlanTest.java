@@ -3,11 +3,11 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.Roster;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;
 import io.rhizome.node.identity.admission.RevokedBody;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;

@@ -3,8 +3,8 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.hub.HubClient;
-import io.rhizome.node.hub.HubSnapshot;
+import io.rhizome.node.cli.hub.HubClient;
+import io.rhizome.node.cli.hub.HubSnapshot;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

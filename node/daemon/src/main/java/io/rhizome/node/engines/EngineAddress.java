@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;

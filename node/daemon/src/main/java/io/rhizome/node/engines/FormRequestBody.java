@@ -2,8 +2,8 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.text.Excerpt;
 import io.rhizome.node.text.FormScanner;
+import io.rhizome.text.Excerpt;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.HashMap;

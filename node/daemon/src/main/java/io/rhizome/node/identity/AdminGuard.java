@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.rhizome.node.keys.ProofFormat;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
@@ -64,11 +65,11 @@ public final class AdminGuard implements ServerInterceptor {
     if (open && !wouldCheck(method, headers)) {
       return next.startCall(call, headers);
     }
-    byte[] operator = headers.get(ProofHeaders.OPERATOR);
-    byte[] nonce = headers.get(ProofHeaders.NONCE);
+    byte[] operator = headers.get(ProofFormat.OPERATOR);
+    byte[] nonce = headers.get(ProofFormat.NONCE);
     // Reject what the headers already rule out, before reading any message.
     Status status =
-        operator == null || nonce == null || !headers.containsKey(ProofHeaders.SIGNATURE)
+        operator == null || nonce == null || !headers.containsKey(ProofFormat.SIGNATURE)
             ? Status.UNAUTHENTICATED.withDescription(
                 "this call needs an operator's proof; pass --operator-key FILE")
             : proofs.precheck(nonce, operator);
@@ -83,19 +84,19 @@ public final class AdminGuard implements ServerInterceptor {
   /** Returns whether the call carries a proof, valid or not, that this guard would verify. */
   public boolean wouldCheck(MethodDescriptor<?, ?> method, Metadata headers) {
     return GUARDED.contains(String.valueOf(method.getServiceName()))
-        && headers.containsKey(ProofHeaders.OPERATOR);
+        && headers.containsKey(ProofFormat.OPERATOR);
   }
 
   /** Returns whether the call names an operator's key. Does not verify the proof. */
   public boolean isByOperator(MethodDescriptor<?, ?> method, Metadata headers) {
-    byte[] operator = headers.get(ProofHeaders.OPERATOR);
+    byte[] operator = headers.get(ProofFormat.OPERATOR);
     return wouldCheck(method, headers) && operator != null && proofs.isOperator(operator);
   }
 
   private Status check(String method, Metadata headers, Object firstMessage) {
-    byte[] operator = headers.get(ProofHeaders.OPERATOR);
-    byte[] nonce = headers.get(ProofHeaders.NONCE);
-    byte[] signature = headers.get(ProofHeaders.SIGNATURE);
+    byte[] operator = headers.get(ProofFormat.OPERATOR);
+    byte[] nonce = headers.get(ProofFormat.NONCE);
+    byte[] signature = headers.get(ProofFormat.SIGNATURE);
     if (operator == null || nonce == null || signature == null) {
       return Status.UNAUTHENTICATED.withDescription("this call needs an operator's proof");
     }

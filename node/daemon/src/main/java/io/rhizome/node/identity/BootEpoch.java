@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
-import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.TlsProfile;
 import io.rhizome.node.protocol.PinnedKeys;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -16,7 +15,6 @@ import java.security.KeyStore.PrivateKeyEntry;
 import java.security.PublicKey;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,23 +24,13 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509ExtendedTrustManager;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Mutual TLS 1.3 between nodes. Only keys count; names, dates and issuers in certificates are
  * ignored. Authorization happens per call, because a peer may be revoked while connected.
  * Thread-safe.
- *
- * <p>Uses BoringSSL if its native library loads, otherwise the JDK.
  */
 public final class MeshTls {
-  private static final List<String> CIPHERS = List.of("TLS_AES_128_GCM_SHA256");
-  private static final String PROTOCOL = "TLSv1.3";
-
-  /** Netty needs an in-memory key store, and the default type takes 0.1 s to encrypt. */
-  private static final String KEY_STORE = "JKS";
-
   private static final char[] NO_PASSWORD = {};
 
   private static final String PEER = "rhizome.peer";
@@ -60,7 +48,7 @@ public final class MeshTls {
 
   /** Creates the mesh port's context, which requires a client key. */
   public SslContext server() throws SSLException {
-    return build(
+    return TlsProfile.build(
         SslContextBuilder.forServer(self.privateKey(), certificate)
             .clientAuth(ClientAuth.REQUIRE)
             .trustManager(PinnedKeys.ANY));
@@ -81,7 +69,7 @@ public final class MeshTls {
 
   private SslContext client(PinnedKeys keys) throws SSLException {
     // Identity is the key, so the host name is not checked.
-    return build(
+    return TlsProfile.build(
         SslContextBuilder.forClient()
             .keyManager(self.privateKey(), certificate)
             .trustManager(keys)
@@ -97,7 +85,7 @@ public final class MeshTls {
     return new RenewedSslContext(
         certificate,
         now ->
-            build(
+            TlsProfile.build(
                 SslContextBuilder.forServer(
                         now.getPrivateKey(), (X509Certificate[]) now.getCertificateChain())
                     .clientAuth(ClientAuth.OPTIONAL)
@@ -110,32 +98,19 @@ public final class MeshTls {
    */
   public SSLContext among(Predicate<NodeId> accepted) {
     try {
-      KeyStore keys = KeyStore.getInstance(KEY_STORE);
+      KeyStore keys = KeyStore.getInstance(TlsProfile.KEY_STORE);
       keys.load(null, null);
       keys.setKeyEntry("self", self.privateKey(), NO_PASSWORD, new Certificate[] {certificate});
       KeyManagerFactory managers =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       managers.init(keys, NO_PASSWORD);
-      SSLContext context = SSLContext.getInstance(PROTOCOL);
+      SSLContext context = SSLContext.getInstance(TlsProfile.PROTOCOL);
       PinnedKeys keysOfOthers = PinnedKeys.where(accepted, "node %s does not belong here");
       context.init(managers.getKeyManagers(), new TrustManager[] {keysOfOthers}, null);
       return context;
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalStateException("every JDK has TLS 1.3", e);
     }
-  }
-
-  /**
-   * Creates a client context for a public port.
-   *
-   * @param trust verifies the node's certificate and host name
-   * @param self the client's key; null for none
-   */
-  public static SslContext publicClient(X509ExtendedTrustManager trust, @Nullable Identity self)
-      throws SSLException {
-    SslContextBuilder builder = SslContextBuilder.forClient().trustManager(trust);
-    return build(
-        self == null ? builder : builder.keyManager(self.privateKey(), self.certificate()));
   }
 
   /** Returns the id of the peer's key, if the peer presented a certificate. */
@@ -164,14 +139,5 @@ public final class MeshTls {
     NodeId peer = NodeId.ofPublicKey(peerKey(session).getEncoded());
     session.putValue(PEER, peer);
     return peer;
-  }
-
-  private static SslContext build(SslContextBuilder builder) throws SSLException {
-    SslProvider provider = OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
-    return GrpcSslContexts.configure(builder, provider)
-        .protocols(PROTOCOL)
-        .ciphers(CIPHERS)
-        .keyStoreType(KEY_STORE)
-        .build();
   }
 }

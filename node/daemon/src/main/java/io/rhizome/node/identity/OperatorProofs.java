@@ -3,9 +3,7 @@ package io.rhizome.node.identity;
 
 import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
+import io.rhizome.node.keys.ProofFormat;
 import java.util.function.LongSupplier;
 
 /**
@@ -13,8 +11,6 @@ import java.util.function.LongSupplier;
  * once. Thread-safe and non-blocking.
  */
 public final class OperatorProofs {
-  private static final byte[] DOMAIN = Signing.domain("rhizome-admin-v1");
-
   private final NodeId self;
   private final AdmittedMembers admitted;
   private final Nonces nonces;
@@ -65,12 +61,14 @@ public final class OperatorProofs {
       String method, byte[] nonce, byte[] operator, byte[] signature, byte[] firstMessage) {
     Status status = nonces.check(nonce);
     if (status.isOk()) {
-      status = verifySignature(operator, message(method, self, nonce, firstMessage), signature);
+      status =
+          verifySignature(
+              operator, ProofFormat.message(method, self, nonce, firstMessage), signature);
     }
     return status.isOk() ? nonces.consume(nonce) : status;
   }
 
-  /** Checks that an operator of this mesh signed a {@link #message}. */
+  /** Checks that an operator of this mesh signed a {@link ProofFormat#message}. */
   Status verifySignature(byte[] operator, byte[] message, byte[] signature) {
     Status status = checkOperator(operator);
     if (status.isOk() && !admitted.verify(NodeId.of(operator), message, signature)) {
@@ -78,17 +76,5 @@ public final class OperatorProofs {
           "the operator's signature does not match this call on this node");
     }
     return status;
-  }
-
-  /** The bytes that an operator signs to prove one call; see {@code Challenge} in admin.proto. */
-  static byte[] message(String method, NodeId node, byte[] nonce, byte[] firstMessage) {
-    byte[] digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256").digest(firstMessage);
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
-    byte[] name = (method + "\0").getBytes(StandardCharsets.UTF_8);
-    return Signing.join(DOMAIN, name, node.bytes(), nonce, digest);
   }
 }

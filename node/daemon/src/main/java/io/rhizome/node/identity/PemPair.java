@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.keys.SelfSigned;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;

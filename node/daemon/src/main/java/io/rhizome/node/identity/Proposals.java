@@ -2,13 +2,14 @@
 package io.rhizome.node.identity;
 
 import io.rhizome.gossip.Bytes;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
+import io.rhizome.text.ConfigException;
 import java.util.List;
 
 /** Signs policy proposals with a node's or operator's key. */

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.ProofFormat;
 
 /** An operator's proof that arrived outside gRPC. An instance is not yet verified. Immutable. */
 public final class ReceivedProof {
@@ -34,15 +35,15 @@ public final class ReceivedProof {
   public Status verifySignature(
       OperatorProofs proofs, String method, NodeId node, MessageLite request) {
     return proofs.verifySignature(
-        operator, OperatorProofs.message(method, node, nonce, request.toByteArray()), signature);
+        operator, ProofFormat.message(method, node, nonce, request.toByteArray()), signature);
   }
 
   /** Returns an interceptor that attaches the proof to a gRPC call. */
   public ClientInterceptor asInterceptor() {
     Metadata headers = new Metadata();
-    headers.put(ProofHeaders.OPERATOR, operator);
-    headers.put(ProofHeaders.NONCE, nonce);
-    headers.put(ProofHeaders.SIGNATURE, signature);
+    headers.put(ProofFormat.OPERATOR, operator);
+    headers.put(ProofFormat.NONCE, nonce);
+    headers.put(ProofFormat.SIGNATURE, signature);
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.identity;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.RecordAuthority;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
@@ -55,7 +56,7 @@ public final class Signing implements RecordAuthority, Signers {
         && admitted.verify(id, SignedManifest.signedBytes(manifestId), signature);
   }
 
-  static byte[] domain(String name) {
+  private static byte[] domain(String name) {
     return (name + "\0").getBytes(StandardCharsets.US_ASCII);
   }
 

@@ -2,7 +2,7 @@
 package io.rhizome.node.mesh;
 
 import com.google.protobuf.ByteString;
-import io.rhizome.node.models.ManifestJson;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;

@@ -7,6 +7,7 @@ import io.rhizome.node.engines.EngineResidency;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
-import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.admission.Founding;
 import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
 import java.security.SecureRandom;

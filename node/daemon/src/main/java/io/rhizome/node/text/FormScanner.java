@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.MediaType;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.search.AbstractSearchProcessorFactory;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.text.Excerpt;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,6 +4,7 @@ package io.rhizome.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.text.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -12,6 +12,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.OperatorProof;
+import io.rhizome.node.keys.ProofFormat;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ChallengeResponse;
@@ -141,10 +145,10 @@ class AdminGuardTest {
 
     for (byte[] message :
         List.of(
-            OperatorProofs.message(method, other.nodeId(), own, body),
-            OperatorProofs.message("rhizome.v1.AdminService/LoadModel", node.nodeId(), own, body),
-            OperatorProofs.message(method, node.nodeId(), nonce, body),
-            OperatorProofs.message(method, node.nodeId(), own, new byte[] {1}))) {
+            ProofFormat.message(method, other.nodeId(), own, body),
+            ProofFormat.message("rhizome.v1.AdminService/LoadModel", node.nodeId(), own, body),
+            ProofFormat.message(method, node.nodeId(), nonce, body),
+            ProofFormat.message(method, node.nodeId(), own, new byte[] {1}))) {
       Status status =
           proofs.verify(method, own, operator.nodeId().bytes(), operator.sign(message), body);
       assertThat(status.getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);

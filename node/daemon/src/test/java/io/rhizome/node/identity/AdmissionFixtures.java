@@ -4,6 +4,7 @@ package io.rhizome.node.identity;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.Admissions;
 import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.PublicKeys;
+import io.rhizome.text.ConfigException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -20,6 +20,8 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

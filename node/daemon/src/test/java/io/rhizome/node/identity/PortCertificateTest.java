@@ -4,7 +4,10 @@ package io.rhizome.node.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Pem;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -57,7 +60,7 @@ final class PortCertificateTest {
   }
 
   private String certificate(Identity node) throws IOException {
-    return authority().certify(node.publicKey(), List.of("a.example"), NOW).pem();
+    return authority().certify(node.publicKey(), List.of("a.example"), NOW);
   }
 
   private PortCertificate open() throws IOException {
@@ -182,7 +185,9 @@ final class PortCertificateTest {
     shown.refresh();
     assertThat(names(shown)).contains("b.example").doesNotContain("10.0.0.1");
 
-    authority().certify(node.publicKey(), List.of("c.example"), NOW).write(issued);
+    new NodeCertificate(
+            node.nodeId(), authority().certify(node.publicKey(), List.of("c.example"), NOW))
+        .write(issued);
     shown.refresh();
     shown.refresh();
     assertThat(names(shown)).contains("c.example").doesNotContain("b.example");

@@ -4,6 +4,8 @@ package io.rhizome.node.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.text.InputException;

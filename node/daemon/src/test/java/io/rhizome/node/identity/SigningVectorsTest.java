@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.json.PolicyJson;
+import io.rhizome.node.keys.ProofFormat;
 import io.rhizome.v1.LoadModelRequest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +29,7 @@ class SigningVectorsTest {
               .setDevice(vector.at("/request/device").asText())
               .build();
       assertThat(
-              OperatorProofs.message(
+              ProofFormat.message(
                   vector.path("method").asText(),
                   NodeId.of(bytes(vector, "node_id")),
                   bytes(vector, "nonce"),

@@ -13,6 +13,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;

@@ -3,6 +3,8 @@ package io.rhizome.node.models;
 
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
+import io.rhizome.node.manifest.OnnxFile;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class OnnxFileFuzzTest {
   private static final ParserContract CONTRACT =
-      new ParserContract(256 << 10, 100, Set.of(ModelException.class));
+      new ParserContract(256 << 10, 100, Set.of(ConfigException.class));
 
   @Test
   void readsOrRefusesAnyFile() throws Exception {

@@ -19,7 +19,7 @@ import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
 import io.rhizome.node.serving.CallMemory;
 import io.rhizome.node.serving.InFlightBytes;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -7,7 +7,7 @@ import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.serving.InFlightBytes;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.TextEncoding;
 import java.io.IOException;
 import java.math.BigDecimal;

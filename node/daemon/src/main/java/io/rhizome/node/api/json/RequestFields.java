@@ -2,7 +2,7 @@
 package io.rhizome.node.api.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import io.rhizome.text.InputException;
 import io.rhizome.text.Suggestions;
 import java.util.ArrayList;

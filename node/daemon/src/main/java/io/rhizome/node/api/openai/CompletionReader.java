@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.engines.JsonRequestBody;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 

@@ -10,7 +10,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;

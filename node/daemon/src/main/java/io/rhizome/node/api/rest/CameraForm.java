@@ -2,8 +2,8 @@
 package io.rhizome.node.api.rest;
 
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.text.Excerpt;
 import io.rhizome.node.text.FormScanner;
+import io.rhizome.text.Excerpt;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

@@ -26,7 +26,7 @@ import io.rhizome.node.runtime.Timers;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -14,7 +14,7 @@ import com.linecorp.armeria.server.cors.CorsService;
 import io.netty.util.NetUtil;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;

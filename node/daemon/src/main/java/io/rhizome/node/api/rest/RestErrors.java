@@ -24,7 +24,7 @@ import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.api.openai.ApiStyle;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
-import io.rhizome.node.text.Excerpt;
+import io.rhizome.text.Excerpt;
 import org.jspecify.annotations.Nullable;
 
 /** Renders application and server errors in the format of the API that a request uses. */

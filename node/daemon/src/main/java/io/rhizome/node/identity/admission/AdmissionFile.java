@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity.admission;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.NewerFormatException;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity.admission;
 
-import io.rhizome.node.config.ConfigException;
-import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.Proposals;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -14,6 +13,7 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity.admission;
 
-import io.rhizome.node.config.ConfigException;
 import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

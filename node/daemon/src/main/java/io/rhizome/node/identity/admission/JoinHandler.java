@@ -8,7 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinStatement;
 import io.rhizome.node.identity.Nonces;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;

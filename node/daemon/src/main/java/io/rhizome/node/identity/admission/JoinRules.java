@@ -4,7 +4,7 @@ package io.rhizome.node.identity.admission;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinStatement;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.policy.PolicyException;

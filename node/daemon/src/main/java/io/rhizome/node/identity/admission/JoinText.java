@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinToken;
-import io.rhizome.node.config.ConfigException;
+import io.rhizome.text.ConfigException;
 import java.util.Base64;
 
 /** The text form of a join token: {@code rzt1.} and the base64url of a {@link JoinToken}. */

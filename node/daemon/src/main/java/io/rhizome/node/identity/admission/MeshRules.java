@@ -3,7 +3,7 @@ package io.rhizome.node.identity.admission;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.PublicKeys;
+import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;

@@ -2,7 +2,7 @@
 package io.rhizome.node.identity.admission;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;

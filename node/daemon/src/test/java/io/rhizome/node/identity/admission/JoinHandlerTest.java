@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.mesh.v1.JoinRequest;
-import io.rhizome.node.identity.Identity;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;

@@ -4,10 +4,10 @@ package io.rhizome.node.identity.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.identity.Identity;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.Proposals;
-import io.rhizome.node.identity.Roster;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;

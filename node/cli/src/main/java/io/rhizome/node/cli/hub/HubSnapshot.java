@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.hub;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A repository at one commit.
+ *
+ * @param repository owner and name
+ * @param commit the commit's id
+ * @param licence as the repository states it; empty if it states none
+ * @param task as the hub names it; empty if it names none
+ * @param convertedFrom the repository of which it is a copy in another format; empty if it is none
+ * @param files all its files
+ */
+public record HubSnapshot(
+    String repository,
+    String commit,
+    String licence,
+    String task,
+    String convertedFrom,
+    List<HubFile> files) {
+  /** The suffix of GGUF files. */
+  public static final String GGUF = ".gguf";
+
+  private static final String ONNX = ".onnx";
+
+  /** Holds an embedding model's token limit. Optimum does not export it. */
+  private static final String SENTENCE_CONFIG = "sentence_bert_config.json";
+
+  /** Paths at which exporters put the full-precision file. */
+  private static final List<String> USUAL = List.of("onnx/model.onnx", "model.onnx");
+
+  /** Formats that can execute arbitrary code when loaded. */
+  private static final List<String> PICKLED =
+      List.of(".bin", ".pt", ".pth", ".ckpt", ".pkl", ".pickle", ".joblib");
+
+  public HubSnapshot {
+    files = List.copyOf(files);
+  }
+
+  /** True if there is a file of that path. */
+  public boolean has(String path) {
+    return files.stream().anyMatch(file -> file.path().equals(path));
+  }
+
+  /** Returns the file at a path, or throws a {@link HubException} that lists the model files. */
+  public HubFile file(String path) throws HubException {
+    for (HubFile file : files) {
+      if (file.path().equals(path)) {
+        return file;
+      }
+    }
+    throw new HubException("%s has no file '%s'; it has %s".formatted(repository, path, models()));
+  }
+
+  /** Returns a sibling of a file. */
+  public HubFile beside(HubFile file, String name) throws HubException {
+    return file(file.sibling(name));
+  }
+
+  /**
+   * The ONNX or GGUF file to run.
+   *
+   * @param wanted the user's choice; empty for the full-precision file
+   */
+  public HubFile model(String wanted) throws HubException {
+    if (!wanted.isEmpty()) {
+      String lower = wanted.toLowerCase(Locale.ROOT);
+      if (PICKLED.stream().anyMatch(lower::endsWith)) {
+        throw new HubException(
+            "'%s' is a pickled file, which runs its author's code when it is opened; %s"
+                .formatted(wanted, remedy()));
+      }
+      if (!isModel(lower)) {
+        throw new HubException("'%s' is not an ONNX or GGUF file; %s".formatted(wanted, remedy()));
+      }
+      return file(wanted);
+    }
+    List<String> models = models();
+    for (String usual : USUAL) {
+      if (models.contains(usual)) {
+        return file(usual);
+      }
+    }
+    if (models.isEmpty()) {
+      throw new HubException(repository + " has no ONNX file; " + remedy());
+    }
+    if (models.size() > 1) {
+      throw new HubException(
+          "%s has several model files: choose one with --file: %s".formatted(repository, models));
+    }
+    return file(models.get(0));
+  }
+
+  private List<String> models() {
+    return files.stream().map(HubFile::path).filter(HubSnapshot::isModel).toList();
+  }
+
+  private static boolean isModel(String path) {
+    return path.endsWith(ONNX) || path.endsWith(GGUF);
+  }
+
+  /**
+   * Returns export instructions. Optimum infers the task, except that ranking must be given as
+   * classification.
+   */
+  private String remedy() {
+    return (task.equals("text-generation")
+            ? "for chat, pull a repository with GGUF files of it; or "
+            : "")
+        + "export it: pip install 'optimum[onnxruntime]' sentence-transformers"
+        + " && optimum-cli export onnx --model "
+        + repository
+        + (task.equals("text-ranking") ? " --task text-classification" : "")
+        + " FOLDER"
+        + (has(SENTENCE_CONFIG)
+            ? " && hf download %s %s --local-dir FOLDER".formatted(repository, SENTENCE_CONFIG)
+            : "")
+        + " && rhizome model push FOLDER --name NAME";
+  }
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.hub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A hub and the server that it keeps large files on, both on loopback. */
+class HubClientTest {
+  private static final String COMMIT = "c0ffee0000000000000000000000000000000000";
+  private static final byte[] CONTENT = new byte[300_000];
+  private static final Progress SILENT = (bytes, total) -> {};
+
+  private final List<String> requests = new CopyOnWriteArrayList<>();
+  private HttpServer hub;
+  private HttpServer storage;
+  private HubClient client;
+  private int bytesUntilBreak = Integer.MAX_VALUE;
+
+  @TempDir Path folder;
+
+  @BeforeEach
+  void start() throws Exception {
+    Arrays.fill(CONTENT, (byte) 7);
+    storage = server();
+    storage.createContext("/", this::store);
+    hub = server();
+    String sha256 = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(CONTENT));
+    hub.createContext(
+        "/api/models/acme/net/revision/main",
+        e -> answer(e, "{\"sha\":\"" + COMMIT + "\",\"tags\":[\"onnx\",\"license:mit\"]}"));
+    hub.createContext(
+        "/api/models/acme/net/tree/" + COMMIT,
+        e ->
+            answer(
+                e,
+                """
+                [{"type":"directory","oid":"0","size":0,"path":"onnx"},
+                 {"type":"file","oid":"b6fc4c620b67d95f953a5c1c1230aaab5db5a1b0","size":5,"path":"config.json"},
+                 {"type":"file","oid":"1","size":300000,"path":"onnx/model.onnx","lfs":{"oid":"%s"}},
+                 {"type":"file","oid":"1","size":9,"path":"onnx/model_int8.onnx","lfs":{"oid":"%s"}}]
+                """
+                    .formatted(sha256, sha256)));
+    hub.createContext("/acme/net/resolve/" + COMMIT + "/config.json", e -> answer(e, "hello"));
+    hub.createContext("/acme/net/resolve/" + COMMIT + "/onnx/model.onnx", this::redirect);
+    hub.createContext("/api/models/acme/gated/revision/main", e -> refuse(e, 403));
+    client = HubClient.of(Map.of("HF_ENDPOINT", address(hub), "HF_TOKEN", "secret"));
+  }
+
+  @AfterEach
+  void stop() {
+    hub.stop(0);
+    storage.stop(0);
+  }
+
+  private static HttpServer server() throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.start();
+    return server;
+  }
+
+  private static String address(HttpServer server) {
+    return "http://127.0.0.1:" + server.getAddress().getPort();
+  }
+
+  private static void answer(HttpExchange exchange, String text) throws IOException {
+    byte[] body = text.getBytes(StandardCharsets.UTF_8);
+    exchange.sendResponseHeaders(200, body.length);
+    exchange.getResponseBody().write(body);
+    exchange.close();
+  }
+
+  private static void refuse(HttpExchange exchange, int status) throws IOException {
+    exchange.sendResponseHeaders(status, -1);
+    exchange.close();
+  }
+
+  private void redirect(HttpExchange exchange) throws IOException {
+    requests.add("hub " + exchange.getRequestHeaders().getFirst("Authorization"));
+    exchange.getResponseHeaders().set("Location", address(storage) + "/blob");
+    refuse(exchange, 302);
+  }
+
+  /** Serves the rest of a file, and breaks off where a test says so. */
+  private void store(HttpExchange exchange) throws IOException {
+    String range = exchange.getRequestHeaders().getFirst("Range");
+    requests.add("storage " + exchange.getRequestHeaders().getFirst("Authorization") + " " + range);
+    int from = range == null ? 0 : Integer.parseInt(range.replaceAll("\\D", ""));
+    exchange.sendResponseHeaders(range == null ? 200 : 206, CONTENT.length - from);
+    int length = Math.min(CONTENT.length - from, bytesUntilBreak);
+    exchange.getResponseBody().write(CONTENT, from, length);
+    exchange.getResponseBody().flush();
+    bytesUntilBreak = Integer.MAX_VALUE;
+    exchange.close();
+  }
+
+  private HubSnapshot snapshot() throws IOException {
+    return client.list(HubReference.parse("hf://acme/net"));
+  }
+
+  @Test
+  void listsARepositoryAndTakesItsFullPrecisionFile() throws Exception {
+    HubSnapshot snapshot = snapshot();
+    assertThat(snapshot.commit()).isEqualTo(COMMIT);
+    assertThat(snapshot.licence()).isEqualTo("mit");
+    assertThat(snapshot.model("").path()).isEqualTo("onnx/model.onnx");
+    assertThat(snapshot.model("onnx/model_int8.onnx").bytes()).isEqualTo(9);
+  }
+
+  @Test
+  void followsARedirectWithoutForwardingTheToken() throws Exception {
+    HubSnapshot snapshot = snapshot();
+    Path file = client.fetch(snapshot, snapshot.model(""), folder, SILENT);
+    assertThat(file).hasFileName("model.onnx").hasBinaryContent(CONTENT);
+    assertThat(requests).containsExactly("hub Bearer secret", "storage null null");
+  }
+
+  @Test
+  void resumesAnInterruptedDownload() throws Exception {
+    HubSnapshot snapshot = snapshot();
+    bytesUntilBreak = 100_000;
+    Path file = client.fetch(snapshot, snapshot.model(""), folder, SILENT);
+    assertThat(file).hasBinaryContent(CONTENT);
+    assertThat(requests.get(3)).startsWith("storage null bytes=").isNotEqualTo("storage null null");
+  }
+
+  @Test
+  void fetchesNothingTwice() throws Exception {
+    HubSnapshot snapshot = snapshot();
+    client.fetch(snapshot, snapshot.model(""), folder, SILENT);
+    requests.clear();
+    client.fetch(snapshot, snapshot.model(""), folder, SILENT);
+    assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void checksSmallFilesByTheIdThatGitGivesThem() throws Exception {
+    HubSnapshot snapshot = snapshot();
+    Path file = client.fetch(snapshot, snapshot.file("config.json"), folder, SILENT);
+    assertThat(file).hasContent("hello");
+  }
+
+  @Test
+  void refusesAFileWithAnotherContent() {
+    Checksum other = Checksum.sha256("0".repeat(64));
+    assertThatThrownBy(
+            () -> client.fetch(URI.create(address(storage) + "/m.onnx"), other, folder, SILENT))
+        .isInstanceOf(HubException.class)
+        .hasMessageContaining("is not the expected file");
+    assertThat(Files.exists(folder.resolve("m.onnx"))).isFalse();
+    assertThat(requests).containsExactly("storage null null");
+  }
+
+  @Test
+  void saysHowToOpenAGatedModel() {
+    assertThatThrownBy(() -> client.list(HubReference.parse("hf://acme/gated")))
+        .isInstanceOf(HubException.class)
+        .hasMessageContaining("accept the model's terms")
+        .hasMessageContaining("HF_TOKEN");
+  }
+
+  @Test
+  void saysThatARepositoryDoesNotExist() {
+    assertThatThrownBy(() -> client.list(HubReference.parse("hf://acme/nothing")))
+        .isInstanceOf(HubException.class)
+        .hasMessageContaining("does not exist");
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.keys;
+
+import io.netty.util.NetUtil;
+import io.rhizome.gossip.NodeId;
+import java.net.IDN;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+
+/** The subjectAltNames of a node's certificate. */
+final class HostNames {
+  private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
+
+  private HostNames() {}
+
+  /**
+   * Returns the hosts, the loopback names and the node id. The id lets a client verify a node that
+   * it reaches under any other name.
+   */
+  static GeneralNames of(NodeId node, Collection<String> hosts) {
+    Set<String> names = new LinkedHashSet<>(hosts);
+    names.addAll(LOCAL);
+    names.add(node.toString());
+    return new GeneralNames(names.stream().map(HostNames::name).toArray(GeneralName[]::new));
+  }
+
+  private static GeneralName name(String host) {
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+    return address == null
+        ? new GeneralName(GeneralName.dNSName, IDN.toASCII(host))
+        : new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
+  }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.keys;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.store.DurableFiles;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Date;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+
+/**
+ * A mesh's certificate authority. Clients that trust it can verify public ports by host name. Nodes
+ * verify each other by key instead. Immutable.
+ *
+ * <p>The CA key is stored next to the operator's key, never on a node.
+ */
+public final class MeshAuthority {
+  /** The file name of the CA's private key. */
+  public static final String KEY_FILE = "ca.key";
+
+  /** The file name of the CA certificate for clients. */
+  public static final String CERTIFICATE_FILE = "ca.pem";
+
+  private static final Date FIRST_DAY = Date.from(Instant.parse("2026-01-01T00:00:00Z"));
+  private static final Date LAST_DAY = Date.from(Instant.parse("2049-12-31T00:00:00Z"));
+  private static final int SERIAL_BITS = 127;
+
+  /** Apple's clients accept at most 825 days, of which one is backdated for clock skew. */
+  private static final Duration LIFE = Duration.ofDays(824);
+
+  private static final Duration SLOW_CLOCKS = Duration.ofDays(1);
+
+  private final Identity key;
+  private final X500Name name;
+
+  private MeshAuthority(Identity key) {
+    this.key = key;
+    this.name = new X500Name("CN=Rhizome mesh " + key.nodeId().shortName());
+  }
+
+  /** Reads the key in that directory, or makes one. Writes the certificate if that is missing. */
+  public static MeshAuthority loadOrCreate(Path directory) throws IOException {
+    Path key = directory.resolve(KEY_FILE);
+    Path certificate = directory.resolve(CERTIFICATE_FILE);
+    boolean current = Files.exists(key) && Files.exists(certificate);
+    MeshAuthority authority = new MeshAuthority(Identity.loadOrCreate(key));
+    if (!current) {
+      DurableFiles.replacePrivate(certificate, Pem.certificate(authority.certificate()));
+      Files.setPosixFilePermissions(certificate, PosixFilePermissions.fromString("rw-r--r--"));
+    }
+    return authority;
+  }
+
+  private X509Certificate certificate() {
+    return sign(
+        BigInteger.ONE,
+        FIRST_DAY,
+        LAST_DAY,
+        name,
+        key.publicKey(),
+        new Part(Extension.basicConstraints, true, new BasicConstraints(0)),
+        new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)));
+  }
+
+  /**
+   * Returns a certificate, as PEM, for the public ports of the node with that key.
+   *
+   * @param hosts names and addresses by which clients reach the node
+   */
+  public String certify(PublicKey node, Collection<String> hosts, Instant now) {
+    NodeId id = NodeId.ofPublicKey(node.getEncoded());
+    return Pem.certificate(
+        sign(
+            new BigInteger(SERIAL_BITS, new SecureRandom()),
+            Date.from(now.minus(SLOW_CLOCKS)),
+            Date.from(now.plus(LIFE)),
+            new X500Name("CN=" + id.shortName()),
+            node,
+            new Part(Extension.basicConstraints, true, new BasicConstraints(false)),
+            new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature)),
+            new Part(
+                Extension.extendedKeyUsage,
+                false,
+                new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth)),
+            new Part(Extension.subjectAlternativeName, false, HostNames.of(id, hosts))));
+  }
+
+  /** An X.509 extension. */
+  private record Part(ASN1ObjectIdentifier kind, boolean critical, ASN1Encodable value) {}
+
+  private X509Certificate sign(
+      BigInteger serial,
+      Date from,
+      Date until,
+      X500Name subject,
+      PublicKey subjectKey,
+      Part... parts) {
+    X509v3CertificateBuilder builder =
+        new X509v3CertificateBuilder(
+            name,
+            serial,
+            from,
+            until,
+            subject,
+            SubjectPublicKeyInfo.getInstance(subjectKey.getEncoded()));
+    try {
+      JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+      builder.addExtension(
+          Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subjectKey));
+      builder.addExtension(
+          Extension.authorityKeyIdentifier,
+          false,
+          ids.createAuthorityKeyIdentifier(key.publicKey()));
+      for (Part part : parts) {
+        builder.addExtension(part.kind(), part.critical(), part.value());
+      }
+    } catch (GeneralSecurityException | IOException e) {
+      throw new IllegalStateException("extensions can be encoded", e);
+    }
+    return SelfSigned.sign(builder, key.privateKey());
+  }
+}
