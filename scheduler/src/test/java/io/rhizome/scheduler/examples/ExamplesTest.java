@@ -30,7 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ExamplesTest {
-  private static final Path DOC = Path.of("../docs/routing.md");
+  private static final Path ROUTING_PAGE = Path.of("../docs/routing.md");
+  private static final Path RESEARCH_PAGE = Path.of("../docs/research.md");
   private static final Path SOURCES = Path.of("src/test/java/io/rhizome/scheduler/examples");
   private static final Request REQUEST = Request.entering(MODEL, 0, 100);
 
@@ -43,12 +44,12 @@ class ExamplesTest {
     String shown = source.substring(source.indexOf("package "));
 
     assertThat(shown.lines()).hasSizeLessThanOrEqualTo(most);
-    assertThat(Files.readString(DOC)).contains("```java\n" + shown + "```\n");
+    assertThat(Files.readString(RESEARCH_PAGE)).contains("```java\n" + shown + "```\n");
   }
 
   @Test
   void everyRouterIsInTheTableOfTheDocumentation() throws IOException {
-    String doc = Files.readString(DOC);
+    String doc = Files.readString(ROUTING_PAGE);
 
     for (String name : new Routers(List.of()).names()) {
       assertThat(doc).contains("\n| `" + name + "` |");
