@@ -26,6 +26,8 @@ final class JsonEditor implements AutoCloseable {
 
   private static final JsonFactory JSON =
       JsonFactory.builder()
+          // Interning the million names that fit into a body takes many seconds.
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS) // Triton reads NaN in tensors.
           .streamReadConstraints(
               JsonRequestBody.JSON

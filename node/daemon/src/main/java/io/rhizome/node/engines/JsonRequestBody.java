@@ -30,6 +30,8 @@ public final class JsonRequestBody implements RequestBody {
    */
   public static final JsonFactory JSON =
       JsonFactory.builder()
+          // Interning the million names that fit into a body takes many seconds.
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNameLength(1024)

@@ -45,6 +45,8 @@ public final class InferRequestReader {
   /** Limits names as for engines: a factory keeps thousands of them for its later parsers. */
   private static final JsonFactory JSON =
       JsonFactory.builder()
+          // Interning the million names that fit into a body takes many seconds.
+          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
           .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
           .streamReadConstraints(StreamReadConstraints.builder().maxNameLength(1024).build())
           .build();
