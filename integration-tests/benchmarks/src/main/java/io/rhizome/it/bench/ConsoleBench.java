@@ -16,7 +16,6 @@ import java.util.Random;
 record ConsoleBench(Scale scale) implements Benchmark {
   private static final int NODES = 100;
   private static final String FIRST_PAINT = "first_paint_ms";
-  private static final double FIRST_PAINT_MILLIS_AT_MOST = 1_000;
 
   @Override
   public String name() {
@@ -51,7 +50,7 @@ record ConsoleBench(Scale scale) implements Benchmark {
     double[] millis = measure(checkout);
     List<Figure> figures =
         List.of(
-            Figure.required(FIRST_PAINT, Median.of(millis), FIRST_PAINT_MILLIS_AT_MOST),
+            Figure.reported(FIRST_PAINT, Median.of(millis)),
             Figure.reported("cold_paint_ms", millis[0]));
     System.out.print(Figure.table(figures, List.of()));
     List<Map<String, Object>> rows =

@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A benchmark figure and its thresholds.
  *
+ * <p>A verdict must hold on any machine. A threshold therefore applies only to a count, a time on
+ * the virtual clock, a time that a timer or a link dictates, or a ratio to a reference in the same
+ * run. A time that depends on the processor or the disk is {@link #reported}.
+ *
  * @param name the name, ending in the unit
  * @param value the measured value; 1 or 0 for a boolean
  * @param atMost the upper threshold, or null

@@ -17,7 +17,6 @@ import java.util.Random;
 
 /** Measures the startup time of a node and its resident memory when ready. */
 final class StartBench implements Benchmark {
-  private static final double READY_SECONDS_AT_MOST = 2.5;
   private static final double RSS_MB_AT_MOST = 300;
   private static final Duration READY_LIMIT = Duration.ofSeconds(60);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
@@ -81,7 +80,7 @@ final class StartBench implements Benchmark {
         quick,
         0,
         List.of(
-            Figure.required("ready_s", Median.of(ready), READY_SECONDS_AT_MOST),
+            Figure.reported("ready_s", Median.of(ready)),
             Figure.required("rss_mb", Median.of(rss), RSS_MB_AT_MOST)),
         rows);
   }

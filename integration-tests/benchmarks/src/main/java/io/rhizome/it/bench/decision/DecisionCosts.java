@@ -17,7 +17,6 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Runs {@link DecisionCost} in forked JVMs and converts the results to figures. */
 public final class DecisionCosts {
-  private static final double MOST_MICROS = 3;
   private static final String ALLOCATED = "gc.alloc.rate.norm";
 
   private DecisionCosts() {}
@@ -59,11 +58,7 @@ public final class DecisionCosts {
     for (RunResult result : results) {
       String label = result.getPrimaryResult().getLabel();
       String name = label + "_" + result.getParams().getParam("holders");
-      double micros = result.getPrimaryResult().getScore();
-      figures.add(
-          label.equals("idle")
-              ? Figure.reported(name + "_us", micros)
-              : Figure.required(name + "_us", micros, MOST_MICROS));
+      figures.add(Figure.reported(name + "_us", result.getPrimaryResult().getScore()));
       result.getSecondaryResults().values().stream()
           .filter(one -> one.getLabel().toLowerCase(Locale.ROOT).endsWith(ALLOCATED))
           .mapToDouble(one -> one.getScore())

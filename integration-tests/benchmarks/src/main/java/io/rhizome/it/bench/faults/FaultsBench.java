@@ -92,7 +92,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
     return List.of(
         findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
         findings.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),
-        findings.atMost("reject_p99_ms", 20, "overload.reject_p99_ms"),
+        findings.reported("reject_p99_ms", "overload.reject_p99_ms"),
         findings.reported("reject_max_ms", "overload.reject_max_ms"),
         findings.reported("interactive_p99_ms", "overload.interactive_p99_ms"),
         findings.reported("interactive_shed", "overload.interactive_shed"),

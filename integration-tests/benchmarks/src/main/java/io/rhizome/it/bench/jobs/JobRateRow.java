@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Measures job throughput. */
 final class JobRateRow implements JobsRow {
-  /** The required throughput, in items per second. */
+  /** The load that a site is designed to carry, in items per second. */
   static final double REQUIRED_PER_SECOND = 1_000;
 
   private static final int ENTRY = 1;

@@ -22,11 +22,10 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
           new SitesRow(),
           new IdleRow());
 
-  private static final double SUBMIT_MILLIS = 50;
   private static final double BACK_SECONDS = 60;
 
-  /** The tolerance for noise between two starts of the same node. */
-  private static final double READY_SECONDS = 0.25;
+  /** The tolerance for noise between two starts of the same node, as a share of one start. */
+  private static final double READY_SHARE = 0.2;
 
   /** Creates the benchmark for a full or quick run. */
   public JobsBench(Scale scale) {
@@ -78,8 +77,8 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.atMost("reruns", 0.01, "kill.reruns"),
         findings.atMost("hang_resume_s", 6, "hang.resume_s"),
         findings.none("partition_dup", "partition.duplicates"),
-        findings.atLeast("items_per_s", JobRateRow.REQUIRED_PER_SECOND, "rate.items_per_s"),
-        submit(findings, "submit_p99_ms", "half"),
+        findings.reported("items_per_s", "rate.items_per_s"),
+        findings.reported("submit_p99_ms", "latency.half_submit_p99_ms"),
         findings.atMost("interactive_ratio", 1.5, "latency.half_interactive_ratio"),
         findings.atMost("rss_mb", 120, "idle.rss_mb"));
   }
@@ -102,20 +101,20 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         findings.atLeast("read_only_reasoned", 1, "disk.read_only_reasoned"),
         findings.none("read_only_accepted_last", "disk.read_only_accepted_last"),
         findings.atMost("read_only_recover_s", BACK_SECONDS, "disk.read_only_recover_s"),
-        submit(findings, "submit_required_p99_ms", "required"),
+        findings.reported("submit_required_p99_ms", "latency.required_submit_p99_ms"),
         findings.atMost("interactive_required_ratio", 1.5, "latency.required_interactive_ratio"),
         findings.reported("forced_p99_ms", "latency.half_forced_p99_ms"),
         findings.reported("half_items_per_s", "latency.half_items_per_s"),
         findings.reported("interactive_idle_p99_ms", "latency.idle_p99_ms"),
-        findings.atMost("ready_delay_s", READY_SECONDS, "idle.ready_delay_s"),
-        findings.atMost("store_s", 5, "idle.store_s"));
+        readyDelay(findings),
+        findings.reported("store_s", "idle.store_s"));
   }
 
-  /** Returns the submission latency. Its threshold includes the measured forced-write time. */
-  private static Figure submit(Findings findings, String figure, String rate) {
-    double forced = findings.value("latency." + rate + "_forced_p99_ms");
-    double threshold = Double.isNaN(forced) ? SUBMIT_MILLIS : SUBMIT_MILLIS + forced;
-    return findings.atMost(figure, threshold, "latency." + rate + "_submit_p99_ms");
+  /** Returns the time that jobs add to a start. Its threshold is relative to a start without. */
+  private static Figure readyDelay(Findings findings) {
+    double without = findings.value("idle.ready_without_s");
+    double threshold = Double.isNaN(without) ? 0 : READY_SHARE * without;
+    return findings.atMost("ready_delay_s", threshold, "idle.ready_delay_s");
   }
 
   /** Names a reading in each of the rows that check all results. */

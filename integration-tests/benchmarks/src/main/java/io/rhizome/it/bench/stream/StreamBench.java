@@ -42,7 +42,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
   @Override
   public List<Figure> closingFigures(Findings found) {
     return List.of(
-        found.atMost("ttft_added_ms", 2, "ttft_added_ms"),
+        found.reported("ttft_added_ms", "ttft_added_ms"),
         found.atLeast("token_rate_ratio", 0.98, "token_rate_ratio"),
         found.none("failed_before_first", "failed_before_first"),
         found.atMost("mid_stream_error_s", 1, "mid_stream_error_s"),

@@ -7,6 +7,7 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.Scale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class JobsBenchTest {
@@ -14,7 +15,7 @@ final class JobsBenchTest {
   private final Findings findings = new Findings();
 
   private Figure figure(String name) {
-    return bench.closingFigures(findings).stream()
+    return Stream.concat(bench.closingFigures(findings).stream(), bench.furtherFigures(findings).stream())
         .filter(figure -> figure.name().equals(name))
         .findFirst()
         .orElseThrow();
@@ -38,19 +39,19 @@ final class JobsBenchTest {
   }
 
   @Test
-  void addsTheForcedWriteTimeToTheSubmitThreshold() {
-    findings.add("latency", Map.of("half_submit_p99_ms", 55.0, "half_forced_p99_ms", 7.5));
+  void theThresholdOfTheReadyDelayFollowsTheMachinesStartTime() {
+    findings.add("idle", Map.of("ready_delay_s", 0.5, "ready_without_s", 5.0));
 
-    assertThat(figure("submit_p99_ms").value()).isEqualTo(55);
-    assertThat(figure("submit_p99_ms").atMost()).isEqualTo(57.5);
+    assertThat(figure("ready_delay_s").value()).isEqualTo(0.5);
+    assertThat(figure("ready_delay_s").atMost()).isEqualTo(1);
   }
 
   @Test
-  void aSkippedSubmitLatencyKeepsANumericThreshold() {
-    findings.skip("latency", "only in a full run");
+  void aSkippedReadyDelayKeepsANumericThreshold() {
+    findings.skip("idle", "a reason");
 
-    assertThat(figure("submit_p99_ms").text()).isEqualTo("skipped");
-    assertThat(figure("submit_p99_ms").atMost()).isEqualTo(50);
+    assertThat(figure("ready_delay_s").text()).isEqualTo("skipped");
+    assertThat(figure("ready_delay_s").atMost()).isZero();
   }
 
   @Test
