@@ -20,7 +20,8 @@ import java.util.Optional;
  * The entry point of {@code deploy/bench}.
  *
  * <p>{@code NAME [--quick]} runs a benchmark. The command prints the method, a table and {@code
- * NAME key=value ...}, and writes {@code integration-tests/results/NAME.json}. The exit status is 1
+ * NAME key=value ...}, and writes {@code NAME.json}. A full run replaces the published file in
+ * {@code integration-tests/results}; a quick run writes below {@code target}. The exit status is 1
  * if a figure misses its threshold and 2 for a usage error.
  *
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
@@ -30,6 +31,7 @@ import java.util.Optional;
  */
 public final class Bench {
   private static final String PAGE = "docs/benchmarks.md";
+  private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
 
   private Bench() {}
@@ -89,7 +91,7 @@ public final class Bench {
       return usageError(
           "unknown benchmark '" + name + "'; NAME must be one of " + String.join(", ", names));
     }
-    return rows.isEmpty() ? run(chosen.get()) : run(chosen.get(), rows);
+    return rows.isEmpty() ? run(chosen.get(), Checkout.find()) : run(chosen.get(), rows);
   }
 
   private static int usageError(String why) {
@@ -119,8 +121,8 @@ public final class Bench {
     System.out.println("updated the tables in " + PAGE + " from " + checkout.results());
   }
 
-  private static int run(Benchmark benchmark) throws IOException, InterruptedException {
-    Checkout checkout = Checkout.find();
+  /** Runs a whole benchmark, writes its result file and returns the exit status. */
+  static int run(Benchmark benchmark, Checkout checkout) throws IOException, InterruptedException {
     System.out.println("Method of " + benchmark.name() + ":");
     benchmark.method().forEach(line -> System.out.println("  " + line));
     System.out.println();
@@ -140,7 +142,8 @@ public final class Bench {
       }
     }
     if (result.allFigures().stream().anyMatch(figure -> figure.form() != Figure.Form.SKIPPED)) {
-      Path file = result.write(checkout.results(), Commit.read(checkout.root()), Machine.read());
+      Path directory = result.quick() ? checkout.root().resolve(QUICK_RESULTS) : checkout.results();
+      Path file = result.write(directory, Commit.read(checkout.root()), Machine.read());
       System.out.println("written to " + checkout.root().relativize(file));
     }
     System.out.println(result.closingLine());

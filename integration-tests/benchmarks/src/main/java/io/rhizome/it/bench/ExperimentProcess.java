@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rhizome.simulator.experiment.Experiment;
 import io.rhizome.simulator.experiment.GossipCatalogue;
 import io.rhizome.simulator.experiment.Reading;
 import io.rhizome.simulator.placement.PlacementCatalogue;
 import io.rhizome.simulator.routing.RoutingCatalogue;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,16 +14,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/**
- * A child JVM that runs simulated experiments one after another. Later experiments reuse its
- * compiled code, which takes longer to compile than a short experiment runs. A new JVM replaces one
- * that failed. Not thread-safe.
- */
-final class ExperimentProcess implements AutoCloseable {
+/** Runs simulated experiments, each in a JVM of its own. */
+final class ExperimentProcess {
   private static final Path TASKSET = Path.of("/usr/bin/taskset");
 
   /** Core 0 exists on every machine. */
@@ -36,104 +25,77 @@ final class ExperimentProcess implements AutoCloseable {
 
   private static final long LIMIT_MINUTES = 28;
 
-  private final List<String> command = new ArrayList<>();
-  private @Nullable Process process;
+  private ExperimentProcess() {}
 
   /**
-   * Prepares the JVM, which starts with the first experiment.
+   * Runs an experiment and forwards its progress to standard error.
    *
    * @param benchmark {@code gossip}, {@code placement} or {@code routing}
    * @param options the JVM options
    * @param pinned true to pin the JVM to one core, if {@code taskset} is available
+   * @return the readings by name; empty after a failure or time-out, which is printed
    */
-  ExperimentProcess(String benchmark, Scale scale, List<String> options, boolean pinned) {
+  static Map<String, Double> run(
+      String benchmark, String name, Scale scale, List<String> options, boolean pinned)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>();
     if (pinned && Files.isExecutable(TASKSET)) {
       command.addAll(List.of(TASKSET.toString(), "-c", ONE_CORE));
     }
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(options);
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(ExperimentProcess.class.getName(), benchmark));
+    command.addAll(List.of(ExperimentProcess.class.getName(), benchmark, name));
     command.addAll(List.of(String.valueOf(scale.quick()), String.valueOf(scale.seed())));
+    Path output = Files.createTempFile("row-" + name, ".txt");
+    long began = System.nanoTime();
+    Process process =
+        new ProcessBuilder(command)
+            .redirectOutput(output.toFile())
+            .redirectError(Redirect.INHERIT)
+            .start();
+    try {
+      boolean ended = process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES);
+      boolean succeeded = ended && process.exitValue() == 0;
+      String how = succeeded ? "" : ended ? ", with status " + process.exitValue() : ", unfinished";
+      System.out.printf("%s ended after %.0f s%s%n", name, (System.nanoTime() - began) / 1e9, how);
+      return succeeded ? read(output) : Map.of();
+    } finally {
+      process.destroyForcibly();
+      Files.delete(output);
+    }
   }
 
-  /**
-   * Runs an experiment and forwards its progress to standard error.
-   *
-   * @return the readings by name; empty after a failure or time-out, which is printed
-   */
-  Map<String, Double> run(String name) throws IOException {
-    long began = System.nanoTime();
-    if (process == null) {
-      process = new ProcessBuilder(command).redirectError(Redirect.INHERIT).start();
-    }
-    Process child = process;
-    Writer names = child.outputWriter(UTF_8);
-    names.write(name + "\n");
-    names.flush();
-    CompletableFuture<Void> timeout =
-        CompletableFuture.runAsync(
-            child.toHandle()::destroyForcibly,
-            CompletableFuture.delayedExecutor(LIMIT_MINUTES, TimeUnit.MINUTES));
-    Map<String, Double> readings = read(child.inputReader(UTF_8));
-    boolean inTime = timeout.cancel(false);
-    String how = readings != null ? "" : inTime ? ", with an error" : ", unfinished";
-    System.out.printf("%s ended after %.0f s%s%n", name, (System.nanoTime() - began) / 1e9, how);
-    if (readings == null) {
-      close();
-      return Map.of();
+  private static Map<String, Double> read(Path output) throws IOException {
+    Map<String, Double> readings = new LinkedHashMap<>();
+    for (String line : Files.readAllLines(output)) {
+      int space = line.indexOf(' ');
+      readings.put(line.substring(0, space), Double.valueOf(line.substring(space + 1)));
     }
     return readings;
   }
 
-  /** Returns the readings of one experiment, or null if the JVM exits first. */
-  private static @Nullable Map<String, Double> read(BufferedReader lines) throws IOException {
-    Map<String, Double> readings = new LinkedHashMap<>();
-    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-      if (line.isEmpty()) {
-        return readings;
-      }
-      int space = line.indexOf(' ');
-      readings.put(line.substring(0, space), Double.valueOf(line.substring(space + 1)));
-    }
-    return null;
-  }
-
-  @Override
-  public void close() {
-    if (process != null) {
-      process.destroyForcibly().onExit().join();
-      process = null;
-    }
-  }
-
   /**
-   * Runs the experiments named on standard input, one per line. The arguments are {@code BENCHMARK
-   * QUICK SEED}. Prints {@code reading value} lines, and an empty line after each experiment.
+   * Runs an experiment in this JVM: {@code BENCHMARK NAME QUICK SEED}. Prints {@code reading value}
+   * lines.
    */
-  public static void main(String[] args) throws IOException {
-    BufferedReader names = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-    for (String name = names.readLine(); name != null; name = names.readLine()) {
-      Scale scale = new Scale(Boolean.parseBoolean(args[1]), Long.parseLong(args[2]));
-      for (Reading reading : runHere(args[0], name, scale)) {
-        System.out.println(reading.name() + " " + reading.value());
-      }
-      System.out.println();
-    }
-  }
-
-  private static List<Reading> runHere(String benchmark, String name, Scale scale) {
+  public static void main(String[] args) {
+    String name = args[1];
+    boolean quick = Boolean.parseBoolean(args[2]);
     Experiment experiment =
-        switch (benchmark) {
-          case "gossip" -> GossipCatalogue.experiment(name, scale.quick(), new MachineMeter());
-          case "placement" ->
-              PlacementCatalogue.experiment(name, scale.quick(), new MachineMeter());
-          default -> RoutingCatalogue.experiment(name, scale.quick());
+        switch (args[0]) {
+          case "gossip" -> GossipCatalogue.experiment(name, quick, new MachineMeter());
+          case "placement" -> PlacementCatalogue.experiment(name, quick, new MachineMeter());
+          default -> RoutingCatalogue.experiment(name, quick);
         };
     long began = System.nanoTime();
-    return experiment.run(
-        scale.seed(),
-        line ->
-            System.err.printf("%s, %.0f s: %s%n", name, (System.nanoTime() - began) / 1e9, line));
+    for (Reading reading :
+        experiment.run(
+            Long.parseLong(args[3]),
+            line ->
+                System.err.printf(
+                    "%s, %.0f s: %s%n", name, (System.nanoTime() - began) / 1e9, line))) {
+      System.out.println(reading.name() + " " + reading.value());
+    }
   }
 }

@@ -26,8 +26,7 @@ final class HopBench implements Benchmark {
   private static final Comparison.Load ONE_SMALL = new Comparison.Load(SMALL, 1);
   private static final Comparison.Load MANY_SMALL = new Comparison.Load(SMALL, 64);
   private static final Comparison.Load SOME_LARGE = new Comparison.Load(LARGE, 8);
-  private static final List<Comparison.Load> REQUIRED = List.of(ONE_SMALL, MANY_SMALL, SOME_LARGE);
-  private static final List<Comparison.Load> ALL =
+  private static final List<Comparison.Load> LOADS =
       List.of(
           ONE_SMALL,
           new Comparison.Load(SMALL, 8),
@@ -35,10 +34,6 @@ final class HopBench implements Benchmark {
           new Comparison.Load(LARGE, 1),
           SOME_LARGE,
           new Comparison.Load(LARGE, 64));
-  private static final Comparison.Timing FULL =
-      new Comparison.Timing(20, 60, Duration.ofMillis(60), Duration.ofMillis(250));
-  private static final Comparison.Timing QUICK =
-      new Comparison.Timing(25, 40, Duration.ofMillis(40), Duration.ofMillis(150));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SPREAD_LIMIT = Duration.ofSeconds(20);
   private static final int HOLDER = 1;
@@ -50,7 +45,8 @@ final class HopBench implements Benchmark {
 
   HopBench(boolean quick) {
     this.quick = quick;
-    this.timing = quick ? QUICK : FULL;
+    this.timing =
+        new Comparison.Timing(quick ? 10 : 20, 60, Duration.ofMillis(60), Duration.ofMillis(250));
   }
 
   @Override
@@ -64,8 +60,8 @@ final class HopBench implements Benchmark {
     lines.addAll(
         """
         The mesh has two nodes; node-1 holds the echo model. One closed-loop client sends 1 KB and
-        600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections. A quick run
-        uses only the loads that have thresholds. The targets alternate:
+        600 KB of FP32 with 1, 8 and 64 calls in flight, on at most %d connections.
+        The targets alternate:
         %s.
         direct: client -> node-1's public port, plaintext.
         proxy: client -> a plain event-loop-affine grpc-java proxy in its own process (%d event
@@ -120,8 +116,7 @@ final class HopBench implements Benchmark {
 
   private Result compare(Target direct, Target proxy, Target hop)
       throws IOException, InterruptedException {
-    Comparison comparison =
-        new Comparison(timing, cores, quick ? REQUIRED : ALL, List.of(direct, proxy, hop));
+    Comparison comparison = new Comparison(timing, cores, LOADS, List.of(direct, proxy, hop));
     comparison.run();
     System.out.println();
     System.out.print(comparison.table());

@@ -56,19 +56,19 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
         }
         System.out.println(row.name() + ":");
         row.method(scale).forEach(line -> System.out.println("  " + line));
-        Optional<String> missing = row.skipReason(scale);
+        Optional<String> missing = row.skipReason();
         if (missing.isPresent()) {
           System.out.println("  skipped: " + missing.get());
           findings.skip(row.name(), missing.get());
           continue;
         }
         long began = System.nanoTime();
-        Object kind = row.kind(scale);
+        Object kind = row.kind();
         try {
           if (current == null || !current.kind().equals(kind)) {
             close(current);
             current = null;
-            current = new ActiveMesh<>(row.createMesh(checkout, scale), kind);
+            current = new ActiveMesh<>(row.createMesh(checkout), kind);
           }
           Readings readings = row.run(current.mesh(), scale);
           print(readings.values());

@@ -28,15 +28,15 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   List<String> method(Scale scale);
 
   /** Returns the reason to skip the row on this machine, if any. */
-  default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+  default Optional<String> skipReason() throws IOException, InterruptedException {
     return Optional.empty();
   }
 
   /** Returns the kind of mesh. Consecutive rows with equal kinds share a mesh. */
-  Object kind(Scale scale);
+  Object kind();
 
   /** Creates the mesh for this row. */
-  M createMesh(Checkout checkout, Scale scale) throws IOException, InterruptedException;
+  M createMesh(Checkout checkout) throws IOException, InterruptedException;
 
   /** Runs the row and reverts its faults. Prints details that the readings do not contain. */
   Readings run(M mesh, Scale scale) throws IOException, InterruptedException;

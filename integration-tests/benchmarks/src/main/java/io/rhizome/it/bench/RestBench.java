@@ -23,10 +23,6 @@ final class RestBench implements Benchmark {
   private static final int CONCURRENCY = 8;
   private static final double CPU_RATIO_AT_MOST = 2;
   private static final int LOGIT_BYTES = 40;
-  private static final Comparison.Timing FULL =
-      new Comparison.Timing(7, 30, Duration.ofMillis(400), Duration.ofMillis(2500));
-  private static final Comparison.Timing QUICK =
-      new Comparison.Timing(9, 30, Duration.ofMillis(100), Duration.ofMillis(500));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final boolean quick;
@@ -35,7 +31,8 @@ final class RestBench implements Benchmark {
 
   RestBench(boolean quick) {
     this.quick = quick;
-    this.timing = quick ? QUICK : FULL;
+    this.timing =
+        new Comparison.Timing(quick ? 3 : 7, 30, Duration.ofMillis(400), Duration.ofMillis(2500));
   }
 
   private interface Load {

@@ -8,9 +8,6 @@ import java.util.Map;
 
 /** A benchmark that consists of rows, which can also run individually. */
 public abstract class RowBenchmark implements Benchmark {
-  /** The reason that a quick run gives for skipping a long row. */
-  public static final String ONLY_IN_FULL = "only in a full run";
-
   /** The scale of this run: full or quick. */
   protected final Scale scale;
 
@@ -21,11 +18,6 @@ public abstract class RowBenchmark implements Benchmark {
 
   /** The names of all rows, in the order in which they run. */
   public abstract List<String> rows();
-
-  /** The rows that a quick run omits, unless {@code --row} selects them. */
-  protected List<String> onlyInFull() {
-    return List.of();
-  }
 
   /** Runs the given rows and adds their readings to {@code findings}. */
   public abstract void run(Checkout checkout, List<String> rows, Findings findings)
@@ -40,9 +32,7 @@ public abstract class RowBenchmark implements Benchmark {
   @Override
   public final Result run(Checkout checkout) throws IOException, InterruptedException {
     Findings findings = new Findings();
-    List<String> omitted = scale.quick() ? onlyInFull() : List.of();
-    omitted.forEach(row -> findings.skip(row, ONLY_IN_FULL));
-    run(checkout, rows().stream().filter(row -> !omitted.contains(row)).toList(), findings);
+    run(checkout, rows(), findings);
     List<Figure> closing = closingFigures(findings);
     List<Figure> further = furtherFigures(findings);
     System.out.println();

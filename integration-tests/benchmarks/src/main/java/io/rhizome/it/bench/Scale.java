@@ -6,7 +6,10 @@ import java.time.Duration;
 /**
  * The size and seed of a benchmark run.
  *
- * @param quick true for fewer and shorter windows, still preceded by a warm-up
+ * <p>A quick run repeats the same method less often. It has fewer rounds, seeds or measured
+ * requests, but the same rows, meshes, loads, faults, warm-up and compilers as a full run.
+ *
+ * @param quick true for fewer repetitions
  * @param seed the random seed
  */
 public record Scale(boolean quick, long seed) {

@@ -3,7 +3,6 @@ package io.rhizome.it.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -13,15 +12,17 @@ import org.junit.jupiter.api.Test;
 class ExperimentProcessTest {
   private static final List<String> OPTIONS = List.of("-XX:TieredStopAtLevel=1");
 
-  @Test
-  void recoversFromAFailureAndRepeatsReadingsInAReusedJvm() throws IOException {
-    try (ExperimentProcess process =
-        new ExperimentProcess("gossip", new Scale(true, 1), OPTIONS, false)) {
-      assertThat(process.run("no-such-experiment")).isEmpty();
-      Map<String, Double> first = process.run("vivaldi");
+  private static Map<String, Double> run(String name) throws Exception {
+    return ExperimentProcess.run("gossip", name, new Scale(true, 1), OPTIONS, false);
+  }
 
-      assertThat(first).containsKey("vivaldi_p50");
-      assertThat(process.run("vivaldi")).isEqualTo(first);
-    }
+  @Test
+  void returnsTheReadingsOfAnExperiment() throws Exception {
+    assertThat(run("vivaldi")).containsKey("vivaldi_p50");
+  }
+
+  @Test
+  void aFailedExperimentHasNoReadings() throws Exception {
+    assertThat(run("no-such-experiment")).isEmpty();
   }
 }

@@ -4,41 +4,17 @@ package io.rhizome.it.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.faults.FaultsBench;
-import io.rhizome.it.bench.gossip.GossipBench;
-import io.rhizome.it.bench.jobs.JobsBench;
-import io.rhizome.it.bench.routing.RoutingBench;
-import io.rhizome.it.bench.serve.ServeBench;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RowBenchmarkTest {
-  private static final Scale QUICK = new Scale(true, 1);
-
-  @Test
-  void aQuickRunNamesTheRowsThatItOmits() throws Exception {
-    assertThat(new TwoRows(QUICK).run(Checkout.find()).closingLine())
-        .isEqualTo("two ran=1 (skipped long: only in a full run)");
-  }
-
-  @Test
-  void aFullRunOmitsNoRow() throws Exception {
-    assertThat(new TwoRows(new Scale(false, 1)).run(Checkout.find()).closingLine())
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fullAndQuickRunsHaveAllRows(boolean quick) throws Exception {
+    assertThat(new TwoRows(new Scale(quick, 1)).run(Checkout.find()).closingLine())
         .isEqualTo("two ran=2");
-  }
-
-  @Test
-  void benchmarksOmitOnlyRowsThatTheyHave() {
-    List<RowBenchmark> benchmarks =
-        List.of(
-            new FaultsBench(QUICK),
-            new GossipBench(QUICK),
-            new JobsBench(QUICK),
-            new RoutingBench(QUICK),
-            new ServeBench(QUICK));
-
-    assertThat(benchmarks).allSatisfy(one -> assertThat(one.rows()).containsAll(one.onlyInFull()));
   }
 
   private static final class TwoRows extends RowBenchmark {
@@ -59,11 +35,6 @@ final class RowBenchmarkTest {
     @Override
     public List<String> rows() {
       return List.of("short", "long");
-    }
-
-    @Override
-    protected List<String> onlyInFull() {
-      return List.of("long");
     }
 
     @Override

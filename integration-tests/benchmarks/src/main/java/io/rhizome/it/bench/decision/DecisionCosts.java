@@ -12,7 +12,6 @@ import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.ChainedOptionsBuilder;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
-import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Runs {@link DecisionCost} in forked JVMs and converts the results to figures. */
@@ -41,10 +40,7 @@ public final class DecisionCosts {
             .verbosity(VerboseMode.SILENT)
             .shouldFailOnError(true);
     if (quick) {
-      options
-          .forks(1)
-          .warmupTime(TimeValue.milliseconds(600))
-          .measurementTime(TimeValue.milliseconds(400));
+      options.forks(1);
     }
     try {
       return figures(new Runner(options.build()).run());

@@ -32,7 +32,7 @@ final class CancelRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 

@@ -11,6 +11,7 @@ import java.util.List;
 final class CrowdRow implements FaultsRow {
   private static final int CLIENTS = 2_048;
   private static final int REQUEST_BYTES = 4;
+  private static final Duration WARM_UP = Duration.ofSeconds(10);
 
   @Override
   public String name() {
@@ -18,16 +19,12 @@ final class CrowdRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 
   private static Duration length(Scale scale) {
     return scale.seconds(60, 10);
-  }
-
-  private static Duration warmUp(Scale scale) {
-    return scale.seconds(10, 5);
   }
 
   @Override
@@ -36,14 +33,14 @@ final class CrowdRow implements FaultsRow {
         %d clients load healthy nodes for %d s. A preceding run of %d s, during JIT compilation,
         is reported separately as cold.
         """
-        .formatted(CLIENTS, length(scale).toSeconds(), warmUp(scale).toSeconds())
+        .formatted(CLIENTS, length(scale).toSeconds(), WARM_UP.toSeconds())
         .lines()
         .toList();
   }
 
   @Override
   public Readings run(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
-    Readings cold = crowd(mesh, warmUp(scale));
+    Readings cold = crowd(mesh, WARM_UP);
     Readings warm = crowd(mesh, length(scale));
     return warm.with("cold_failed", cold.of("failed")).with("cold_ejections", cold.of("ejections"));
   }

@@ -62,12 +62,8 @@ final class FaultMesh implements MeshRow.Mesh {
     this.slowRuns = slowRuns;
   }
 
-  /**
-   * Starts the mesh and waits until the entry node knows both holders.
-   *
-   * @param quickJit true to use only the C1 compiler, whose warm-up disturbs a short run less
-   */
-  static FaultMesh create(Checkout checkout, MeshEnvironment environment, boolean quickJit)
+  /** Starts the mesh and waits until the entry node knows both holders. */
+  static FaultMesh create(Checkout checkout, MeshEnvironment environment)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
     NamespaceNetwork network =
@@ -75,9 +71,6 @@ final class FaultMesh implements MeshRow.Mesh {
     try {
       LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
       try {
-        if (quickJit) {
-          mesh.useQuickJit();
-        }
         SlowRuns slowRuns =
             environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
                 ? SlowRuns.build(checkout, mesh.directory())

@@ -56,16 +56,10 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         the fault until both holders respond again; maximum of all rounds.
         slowest: the highest latency of the requests in flight during that time.
         silent, one_way, relay, lossy and soak run in network namespaces, connected by a router
-        that drops packets. Each new mesh first serves these clients for 5 s. In a quick run, all
-        processes use only the C1 compiler, and the model of overload is five times slower. Rows:
+        that drops packets. Each new mesh first serves these clients for 5 s. Rows:
         """
         .lines()
         .toList();
-  }
-
-  @Override
-  protected List<String> onlyInFull() {
-    return List.of("soak");
   }
 
   @Override

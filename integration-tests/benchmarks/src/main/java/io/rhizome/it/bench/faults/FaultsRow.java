@@ -3,30 +3,26 @@ package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.Optional;
 
 /** A row of {@code deploy/bench faults}. Rows with the same environment share a mesh. */
 interface FaultsRow extends MeshRow<FaultMesh> {
   /** Returns the environment that the row requires. */
-  MeshEnvironment environment(Scale scale);
+  MeshEnvironment environment();
 
   @Override
-  default Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
-    return environment(scale) == MeshEnvironment.LINKS
-        ? NamespaceNetwork.missing()
-        : Optional.empty();
+  default Optional<String> skipReason() throws IOException, InterruptedException {
+    return environment() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
   }
 
   @Override
-  default MeshEnvironment kind(Scale scale) {
-    return environment(scale);
+  default MeshEnvironment kind() {
+    return environment();
   }
 
   @Override
-  default FaultMesh createMesh(Checkout checkout, Scale scale)
-      throws IOException, InterruptedException {
-    return FaultMesh.create(checkout, environment(scale), scale.quick());
+  default FaultMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
+    return FaultMesh.create(checkout, environment());
   }
 }

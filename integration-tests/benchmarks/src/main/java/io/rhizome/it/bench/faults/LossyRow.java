@@ -20,8 +20,11 @@ final class LossyRow implements FaultsRow {
   private static final String RATE = "2mbit";
   private static final Duration ADAPTATION = Duration.ofSeconds(5);
 
-  /** A quick run needs the full length: the p99 includes the slow requests of the adaptation. */
+  /** Also in a quick run, because the p99 includes the slow requests of the adaptation. */
   private static final Duration LENGTH = Duration.ofSeconds(25);
+
+  /** The time before the fault, which gives the reference p99. */
+  private static final Duration BASELINE = Duration.ofSeconds(10);
 
   @Override
   public String name() {
@@ -29,12 +32,8 @@ final class LossyRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return MeshEnvironment.LINKS;
-  }
-
-  private static Duration clean(Scale scale) {
-    return scale.seconds(10, 4);
   }
 
   @Override
@@ -44,7 +43,7 @@ final class LossyRow implements FaultsRow {
         Mbit/s in each direction. After %d s to adapt, that holder's share of the attempts is
         measured for %d s.
         """
-        .formatted(clean(scale).toSeconds(), ADAPTATION.toSeconds(), LENGTH.toSeconds())
+        .formatted(BASELINE.toSeconds(), ADAPTATION.toSeconds(), LENGTH.toSeconds())
         .lines()
         .toList();
   }
@@ -55,7 +54,7 @@ final class LossyRow implements FaultsRow {
     try (ClosedLoop load = mesh.load(CLIENTS, REQUEST_BYTES, errors)) {
       mesh.settle(load);
       long start = System.nanoTime();
-      Thread.sleep(clean(scale).toMillis());
+      Thread.sleep(BASELINE.toMillis());
       long from = System.nanoTime();
       mesh.network().degrade(LOSSY, LOSS, RATE);
       double sent;

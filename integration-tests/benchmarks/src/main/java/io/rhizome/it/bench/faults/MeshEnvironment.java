@@ -11,12 +11,7 @@ enum MeshEnvironment {
   /** Network namespaces (requires root), 4 workers per holder, 10 ms per execution. */
   LINKS(4, 10),
   /** Loopback, 16 workers per holder, 20 ms per execution. */
-  WIDE(16, 20),
-  /**
-   * Loopback, 16 workers per holder, 100 ms per execution. The low rate leaves idle CPU in a quick
-   * run, whose latencies would otherwise measure the machine.
-   */
-  WIDE_SLOW(16, 100);
+  WIDE(16, 20);
 
   private final int workers;
   private final int serviceMillis;

@@ -20,6 +20,7 @@ import java.util.Optional;
  */
 final class OutageRow implements FaultsRow {
   private static final Duration SAMPLE_PERIOD = Duration.ofMillis(500);
+  private static final Duration LENGTH = Duration.ofSeconds(4);
 
   private final Fault fault;
 
@@ -33,30 +34,26 @@ final class OutageRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return fault.environment();
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason() throws IOException, InterruptedException {
     return fault == Fault.SLOW && !NativeLibrary.isCompilerAvailable()
         ? Optional.of("there is no C compiler `cc`")
-        : FaultsRow.super.skipReason(scale);
+        : FaultsRow.super.skipReason();
   }
 
   private static int rounds(Scale scale) {
     return scale.of(6, 2);
   }
 
-  private static Duration length(Scale scale) {
-    return scale.seconds(4, 2);
-  }
-
   @Override
   public List<String> method(Scale scale) {
     return List.of(
         "%d faults of the busier holder (%s), %d s each"
-            .formatted(rounds(scale), fault.description(), length(scale).toSeconds()));
+            .formatted(rounds(scale), fault.description(), LENGTH.toSeconds()));
   }
 
   @Override
@@ -70,7 +67,7 @@ final class OutageRow implements FaultsRow {
         long from = System.nanoTime();
         fault.begin(mesh, victim, round);
         try {
-          Thread.sleep(length(scale).toMillis());
+          Thread.sleep(LENGTH.toMillis());
         } finally {
           fault.end(mesh, victim);
         }

@@ -23,6 +23,7 @@ final class OverloadRow implements FaultsRow {
   private static final double MAX_GOODPUT = 1.05;
 
   private static final int WARM_CLIENTS = 48;
+  private static final Duration FIRST_WARM_UP = Duration.ofSeconds(5);
   private static final int MAX_WARM_UPS = 11;
 
   /**
@@ -32,6 +33,8 @@ final class OverloadRow implements FaultsRow {
 
   private static final long DEADLINE_NANOS =
       TimeUnit.MILLISECONDS.toNanos(TimerRequest.DEADLINE_MILLIS);
+  private static final Duration BASELINE = Duration.ofSeconds(15);
+  private static final Duration WARM_UP = Duration.ofSeconds(10);
 
   @Override
   public String name() {
@@ -39,16 +42,8 @@ final class OverloadRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
-    return scale.quick() ? MeshEnvironment.WIDE_SLOW : MeshEnvironment.WIDE;
-  }
-
-  private static Duration alone(Scale scale) {
-    return scale.seconds(15, 6);
-  }
-
-  private static Duration warmUp(Scale scale) {
-    return scale.seconds(10, 3);
+  public MeshEnvironment environment() {
+    return MeshEnvironment.WIDE;
   }
 
   private static Duration length(Scale scale) {
@@ -57,7 +52,7 @@ final class OverloadRow implements FaultsRow {
 
   @Override
   public List<String> method(Scale scale) {
-    double capacity = environment(scale).capacity();
+    double capacity = environment().capacity();
     return """
         The capacity is %.0f requests/s. Warm-up: %d s rounds of rising load, then of the full
         load until the JIT compilers of all processes use at most %.0f%% of a core, up to %d rounds.
@@ -69,10 +64,10 @@ final class OverloadRow implements FaultsRow {
         """
         .formatted(
             capacity,
-            warmUp(scale).toSeconds(),
+            WARM_UP.toSeconds(),
             100 * JitActivity.IDLE_CORES,
             MAX_WARM_UPS,
-            alone(scale).toSeconds(),
+            BASELINE.toSeconds(),
             scale.seed(),
             INTERACTIVE_SHARE * capacity,
             BATCH_SHARE * capacity,
@@ -86,7 +81,7 @@ final class OverloadRow implements FaultsRow {
     ErrorCounts errors = new ErrorCounts();
     double before = mesh.counters().ejections();
     warm(mesh, scale);
-    RequestWindow alone = alone(mesh, scale, errors);
+    RequestWindow alone = alone(mesh, errors);
     double capacity = mesh.environment().capacity();
     CpuTicks began = CpuTicks.read();
     List<RequestWindow> found = runOpenLoop(mesh, scale.seed(), 1, length(scale), errors);
@@ -110,18 +105,17 @@ final class OverloadRow implements FaultsRow {
 
   private void warm(FaultMesh mesh, Scale scale) throws IOException, InterruptedException {
     try (ClosedLoop load = mesh.load(WARM_CLIENTS, REQUEST_BYTES, new ErrorCounts())) {
-      Thread.sleep(scale.seconds(5, 4).toMillis());
+      Thread.sleep(FIRST_WARM_UP.toMillis());
       var unused = load.stop();
     }
     for (double load : RAMP) {
-      var unused = runOpenLoop(mesh, scale.seed(), load, warmUp(scale), new ErrorCounts());
+      var unused = runOpenLoop(mesh, scale.seed(), load, WARM_UP, new ErrorCounts());
     }
     mesh.compilers()
         .warmUpUntilIdle(
             MAX_WARM_UPS,
             number -> {
-              var unused =
-                  runOpenLoop(mesh, scale.seed() + number, 1, warmUp(scale), new ErrorCounts());
+              var unused = runOpenLoop(mesh, scale.seed() + number, 1, WARM_UP, new ErrorCounts());
               return "warm-up " + number;
             });
   }
@@ -143,12 +137,12 @@ final class OverloadRow implements FaultsRow {
     }
   }
 
-  private static RequestWindow alone(FaultMesh mesh, Scale scale, ErrorCounts errors)
+  private static RequestWindow alone(FaultMesh mesh, ErrorCounts errors)
       throws InterruptedException {
     byte[] request = TimerRequest.encode(FaultMesh.MODEL, REQUEST_BYTES);
     try (ClosedLoop load =
         new ClosedLoop(mesh.entryPort(), mesh.names(), 1, request, KINDS.get(0), errors)) {
-      Thread.sleep(alone(scale).toMillis());
+      Thread.sleep(BASELINE.toMillis());
       return load.stop();
     }
   }

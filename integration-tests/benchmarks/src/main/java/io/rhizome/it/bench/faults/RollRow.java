@@ -14,7 +14,7 @@ final class RollRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return MeshEnvironment.PLAIN;
   }
 

@@ -9,10 +9,9 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/** Randomly kills, suspends or cuts off one holder at a time during 100,000 requests. */
+/** Randomly kills, suspends or cuts off one holder at a time under constant load. */
 final class SoakRow implements FaultsRow {
   private static final List<Fault> FAULTS = List.of(Fault.KILL, Fault.HANG, Fault.RELAY);
-  private static final int REQUESTS = 100_000;
   private static final long LEAST_MILLIS = 200;
   private static final long MOST_MILLIS = 3_000;
   private static final long LIMIT_NANOS = TimeUnit.MINUTES.toNanos(6);
@@ -23,8 +22,12 @@ final class SoakRow implements FaultsRow {
   }
 
   @Override
-  public MeshEnvironment environment(Scale scale) {
+  public MeshEnvironment environment() {
     return MeshEnvironment.LINKS;
+  }
+
+  private static int requests(Scale scale) {
+    return scale.of(100_000, 20_000);
   }
 
   @Override
@@ -33,7 +36,7 @@ final class SoakRow implements FaultsRow {
         During %,d requests, one holder at a time is killed, suspended or cut off from the entry
         for %d to %d ms. Both holders recover between faults. The seed is %d.
         """
-        .formatted(REQUESTS, LEAST_MILLIS, MOST_MILLIS, scale.seed())
+        .formatted(requests(scale), LEAST_MILLIS, MOST_MILLIS, scale.seed())
         .lines()
         .toList();
   }
@@ -46,7 +49,7 @@ final class SoakRow implements FaultsRow {
     try (ClosedLoop load = mesh.load(errors)) {
       mesh.settle(load);
       int faults = 0;
-      while (load.ended() < REQUESTS && System.nanoTime() - began < LIMIT_NANOS) {
+      while (load.ended() < requests(scale) && System.nanoTime() - began < LIMIT_NANOS) {
         injectFault(mesh, random);
         mesh.settle(load);
         faults++;

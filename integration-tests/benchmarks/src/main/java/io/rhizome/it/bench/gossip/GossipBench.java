@@ -26,7 +26,7 @@ public final class GossipBench extends SimulatedBenchmark {
   private static final List<String> MEMORY =
       List.of("-Xms6g", "-Xmx6g", "-Xmn4g", "-XX:+UseTransparentHugePages");
 
-  /** Full compaction keeps the garbage of earlier rows out of the heap readings of {@code day}. */
+  /** Full compaction keeps garbage out of the heap readings of {@code day}. */
   private static final List<String> SERIAL =
       List.of("-XX:+UseSerialGC", "-XX:MarkSweepDeadRatio=0");
 
@@ -66,7 +66,7 @@ public final class GossipBench extends SimulatedBenchmark {
     lines.addAll(
         """
         The production classes run in virtual time, with the real packet format. All experiments
-        use seed %d and one configuration. Two JVMs share the experiments, except speed,
+        use seed %d and one configuration. Each has its own JVM. Two run at a time, except speed,
         which runs alone on one core. Link latencies are 0.1 to 1 ms with 20%% jitter. A member is
         usable if alive or suspect. Byte counts cover both directions, including IP, UDP or TCP,
         and encryption overhead.
@@ -103,7 +103,7 @@ public final class GossipBench extends SimulatedBenchmark {
             .lines()
             .toList());
     if (scale.quick()) {
-      lines.add("Quick run: most rows are shorter, and churn has 300 nodes.");
+      lines.add("Quick run: fewer combinations, crashes and windows, and less virtual time.");
     }
     lines.add("Configuration: " + GossipConfig.defaults());
     lines.add("Plain SWIM: " + PlainConfig.baseline());
@@ -122,11 +122,6 @@ public final class GossipBench extends SimulatedBenchmark {
 
   private static List<String> options(List<String> collector) {
     return Stream.concat(MEMORY.stream(), collector.stream()).toList();
-  }
-
-  @Override
-  protected List<String> onlyInFull() {
-    return List.of("join", "rapid");
   }
 
   @Override

@@ -38,7 +38,7 @@ final class DiskRow implements JobsRow {
         """
         .formatted(
             SIZE_OPTION,
-            JobSizes.items(scale),
+            JobSizes.LARGE,
             LENGTH.toSeconds(),
             LENGTH.toSeconds(),
             JobSizes.SMALL,
@@ -48,7 +48,7 @@ final class DiskRow implements JobsRow {
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason() throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory("rhizome-disk-");
     try {
       SmallDisk.mount(directory, "size=1m").unmount();
@@ -74,8 +74,8 @@ final class DiskRow implements JobsRow {
       }
       mesh.start();
       Readings readings = new Readings();
-      ResultCounts full = runWithFault(mesh, scale, new Full(disks), readings);
-      ResultCounts readOnly = runWithFault(mesh, scale, new ReadOnly(mesh, disks), readings);
+      ResultCounts full = runWithFault(mesh, new Full(disks), readings);
+      ResultCounts readOnly = runWithFault(mesh, new ReadOnly(mesh, disks), readings);
       full.plus(readOnly).readings().values().forEach(readings::with);
       return readings;
     } finally {
@@ -86,10 +86,9 @@ final class DiskRow implements JobsRow {
     }
   }
 
-  private static ResultCounts runWithFault(
-      JobsMesh mesh, Scale scale, DiskFault fault, Readings readings)
+  private static ResultCounts runWithFault(JobsMesh mesh, DiskFault fault, Readings readings)
       throws IOException, InterruptedException {
-    int items = JobSizes.items(scale);
+    int items = JobSizes.LARGE;
     String job = fault.name();
     var unused = mesh.client(1).submit(job, items);
     mesh.awaitDone(1, job, items * 3 / 10);

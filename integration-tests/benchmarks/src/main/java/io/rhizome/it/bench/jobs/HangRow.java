@@ -11,14 +11,11 @@ import java.util.List;
 /** Suspends and resumes a node during a job, which imitates a long machine pause. */
 final class HangRow implements JobsRow {
   private static final int ENTRY = 2;
+  private static final Duration LENGTH = Duration.ofSeconds(30);
 
   @Override
   public String name() {
     return "hang";
-  }
-
-  private static Duration length(Scale scale) {
-    return scale.seconds(30, 15);
   }
 
   /** Always includes node 1, because the oldest node may have a special role in the store. */
@@ -35,16 +32,11 @@ final class HangRow implements JobsRow {
         back: time from SIGCONT until the node reports the progress that node 2 had at SIGCONT.
         """
         .formatted(
-            JobSizes.items(scale),
+            JobSizes.LARGE,
             String.join(", then ", victims(scale).stream().map(String::valueOf).toList()),
-            length(scale).toSeconds())
+            LENGTH.toSeconds())
         .lines()
         .toList();
-  }
-
-  @Override
-  public boolean sharesMesh() {
-    return true;
   }
 
   @Override
@@ -55,7 +47,7 @@ final class HangRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = JobSizes.items(scale);
+    int items = JobSizes.LARGE;
     JobClient client = mesh.client(ENTRY);
     try (ProgressPoller poller = ProgressPoller.at(client);
         Backlog backlog = Backlog.of(client, "hang", items)) {
@@ -66,7 +58,7 @@ final class HangRow implements JobsRow {
         long from = System.nanoTime();
         mesh.node(victim).suspend();
         try {
-          Thread.sleep(length(scale).toMillis());
+          Thread.sleep(LENGTH.toMillis());
         } finally {
           mesh.node(victim).resume();
         }

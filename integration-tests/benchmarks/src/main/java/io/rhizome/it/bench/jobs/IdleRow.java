@@ -22,20 +22,14 @@ final class IdleRow implements JobsRow {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final int WARM_UPS = 1;
+
+  /** The time from process start to the memory measurement. */
+  private static final Duration WAIT = Duration.ofSeconds(20);
 
   @Override
   public String name() {
     return "idle";
-  }
-
-  /** A quick run relies on the earlier rows for warm-up. */
-  private static int warmUps(Scale scale) {
-    return scale.of(1, 0);
-  }
-
-  /** Returns the time from process start to the memory measurement. */
-  private static Duration wait(Scale scale) {
-    return scale.seconds(20, 3);
   }
 
   @Override
@@ -47,7 +41,7 @@ final class IdleRow implements JobsRow {
         ready_delay_s: additional time to the `ready:` line with jobs.
         store_s: time from that line until the node can list jobs.
         """
-        .formatted(warmUps(scale), ROUNDS, wait(scale).toSeconds())
+        .formatted(WARM_UPS, ROUNDS, WAIT.toSeconds())
         .lines()
         .toList();
   }
@@ -71,8 +65,8 @@ final class IdleRow implements JobsRow {
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     Start[] with = new Start[ROUNDS];
     Start[] without = new Start[ROUNDS];
-    for (int i = -warmUps(scale); i < ROUNDS; i++) {
-      Duration wait = i < 0 ? Duration.ZERO : wait(scale);
+    for (int i = -WARM_UPS; i < ROUNDS; i++) {
+      Duration wait = i < 0 ? Duration.ZERO : WAIT;
       Start one = start(mesh, true, wait);
       Start other = start(mesh, false, wait);
       if (i >= 0) {

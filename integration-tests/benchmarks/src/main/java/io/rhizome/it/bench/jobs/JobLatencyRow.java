@@ -12,20 +12,20 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Measures submission latency and the effect of jobs on interactive requests. These tails depend on
- * the C2 compiler, whose warm-up alone is too long for a quick run.
- */
+/** Measures submission latency and the effect of jobs on interactive requests. */
 final class JobLatencyRow implements JobsRow {
   private static final double SHARE = 0.5;
   private static final int MAX_WARM_UPS = 72;
   private static final Duration WARM_UP = Duration.ofSeconds(5);
-  private static final int ROUNDS = 3;
   private static final Duration LENGTH = Duration.ofSeconds(20);
 
   @Override
   public String name() {
     return "latency";
+  }
+
+  private static int rounds(Scale scale) {
+    return scale.of(3, 1);
   }
 
   @Override
@@ -49,7 +49,7 @@ final class JobLatencyRow implements JobsRow {
             JobSizes.PACED,
             WARM_UP.toSeconds(),
             MAX_WARM_UPS,
-            ROUNDS,
+            rounds(scale),
             LENGTH.toSeconds(),
             REQUIRED_PER_SECOND)
         .lines()
@@ -63,7 +63,7 @@ final class JobLatencyRow implements JobsRow {
 
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
-    double rate = SHARE * JobRateRow.itemsPerSecond(mesh, scale);
+    double rate = SHARE * JobRateRow.itemsPerSecond(mesh);
     JobRateRow.warm(
         mesh,
         "paced",
@@ -76,7 +76,7 @@ final class JobLatencyRow implements JobsRow {
     TailLatencies half = new TailLatencies(mesh, "half", rate, rate);
     TailLatencies required =
         new TailLatencies(mesh, "required", REQUIRED_PER_SECOND * SHARE, REQUIRED_PER_SECOND);
-    double[] idles = new double[ROUNDS];
+    double[] idles = new double[rounds(scale)];
     for (int i = 0; i < idles.length; i++) {
       idles[i] =
           InteractiveClient.during(mesh, LENGTH).quantileMillis(RequestOutcome.ANSWERED, 0.99);

@@ -15,21 +15,12 @@ final class JobRateRow implements JobsRow {
   static final double REQUIRED_PER_SECOND = 1_000;
 
   private static final int ENTRY = 1;
-
-  /** The size of the timed job, also in a quick run: a smaller one understates the throughput. */
-  private static final int TIMED_ITEMS = 20_000;
+  private static final int MAX_WARM_UPS = 24;
+  private static final Duration WARM_UP = Duration.ofSeconds(5);
 
   @Override
   public String name() {
     return "rate";
-  }
-
-  private static int maxWarmUps(Scale scale) {
-    return scale.of(24, 3);
-  }
-
-  private static Duration warmUpLength(Scale scale) {
-    return scale.seconds(5, 2);
   }
 
   @Override
@@ -40,15 +31,9 @@ final class JobRateRow implements JobsRow {
         items_per_s: a job of %,d items alone, from acceptance to its last result. The write-ahead
         log has its default mode: written, but not forced, before a response.
         """
-        .formatted(
-            JobSizes.items(scale), 100 * JitActivity.IDLE_CORES, maxWarmUps(scale), TIMED_ITEMS)
+        .formatted(JobSizes.LARGE, 100 * JitActivity.IDLE_CORES, MAX_WARM_UPS, JobSizes.LARGE)
         .lines()
         .toList();
-  }
-
-  @Override
-  public boolean sharesMesh() {
-    return true;
   }
 
   @Override
@@ -58,32 +43,31 @@ final class JobRateRow implements JobsRow {
 
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
-    return new Readings().with("items_per_s", itemsPerSecond(mesh, scale));
+    return new Readings().with("items_per_s", itemsPerSecond(mesh));
   }
 
   /** Starts the mesh, warms it up and returns its throughput. */
-  static double itemsPerSecond(JobsMesh mesh, Scale scale)
-      throws IOException, InterruptedException {
+  static double itemsPerSecond(JobsMesh mesh) throws IOException, InterruptedException {
     mesh.start();
-    warm(mesh, scale);
-    var unused = mesh.client(ENTRY).submit("long", TIMED_ITEMS);
+    warm(mesh);
+    var unused = mesh.client(ENTRY).submit("long", JobSizes.LARGE);
     long from = System.nanoTime();
-    mesh.awaitDone(ENTRY, "long", TIMED_ITEMS);
-    return TIMED_ITEMS / ((System.nanoTime() - from) / 1e9);
+    mesh.awaitDone(ENTRY, "long", JobSizes.LARGE);
+    return JobSizes.LARGE / ((System.nanoTime() - from) / 1e9);
   }
 
   /** Warms up with large jobs, small jobs and interactive requests running concurrently. */
-  private static void warm(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
+  private static void warm(JobsMesh mesh) throws IOException, InterruptedException {
     warm(
         mesh,
         "beside",
         REQUIRED_PER_SECOND / 2,
-        maxWarmUps(scale),
+        MAX_WARM_UPS,
         number -> {
           String job = "warm-" + number;
-          var unused = mesh.client(ENTRY).submit(job, JobSizes.items(scale));
-          var unusedToo = InteractiveClient.during(mesh, warmUpLength(scale));
-          mesh.awaitDone(ENTRY, job, JobSizes.items(scale));
+          var unused = mesh.client(ENTRY).submit(job, JobSizes.LARGE);
+          var unusedToo = InteractiveClient.during(mesh, WARM_UP);
+          mesh.awaitDone(ENTRY, job, JobSizes.LARGE);
           return "warm-up " + number;
         });
   }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.jobs;
 
-import io.rhizome.it.bench.Scale;
 import java.time.Duration;
 
 /** Sizes and durations shared by several rows. */
 final class JobSizes {
   /** The number of nodes in a site. */
   static final int NODES = 3;
+
+  /** The number of items in a large job. A smaller one understates the throughput. */
+  static final int LARGE = 20_000;
 
   /** The number of items in a small job. */
   static final int SMALL = 16;
@@ -19,9 +21,4 @@ final class JobSizes {
   static final Duration NOTICE = Duration.ofSeconds(10);
 
   private JobSizes() {}
-
-  /** Returns the number of items in a large job. */
-  static int items(Scale scale) {
-    return scale.of(20_000, 5_000);
-  }
 }

@@ -5,7 +5,6 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.MeshBenchmark;
 import io.rhizome.it.bench.Scale;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Checks that each item gets exactly one result despite faults, and measures the cost of jobs. */
@@ -39,15 +38,8 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
 
   @Override
   protected List<String> introduction() {
-    List<String> lines = new ArrayList<>();
-    if (scale.quick()) {
-      lines.add("Quick run: all processes use only the C1 compiler, which warms up faster.");
-      lines.add("kill, hang and rate share a mesh; every other row has its own.");
-    } else {
-      lines.add("Each row has its own mesh.");
-    }
-    lines.addAll(
-        """
+    return """
+        Each row has its own mesh.
         Unless stated otherwise, three node processes form one site. Each holds a timer model (1
         ms, %d workers). Jobs are submitted over gRPC. Item i has 1 + i mod 8 values, which
         exposes misassigned results. Results are read from the first item to the last.
@@ -57,21 +49,15 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
         namespaces, connected by a router that drops packets. The clients use a separate
         namespace. Rows:
         """
-            .formatted(JobsMesh.WORKERS)
-            .lines()
-            .toList());
-    return lines;
-  }
-
-  @Override
-  protected List<String> onlyInFull() {
-    return List.of("latency", "disk", "sites");
+        .formatted(JobsMesh.WORKERS)
+        .lines()
+        .toList();
   }
 
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
-        findings.atLeast("results", JobSizes.items(scale), "kill.results").counted(),
+        findings.atLeast("results", JobSizes.LARGE, "kill.results").counted(),
         findings.none("duplicates", ofAllChecked("duplicates")),
         findings.none("lost", ofAllChecked("lost")),
         findings.atMost("reruns", 0.01, "kill.reruns"),

@@ -57,7 +57,6 @@ final class JobsMesh implements MeshRow.Mesh {
   private final List<String> sites;
   private final @Nullable NamespaceNetwork links;
   private final List<JobClient> clients = new ArrayList<>();
-  private boolean running;
   private boolean loaded;
 
   private JobsMesh(
@@ -111,11 +110,8 @@ final class JobsMesh implements MeshRow.Mesh {
     mesh.useQuickJit();
   }
 
-  /** Starts the nodes unless they are running, and waits until all accept requests and jobs. */
+  /** Starts the nodes and waits until all accept requests and jobs. */
   void start() throws IOException, InterruptedException {
-    if (running) {
-      return;
-    }
     launchAll();
     if (!loaded) {
       // The job store opens on first use. Load the model in the meantime.
@@ -191,7 +187,6 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Starts all nodes, which must be stopped, and waits until they are ready. */
   void launchAll() throws IOException, InterruptedException {
-    running = true;
     for (int i = 1; i <= size(); i++) {
       launch(i);
     }
@@ -312,7 +307,6 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Sends SIGKILL to all nodes. */
   void killAll() {
-    running = false;
     mesh.nodes().forEach(NodeProcess::kill);
   }
 

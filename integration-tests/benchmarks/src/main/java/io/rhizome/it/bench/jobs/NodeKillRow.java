@@ -28,14 +28,9 @@ final class NodeKillRow implements JobsRow {
         restart. Results are read at a node that did not receive the submission.
         reruns: item reruns reported by the job / number of items.
         """
-        .formatted(JobSizes.items(scale))
+        .formatted(JobSizes.LARGE)
         .lines()
         .toList();
-  }
-
-  @Override
-  public boolean sharesMesh() {
-    return true;
   }
 
   @Override
@@ -46,7 +41,7 @@ final class NodeKillRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = JobSizes.items(scale);
+    int items = JobSizes.LARGE;
     var unused = mesh.client(ENTRY).submit(JOB, items);
     mesh.awaitDone(ENTRY, JOB, items * 3 / 10);
     mesh.node(VICTIM).kill();

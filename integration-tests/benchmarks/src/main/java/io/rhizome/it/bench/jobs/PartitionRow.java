@@ -16,14 +16,11 @@ final class PartitionRow implements JobsRow {
   private static final int MINORITY = 1;
   private static final int MAJORITY = 2;
   private static final long POLL_MILLIS = 50;
+  private static final Duration LENGTH = Duration.ofSeconds(60);
 
   @Override
   public String name() {
     return "partition";
-  }
-
-  private static Duration length(Scale scale) {
-    return scale.seconds(60, 15);
   }
 
   @Override
@@ -34,13 +31,13 @@ final class PartitionRow implements JobsRow {
         requests in flight, and whether node 1 accepts a job. Results are read at node 1 after it
         has caught up.
         """
-        .formatted(JobSizes.items(scale), length(scale).toSeconds(), JobSizes.NOTICE.toSeconds())
+        .formatted(JobSizes.LARGE, LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
         .lines()
         .toList();
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason() throws IOException, InterruptedException {
     return NamespaceNetwork.missing();
   }
 
@@ -60,7 +57,7 @@ final class PartitionRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = JobSizes.items(scale);
+    int items = JobSizes.LARGE;
     JobClient majority = mesh.client(MAJORITY);
     try (ProgressPoller poller = ProgressPoller.at(majority);
         Backlog backlog = Backlog.of(majority, "partition", items)) {
@@ -72,7 +69,7 @@ final class PartitionRow implements JobsRow {
       }
       Thread.sleep(JobSizes.NOTICE.toMillis());
       long noticed = System.nanoTime();
-      Minority minority = observe(mesh, cut + length(scale).toNanos());
+      Minority minority = observe(mesh, cut + LENGTH.toNanos());
       long healed = System.nanoTime();
       mesh.heal();
       double back = mesh.secondsUntilBack(MINORITY, progress.last());

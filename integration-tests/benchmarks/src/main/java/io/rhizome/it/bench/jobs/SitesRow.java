@@ -36,13 +36,13 @@ final class SitesRow implements JobsRow {
         worked: items that the slower site finishes during the cut, excluding the first %d s.
         handed: items that one site ran for the other.
         """
-        .formatted(JobSizes.items(scale), LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
+        .formatted(JobSizes.LARGE, LENGTH.toSeconds(), JobSizes.NOTICE.toSeconds())
         .lines()
         .toList();
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) throws IOException, InterruptedException {
+  public Optional<String> skipReason() throws IOException, InterruptedException {
     return NamespaceNetwork.missing();
   }
 
@@ -54,7 +54,7 @@ final class SitesRow implements JobsRow {
   @Override
   public Readings run(JobsMesh mesh, Scale scale) throws IOException, InterruptedException {
     mesh.start();
-    int items = JobSizes.items(scale);
+    int items = JobSizes.LARGE;
     JobClient east = mesh.client(EAST.get(0));
     JobClient west = mesh.client(WEST.get(0));
     try (ProgressPoller eastPoller = ProgressPoller.at(east);

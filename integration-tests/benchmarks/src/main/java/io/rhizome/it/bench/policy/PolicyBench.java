@@ -2,13 +2,11 @@
 package io.rhizome.it.bench.policy;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.bench.Benchmark;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Median;
 import io.rhizome.it.bench.Result;
-import io.rhizome.it.bench.RowBenchmark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class PolicyBench implements Benchmark {
   static final int VOTERS = 3;
+  private static final int FOLLOWERS = 1;
   private static final double GAP_MEDIAN_SECONDS = 2.5;
   private static final double GAP_SECONDS = 6;
   private static final double SPREAD_SECONDS = 2;
@@ -30,7 +29,6 @@ public final class PolicyBench implements Benchmark {
   private static final long HANG_SECONDS = 15;
   private static final long IDLE_SECONDS = 3;
   private static final int SPREAD_CHANGES = 10;
-  private static final int POWER_ROUNDS = 5;
   private static final int JOINS = 3;
 
   /** The order of the figures in the closing line. */
@@ -71,11 +69,10 @@ public final class PolicyBench implements Benchmark {
   @Override
   public List<String> method() {
     return """
-        Three voters and, in a full run, one follower run as processes on loopback. Clients send
+        Three voters and one follower run as processes on loopback. Clients send
         signed proposals to any node, and resend them to the next node if there is no response.
         Voters that are down are not replaced.
-        Warm-up: rounds of %d writes until the JIT compilers are idle, up to %d rounds. In a
-        quick run, the voters and this process use only the C1 compiler.
+        Warm-up: rounds of %d writes until the JIT compilers are idle, up to %d rounds.
         put: one writer with one connection to the leader. Before each write, 1 KB is appended
         and forced to a file on the same disk. The limit figures are 4 ms + 3 x the p50 of that
         force, and 10 ms + 3 x its p99. They are guide values for a fast processor, not thresholds.
@@ -89,7 +86,7 @@ public final class PolicyBench implements Benchmark {
         down; deletion of a voter's policy data.
         linearizable: 12 workers run compare-and-set writes on 16 resources across a kill -9 and a
         SIGSTOP of the leader. Each resource's history is checked.
-        Power cuts (full run only, with one and with three voters): kill -9 of all nodes or of the
+        Power cuts (with one and with three voters): kill -9 of all nodes or of the
         leader, then removal of all data and directory entries that a preloaded library did not
         see forced by fsync, fdatasync or msync.
         lost: acknowledged writes that are not the record at their version, plus all other
@@ -107,14 +104,9 @@ public final class PolicyBench implements Benchmark {
         .toList();
   }
 
-  private int followers() {
-    return quick ? 0 : 1;
-  }
-
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
-    PolicyMesh.Preparation jit = quick ? LocalMesh::useQuickJit : unchanged -> {};
-    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, followers(), jit)) {
+    try (PolicyMesh mesh = PolicyMesh.create(checkout, VOTERS, FOLLOWERS, unchanged -> {})) {
       put(mesh);
       mesh.useQuickJit();
       mesh.startFollowers();
@@ -125,12 +117,8 @@ public final class PolicyBench implements Benchmark {
       compareAndSet(mesh);
       count(mesh);
     }
-    if (quick) {
-      skipped.put("power cuts", RowBenchmark.ONLY_IN_FULL);
-    } else {
-      power(checkout, 1);
-      power(checkout, VOTERS);
-    }
+    power(checkout, 1);
+    power(checkout, VOTERS);
     spread();
     join(checkout);
     figures.add(Figure.counted("acked", acknowledged));
@@ -235,15 +223,16 @@ public final class PolicyBench implements Benchmark {
           }
         };
     try (PolicyMesh mesh = PolicyMesh.create(checkout, voters, 0, attach)) {
-      PowerPart.run(mesh, POWER_ROUNDS);
-      row("power", "voters", voters, "rounds", POWER_ROUNDS);
+      int rounds = quick ? 1 : 5;
+      PowerPart.run(mesh, rounds);
+      row("power", "voters", voters, "rounds", rounds);
       audit(mesh);
       count(mesh);
     }
   }
 
   private void spread() throws IOException, InterruptedException {
-    for (int followers : quick ? new int[] {100} : new int[] {100, 2_000}) {
+    for (int followers : new int[] {100, 2_000}) {
       printHeading("spread, followers: " + followers);
       try (SpreadPart part = new SpreadPart(followers)) {
         double seconds = part.slowestSeconds(SPREAD_CHANGES);

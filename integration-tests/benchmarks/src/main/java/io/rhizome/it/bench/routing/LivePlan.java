@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.routing;
 
+import io.rhizome.it.bench.Scale;
 import io.rhizome.simulator.routing.Antagonist;
 import io.rhizome.simulator.routing.Setup;
 import io.rhizome.simulator.routing.Trial;
@@ -38,9 +39,9 @@ record LivePlan(
   private static final double MILLIS_PER_SECOND = 1e3;
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  /** The quick plan has a lower request rate, because its nodes have less time to warm up. */
-  static LivePlan of(boolean quick) {
-    return quick ? new LivePlan(8, 4, 250, 5, 4, 18, 10) : new LivePlan(24, 4, 400, 20, 10, 80, 10);
+  /** Returns the plan of a full or quick run. */
+  static LivePlan of(Scale scale) {
+    return new LivePlan(24, 4, 400, 20, 10, scale.of(80, 30), 10);
   }
 
   /** Returns the request rate at a load level. */

@@ -17,9 +17,6 @@ public final class RoutingBench extends SimulatedBenchmark {
   private static final List<String> MEMORY =
       List.of("-Xms768m", "-Xmx768m", "-XX:+UseTransparentHugePages", "-XX:+UseSerialGC");
 
-  /** The row that a quick run skips. It takes half of the time, and 90% load is the harder test. */
-  private static final String AT_70 = "disturbed_70";
-
   /** The row that runs on real nodes. */
   private static final String LIVE = "live";
 
@@ -42,14 +39,14 @@ public final class RoutingBench extends SimulatedBenchmark {
   public List<String> method() {
     List<String> lines = new ArrayList<>();
     lines.addAll(simulated());
-    lines.addAll(LivePlan.of(scale.quick()).method());
+    lines.addAll(LivePlan.of(scale).method());
     return lines;
   }
 
   private List<String> simulated() {
     return """
         The production routers, candidate selection, dispatch, budgets, outlier detection and
-        admission run in virtual time. Two JVMs share the experiments.
+        admission run in virtual time. Each experiment has its own JVM, and two run at a time.
         Seeds start at %d. The scenarios are in io.rhizome.simulator.routing. Arrivals are Poisson
         and execution times exponential. For each seed, all routers get the same requests,
         execution times and interference. Failed requests count as slowest. Confidence intervals
@@ -86,13 +83,8 @@ public final class RoutingBench extends SimulatedBenchmark {
     List<String> simulated = rows.stream().filter(row -> !row.equals(LIVE)).toList();
     runTogether(simulated, MEMORY, findings);
     if (rows.contains(LIVE)) {
-      findings.add(LIVE, LiveRow.run(checkout, LivePlan.of(scale.quick()), scale.seed()));
+      findings.add(LIVE, LiveRow.run(checkout, LivePlan.of(scale), scale.seed()));
     }
-  }
-
-  @Override
-  protected List<String> onlyInFull() {
-    return List.of(AT_70);
   }
 
   @Override

@@ -28,6 +28,12 @@ final class CrowdedRow implements ServeRow {
   private static final long NODE_BYTES = 320L << 20;
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration REFERENCE_TIME = Duration.ofSeconds(20);
+
+  /** The number of models for which the node has memory. */
+  private static final int PLACES = 20;
+
+  private static final long MEMORY_BYTES = NODE_BYTES + PLACES * MODEL_BYTES;
 
   @Override
   public String name() {
@@ -35,60 +41,47 @@ final class CrowdedRow implements ServeRow {
   }
 
   @Override
-  public Object kind(Scale scale) {
+  public Object kind() {
     return name();
   }
 
-  private static int places(Scale scale) {
-    return scale.of(20, 3);
-  }
-
-  private static Duration referenceTime(Scale scale) {
-    return scale.seconds(20, 5);
-  }
-
   private static Duration time(Scale scale) {
-    return scale.seconds(120, 15);
-  }
-
-  private static long memory(Scale scale) {
-    return NODE_BYTES + places(scale) * MODEL_BYTES;
+    return scale.seconds(120, 30);
   }
 
   @Override
   public List<String> method(Scale scale) {
     return List.of(
         "%d models of 16 MiB, on a node in a control group of %d MiB, which has room for about %d;"
-            .formatted(PER_PLACE * places(scale), memory(scale) >> 20, places(scale)),
+            .formatted(PER_PLACE * PLACES, MEMORY_BYTES >> 20, PLACES),
         "asked at random for %d s, at the rate at which a loop sustained the same requests for %d s"
-            .formatted(time(scale).toSeconds(), referenceTime(scale).toSeconds()),
+            .formatted(time(scale).toSeconds(), REFERENCE_TIME.toSeconds()),
         "that keeps the %d models used last, loads the others, and runs one request at a time;"
-            .formatted(places(scale)),
+            .formatted(PLACES),
         "share: requests answered within " + LIMIT.toSeconds() + " s; unexplained: failures that",
         "do not say when to try again; loaded: models in memory at the end");
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) {
+  public Optional<String> skipReason() {
     return MemoryLimit.missing();
   }
 
   @Override
-  public ServeMesh createMesh(Checkout checkout, Scale scale)
-      throws IOException, InterruptedException {
-    return ServeMesh.start(checkout, Optional.of(MemoryLimit.of(memory(scale))));
+  public ServeMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
+    return ServeMesh.start(checkout, Optional.of(MemoryLimit.of(MEMORY_BYTES)));
   }
 
   @Override
   public Readings run(ServeMesh mesh, Scale scale) throws IOException, InterruptedException {
-    int models = PER_PLACE * places(scale);
+    int models = PER_PLACE * PLACES;
     Path file = mesh.directory().resolve("dense.onnx");
     RandomModels.writeDense(file, LAYERS);
     for (int i = 0; i < models; i++) {
       mesh.operate("model", "push", file.toString(), "--name", modelName(i));
     }
     Random random = new Random(scale.seed());
-    double perSecond = referenceRate(file, models, places(scale), random, referenceTime(scale));
+    double perSecond = referenceRate(file, models, PLACES, random, REFERENCE_TIME);
     PacedRequests requests = new PacedRequests(mesh.client(), LIMIT);
     int count = (int) Math.ceil(perSecond * time(scale).toSeconds());
     requests.send(count, perSecond, () -> request(random.nextInt(models)));

@@ -52,7 +52,7 @@ final class MinilmRow implements ServeRow {
   }
 
   @Override
-  public Optional<String> skipReason(Scale scale) throws InterruptedException {
+  public Optional<String> skipReason() throws InterruptedException {
     String hub = System.getenv().getOrDefault("HF_ENDPOINT", "https://huggingface.co");
     URI address = URI.create(hub + "/api/models/" + REPOSITORY + "/revision/main");
     try {

@@ -27,12 +27,6 @@ public final class ServeBench extends MeshBenchmark<ServeMesh> {
     return List.of("One node, asked over gRPC. Rows:");
   }
 
-  /** ResNet-50 answers a few images per second, which is too few samples for a quick run. */
-  @Override
-  protected List<String> onlyInFull() {
-    return List.of("resnet50");
-  }
-
   @Override
   public List<Figure> closingFigures(Findings found) {
     return List.of(

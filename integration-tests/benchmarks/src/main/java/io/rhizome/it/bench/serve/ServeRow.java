@@ -3,20 +3,18 @@ package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.Optional;
 
 /** A row of {@link ServeBench}. Rows without a memory limit share one node. */
 interface ServeRow extends MeshRow<ServeMesh> {
   @Override
-  default Object kind(Scale scale) {
+  default Object kind() {
     return ServeMesh.class;
   }
 
   @Override
-  default ServeMesh createMesh(Checkout checkout, Scale scale)
-      throws IOException, InterruptedException {
+  default ServeMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return ServeMesh.start(checkout, Optional.empty());
   }
 }

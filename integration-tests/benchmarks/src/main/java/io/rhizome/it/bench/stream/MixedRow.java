@@ -25,6 +25,7 @@ final class MixedRow implements StreamRow {
 
   private static final double PREFILL_MILLIS = 50;
   private static final double[] SLOWNESS = {1, 1, 2};
+  private static final int ROUND_SECONDS = 60;
 
   @Override
   public String name() {
@@ -33,10 +34,6 @@ final class MixedRow implements StreamRow {
 
   private static int rounds(Scale scale) {
     return scale.of(4, 1);
-  }
-
-  private static int seconds(Scale scale) {
-    return scale.of(60, 24);
   }
 
   /** The engines' capacity with full batches, in requests per second. */
@@ -56,7 +53,7 @@ final class MixedRow implements StreamRow {
         "as long. Poisson arrivals at %.0f%% of their capacity, at all nodes in turn; answers of 1 to many"
             .formatted(LOAD * 100),
         "tokens, %d on average, exponential. %d rounds of %d s each way, the same arrivals and lengths in both."
-            .formatted(MEAN_TOKENS, rounds(scale), seconds(scale)),
+            .formatted(MEAN_TOKENS, rounds(scale), ROUND_SECONDS),
         "mixed_ratio: mean time to first token over that by a client that sends each request to the"
             + " engine where",
         "its first token comes first, as it knows all queues, speeds and what is left of each"
@@ -122,7 +119,7 @@ final class MixedRow implements StreamRow {
   private static Readings compare(EngineMesh mesh, List<EngineProcess> engines, Scale scale)
       throws InterruptedException {
     Way meshed = (i, request) -> mesh.client().open(mesh.port(1 + i % EngineMesh.NODES), request);
-    double warmUp = millis(arrivals(scale.seed(), seconds(scale) / 2), meshed);
+    double warmUp = millis(arrivals(scale.seed(), ROUND_SECONDS / 2), meshed);
     System.out.printf("  warm-up: %.0f ms%n", warmUp);
     double ours = 0;
     double best = 0;
@@ -131,7 +128,7 @@ final class MixedRow implements StreamRow {
       for (int j = 0; j < SLOWNESS.length; j++) {
         router.add(engines.get(j).port(), SLOWNESS[j]);
       }
-      List<Arrival> arrivals = arrivals(scale.seed() + i, seconds(scale));
+      List<Arrival> arrivals = arrivals(scale.seed() + i, ROUND_SECONDS);
       double direct = millis(arrivals, (j, request) -> router.send(mesh.client(), request));
       double routed = millis(arrivals.stream().map(Arrival::withOtherPrompt).toList(), meshed);
       System.out.printf("  round %d: %.0f ms, omniscient %.0f ms%n", i, routed, direct);

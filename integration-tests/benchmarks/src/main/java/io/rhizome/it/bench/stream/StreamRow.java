@@ -3,19 +3,17 @@ package io.rhizome.it.bench.stream;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 
 /** A row of {@link StreamBench}: all share one mesh, and each brings its own engines. */
 interface StreamRow extends MeshRow<EngineMesh> {
   @Override
-  default Object kind(Scale scale) {
+  default Object kind() {
     return EngineMesh.class;
   }
 
   @Override
-  default EngineMesh createMesh(Checkout checkout, Scale scale)
-      throws IOException, InterruptedException {
+  default EngineMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return EngineMesh.start(checkout);
   }
 }

@@ -17,6 +17,7 @@ final class TokenRateRow implements StreamRow {
   private static final int ENGINE_NODE = 1;
   private static final int WARM_UPS = 20;
   private static final Duration LEAD_IN = Duration.ofSeconds(1);
+  private static final Duration WINDOW = Duration.ofSeconds(8);
 
   @Override
   public String name() {
@@ -33,12 +34,8 @@ final class TokenRateRow implements StreamRow {
         "%d streams at a time of %d tokens each, from an engine that gives all of them a token every"
             .formatted(STREAMS, TOKENS),
         "%d ms; %d rounds of %d s each way, after %d s; token_rate_ratio: tokens a second over a hop by those"
-            .formatted(STEP_MILLIS, rounds(scale), window(scale).toSeconds(), LEAD_IN.toSeconds()),
+            .formatted(STEP_MILLIS, rounds(scale), WINDOW.toSeconds(), LEAD_IN.toSeconds()),
         "of a direct connection, medians");
-  }
-
-  private static Duration window(Scale scale) {
-    return scale.seconds(8, 2);
   }
 
   @Override
@@ -54,8 +51,8 @@ final class TokenRateRow implements StreamRow {
       double[] direct = new double[rounds(scale)];
       double[] hopped = new double[rounds(scale)];
       for (int i = 0; i < direct.length; i++) {
-        direct[i] = rate(mesh, engine.port(), window(scale));
-        hopped[i] = rate(mesh, hop, window(scale));
+        direct[i] = rate(mesh, engine.port(), WINDOW);
+        hopped[i] = rate(mesh, hop, WINDOW);
       }
       mesh.detach(ENGINE_NODE, engine);
       return new Readings()

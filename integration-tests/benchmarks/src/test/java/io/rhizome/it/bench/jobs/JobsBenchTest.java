@@ -15,7 +15,8 @@ final class JobsBenchTest {
   private final Findings findings = new Findings();
 
   private Figure figure(String name) {
-    return Stream.concat(bench.closingFigures(findings).stream(), bench.furtherFigures(findings).stream())
+    return Stream.concat(
+            bench.closingFigures(findings).stream(), bench.furtherFigures(findings).stream())
         .filter(figure -> figure.name().equals(name))
         .findFirst()
         .orElseThrow();
@@ -32,10 +33,10 @@ final class JobsBenchTest {
 
   @Test
   void resultsAreCountedAgainstTheItems() {
-    findings.add("kill", Map.of("results", 5_000.0));
+    findings.add("kill", Map.of("results", 20_000.0));
 
-    assertThat(figure("results").text()).isEqualTo("5000");
-    assertThat(figure("results").thresholdText()).isEqualTo("at least 5000");
+    assertThat(figure("results").text()).isEqualTo("20000");
+    assertThat(figure("results").thresholdText()).isEqualTo("at least 20000");
   }
 
   @Test
