@@ -95,6 +95,9 @@ public record Figure(
   }
 
   static String thresholdText(Form form, @Nullable Double atMost, @Nullable Double atLeast) {
+    if (atLeast != null && atMost != null) {
+      return text(form, atLeast) + " to " + text(form, atMost);
+    }
     if (atLeast != null) {
       return form == Form.TRUTH ? text(form, atLeast) : "at least " + text(form, atLeast);
     }

@@ -6,14 +6,19 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Generates the tables in {@code docs/benchmarks.md} from the result files. Each table stands
- * between two marker lines that name its benchmark.
+ * between two marker lines that name its benchmark. One more table lists the misses of all.
+ *
+ * <p>A table has every figure with a threshold. It has a figure without one only if the text of its
+ * section names it. Counts that must be zero, and are, share one line.
  */
 final class FigureTables {
   private static final int SHOWN_COMMIT = 10;
@@ -23,57 +28,90 @@ final class FigureTables {
   /**
    * Returns the page with regenerated tables.
    *
-   * @throws IOException if a benchmark has results but no marker lines in the page
+   * @throws IOException if the page lacks the marker lines of a table
    */
   static String update(String page, Path results) throws IOException {
     ObjectMapper json = new ObjectMapper();
     String updated = page;
+    StringBuilder misses = new StringBuilder();
     for (Path file : files(results)) {
       JsonNode result = json.readTree(file.toFile());
-      updated = replace(updated, result.get("name").asText(), render(result));
+      updated = replace(updated, result.get("name").asText(), text -> render(result, text));
+      misses.append(missRows(result));
     }
-    return updated;
+    String missTable =
+        misses.isEmpty()
+            ? "No published result misses a threshold.\n"
+            : "| benchmark | figure | measured | required |\n|---|---|---|---|\n" + misses;
+    return replace(updated, "all misses", text -> missTable);
   }
 
-  private static String replace(String page, String benchmark, String table) throws IOException {
-    String first = "<!-- figures of " + benchmark + " -->";
-    String last = "<!-- end of " + benchmark + " -->";
+  /** Replaces a table with the one that {@code render} makes from its section's preceding text. */
+  private static String replace(String page, String name, UnaryOperator<String> render)
+      throws IOException {
+    String first = "<!-- figures of " + name + " -->";
+    String last = "<!-- end of " + name + " -->";
     int begin = page.indexOf(first);
     int end = page.indexOf(last);
     if (begin < 0 || end < begin) {
       throw new IOException(
           "no place for the figures of %s: the page lacks the lines '%s' and '%s'"
-              .formatted(benchmark, first, last));
+              .formatted(name, first, last));
     }
-    return page.substring(0, begin + first.length()) + "\n" + table + page.substring(end);
+    String text = page.substring(page.lastIndexOf("\n## ", begin) + 1, begin);
+    return page.substring(0, begin) + first + "\n" + render.apply(text) + page.substring(end);
   }
 
-  private static String render(JsonNode result) {
-    JsonNode machine = result.get("machine");
-    String commit = result.get("commit").asText();
-    StringBuilder table =
-        new StringBuilder(
-            "`deploy/bench %s%s` at commit %s, on %s, %d cores, %d MiB, Java %s:\n\n"
-                .formatted(
-                    result.get("name").asText(),
-                    result.get("quick").asBoolean() ? " --quick" : "",
-                    commit.substring(0, Math.min(SHOWN_COMMIT, commit.length())),
-                    machine.get("cpu").asText(),
-                    machine.get("cores").asInt(),
-                    machine.get("memoryMb").asLong(),
-                    machine.get("java").asText()));
+  private static String render(JsonNode result, String sectionText) {
+    StringBuilder table = new StringBuilder(caption(result));
     table.append("| figure | measured | required |\n|---|---|---|\n");
-    for (Map.Entry<String, JsonNode> each : result.get("figures").properties()) {
-      Figure figure = figure(result, each.getKey(), each.getValue());
-      table.append(
-          "| `%s` | %s | %s%s |\n"
-              .formatted(
-                  figure.name(),
-                  figure.text(),
-                  figure.thresholdText(),
-                  figure.meetsThresholds() ? "" : ", **missed**"));
+    List<String> zeros = new ArrayList<>();
+    for (Figure figure : figures(result)) {
+      String name = "`" + figure.name() + "`";
+      if (figure.text().equals("0") && Double.valueOf(0).equals(figure.atMost())) {
+        zeros.add(name);
+      } else if (figure.atMost() != null
+          || figure.atLeast() != null
+          || sectionText.contains(name)) {
+        String missed = figure.meetsThresholds() ? "" : ", **missed**";
+        table.append(
+            "| %s | %s | %s%s |\n".formatted(name, figure.text(), figure.thresholdText(), missed));
+      }
+    }
+    if (!zeros.isEmpty()) {
+      table.append("| %s | 0 | 0 |\n".formatted(String.join(", ", zeros)));
     }
     return table.toString();
+  }
+
+  private static String caption(JsonNode result) {
+    JsonNode machine = result.get("machine");
+    String commit = result.get("commit").asText();
+    return "%s, %d cores, %d MiB, Java %s, commit %s:\n\n"
+        .formatted(
+            machine.get("cpu").asText(),
+            machine.get("cores").asInt(),
+            machine.get("memoryMb").asLong(),
+            machine.get("java").asText(),
+            commit.substring(0, Math.min(SHOWN_COMMIT, commit.length())));
+  }
+
+  private static String missRows(JsonNode result) {
+    String benchmark = result.get("name").asText();
+    return figures(result).stream()
+        .filter(figure -> !figure.meetsThresholds())
+        .map(
+            figure ->
+                "| [`%s`](#%s) | `%s` | %s | %s |\n"
+                    .formatted(
+                        benchmark, benchmark, figure.name(), figure.text(), figure.thresholdText()))
+        .collect(Collectors.joining());
+  }
+
+  private static List<Figure> figures(JsonNode result) {
+    return result.get("figures").properties().stream()
+        .map(each -> figure(result, each.getKey(), each.getValue()))
+        .toList();
   }
 
   private static Figure figure(JsonNode result, String name, JsonNode value) {

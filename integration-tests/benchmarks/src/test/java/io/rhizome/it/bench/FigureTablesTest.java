@@ -17,9 +17,8 @@ class FigureTablesTest {
 
   @TempDir Path results;
 
-  private void write(String name, boolean quick, String commit, Figure... figures)
-      throws IOException {
-    new Result(name, List.of("how"), quick, 0, List.of(figures), List.of())
+  private void write(String name, String commit, Figure... figures) throws IOException {
+    new Result(name, List.of("how"), false, 0, List.of(figures), List.of())
         .write(results, new Commit(commit, false), MACHINE);
   }
 
@@ -27,24 +26,29 @@ class FigureTablesTest {
   void regeneratesEachTableFromItsResult() throws IOException {
     write(
         "hop",
-        false,
         "0123456789abcdef",
         Figure.required("heal_s", 1.4, 2.5),
         Figure.requiredAtLeast("ratio", 0.5, 0.4),
-        Figure.reported("x", 12));
+        Figure.reported("x", 12),
+        Figure.reported("unnamed", 13),
+        Figure.none("lost", 0),
+        Figure.none("late", 0),
+        new Figure("both", 1, 1.1, 0.9, Figure.Form.MEASURE));
     write(
         "hop-x",
-        true,
         "unknown",
         Figure.required("late_ms", 53.94, 53.12),
         Figure.none("lost", 2),
         Figure.requiredTrue("same", true));
     String page =
         """
-        before
+        <!-- figures of all misses -->
+        <!-- end of all misses -->
+        Another section names `unnamed`.
         <!-- figures of hop-x -->
         <!-- end of hop-x -->
-        between
+        ## hop
+        This one names `x`.
         <!-- figures of hop -->
         | old |
         <!-- end of hop -->
@@ -54,9 +58,15 @@ class FigureTablesTest {
     assertThat(FigureTables.update(page, results))
         .isEqualTo(
             """
-            before
+            <!-- figures of all misses -->
+            | benchmark | figure | measured | required |
+            |---|---|---|---|
+            | [`hop-x`](#hop-x) | `late_ms` | 53.9 | at most 53.1 |
+            | [`hop-x`](#hop-x) | `lost` | 2 | at most 0 |
+            <!-- end of all misses -->
+            Another section names `unnamed`.
             <!-- figures of hop-x -->
-            `deploy/bench hop-x --quick` at commit unknown, on a cpu, 2 cores, 1024 MiB, Java 17:
+            a cpu, 2 cores, 1024 MiB, Java 17, commit unknown:
 
             | figure | measured | required |
             |---|---|---|
@@ -64,15 +74,18 @@ class FigureTablesTest {
             | `lost` | 2 | at most 0, **missed** |
             | `same` | true | true |
             <!-- end of hop-x -->
-            between
+            ## hop
+            This one names `x`.
             <!-- figures of hop -->
-            `deploy/bench hop` at commit 0123456789, on a cpu, 2 cores, 1024 MiB, Java 17:
+            a cpu, 2 cores, 1024 MiB, Java 17, commit 0123456789:
 
             | figure | measured | required |
             |---|---|---|
             | `heal_s` | 1.400 | at most 2.500 |
             | `ratio` | 0.500 | at least 0.400 |
             | `x` | 12.0 | reported |
+            | `both` | 1.000 | 0.900 to 1.100 |
+            | `lost`, `late` | 0 | 0 |
             <!-- end of hop -->
             after
             """);
@@ -80,16 +93,22 @@ class FigureTablesTest {
 
   @Test
   void aValueThatRoundsToItsThresholdMeetsIt() throws IOException {
-    write("start", false, "0123456789abcdef", Figure.required("ready_s", 2.49996, 2.49995));
-    String page = "<!-- figures of start -->\n<!-- end of start -->\n";
+    write("start", "0123456789abcdef", Figure.required("ready_s", 2.49996, 2.49995));
+    String page =
+        """
+        <!-- figures of all misses -->
+        <!-- end of all misses -->
+        <!-- figures of start -->
+        <!-- end of start -->
+        """;
 
     assertThat(FigureTables.update(page, results))
-        .contains("| `ready_s` | 2.500 | at most 2.500 |");
+        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published result misses");
   }
 
   @Test
   void refusesAPageWithoutAPlaceForABenchmark() throws IOException {
-    write("start", false, "0123456789abcdef", Figure.reported("x", 12));
+    write("start", "0123456789abcdef", Figure.reported("x", 12));
 
     assertThatThrownBy(() -> FigureTables.update("# Benchmarks\n", results))
         .isInstanceOf(IOException.class)
@@ -102,7 +121,6 @@ class FigureTablesTest {
     Checkout checkout = Checkout.find();
     String page = Files.readString(checkout.root().resolve("docs/benchmarks.md"));
 
-    assertThat(FigureTables.update(page, checkout.results()))
-        .contains("`deploy/bench hop` at commit ");
+    assertThat(FigureTables.update(page, checkout.results())).contains("| `p50_added_ratio` | ");
   }
 }
