@@ -141,7 +141,7 @@ public final class LocalMesh implements AutoCloseable {
 
   /**
    * Limits nodes to the C1 compiler from their next start. Meant for short-lived meshes on few
-   * cores. Benchmarks of a node's own overhead may use it only in quick runs.
+   * cores. Benchmarks of a node's own overhead must not use it.
    */
   public void useQuickJit() {
     quickJit = true;

@@ -40,9 +40,9 @@ public final class ChurnExperiment implements Experiment {
       return new Plan(1_000, 0.30, 0.05, Duration.ofMinutes(5), Duration.ofSeconds(30));
     }
 
-    /** Returns a smaller plan for quick runs. */
+    /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
-      return new Plan(300, 0.30, 0.05, Duration.ofMinutes(2), Duration.ofSeconds(30));
+      return new Plan(1_000, 0.30, 0.05, Duration.ofMinutes(2), Duration.ofSeconds(30));
     }
   }
 

@@ -29,10 +29,7 @@ public final class PlacementCatalogue {
       case "cache" ->
           (seed, progress) ->
               DemandExperiments.cache(
-                  seed,
-                  5_000,
-                  Duration.ofMinutes(quick ? 5 : 8),
-                  Duration.ofMinutes(quick ? 1 : 2));
+                  seed, 5_000, Duration.ofMinutes(8), Duration.ofMinutes(quick ? 1 : 2));
       case "churn" ->
           (seed, progress) -> FailureExperiments.churn(seed, Duration.ofMinutes(quick ? 5 : 60));
       case "shift" -> worstOf(quick ? 1 : 3, DemandExperiments::shift);

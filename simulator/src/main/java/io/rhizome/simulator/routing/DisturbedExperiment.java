@@ -62,7 +62,7 @@ public final class DisturbedExperiment implements Experiment {
 
     /** Returns a shorter plan for quick runs. */
     public static Plan quick(int percent) {
-      return new Plan(percent, 100, 4, 100, disturbed(), 500, 8, 4, 12, 2);
+      return new Plan(percent, 100, 4, 100, disturbed(), 500, 20, 4, 12, 2);
     }
 
     private static Antagonist disturbed() {

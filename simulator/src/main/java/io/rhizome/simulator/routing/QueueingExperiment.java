@@ -48,7 +48,7 @@ public final class QueueingExperiment implements Experiment {
 
     /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
-      return new Plan(100, 1_000, 5_000, 1);
+      return new Plan(100, 1_500, 5_000, 1);
     }
   }
 

@@ -61,7 +61,7 @@ public final class RampExperiment implements Experiment {
 
     /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
-      return new Plan(40, 4, 100, new Antagonist(0, 0.6, 10 * SECOND), 5, 8, 1, 3);
+      return new Plan(100, 4, 100, new Antagonist(0, 0.6, 10 * SECOND), 10, 8, 1, 3);
     }
   }
 

@@ -49,7 +49,7 @@ public final class RegionsExperiment implements Experiment {
 
     /** Returns a shorter plan for quick runs. */
     public static Plan quick() {
-      return new Plan(10, 4, 100, 120, 1.5, 0.4, 5, 30, 2);
+      return new Plan(10, 4, 100, 120, 1.5, 0.4, 15, 30, 2);
     }
   }
 
