@@ -4,7 +4,7 @@
  * Inference Protocol and Triton's extensions, and a tenant's view of jobs.
  *
  * <p>Start reading at {@link io.rhizome.node.api.ServedModels}. Depends on {@code access}, {@code
- * jobs}, {@code models}, {@code serving}, {@code telemetry} and {@code protocol}.
+ * jobs}, {@code models}, {@code serving} and {@code protocol}.
  */
 @NullMarked
 package io.rhizome.node.api;
