@@ -103,7 +103,10 @@ class GossipWithoutUdpTest {
       say(cutOff, "change " + change);
     }
     assertThat(others).allMatch(this::buried);
-    if (longestPauseNanos > MAX_PAUSE_NANOS) {
+    boolean othersDied =
+        nodes.noticed(SwimEvent.Died.class).stream()
+            .anyMatch(died -> !died.id().equals(nodes.id(STOPPED)));
+    if (othersDied && longestPauseNanos > MAX_PAUSE_NANOS) {
       abort(
           "this machine stood still for " + longestPauseNanos / 1_000_000 + " ms, as if all died");
     }
