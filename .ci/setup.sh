@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# What .ci/run and .ci/nightly share. Source it in the root of the checkout. It installs what the tests need, which
+# takes root on a Debian, and stops everything that it started when the script exits.
+
+work=$(mktemp -d)
+touch "$work/started"
+dockerd=
+preparing=
+
+install_packages() {
+  local packages=()
+  command -v javac >/dev/null || packages+=(default-jdk-headless)
+  command -v mvn >/dev/null || packages+=(maven)
+  command -v pgrep >/dev/null || packages+=(procps)
+  command -v curl >/dev/null || packages+=(curl)
+  python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv) # linters and stock clients
+  command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients
+  command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
+  command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
+  command -v ip >/dev/null || packages+=(iproute2)                      # SlowLinkIT, ContainersIT
+  command -v iptables >/dev/null || packages+=(iptables)                # ContainersIT
+  command -v debootstrap >/dev/null || packages+=(debootstrap)          # the base image of ContainersIT
+  docker version >/dev/null 2>&1 || command -v dockerd >/dev/null || packages+=(docker.io)
+  if [ ${#packages[@]} -gt 0 ]; then
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${packages[@]}" >"$work/apt.log" 2>&1 ||
+      cat "$work/apt.log" >&2
+  fi
+}
+
+running_nodes() {
+  pgrep -f "$PWD/node/daemon/target/rhizome" | sort || true
+}
+
+leave_nothing() {
+  local left
+  if [ -n "$preparing" ]; then
+    kill -- "-$preparing" 2>/dev/null || true
+    wait "$preparing" || true
+  fi
+  if [ -n "$dockerd" ]; then
+    kill "$dockerd" 2>/dev/null || true
+    wait "$dockerd" || true
+  fi
+  left=$(comm -13 <(echo "$nodes_before") <(running_nodes))
+  if [ -n "$left" ]; then
+    echo "nodes were left running, stopping them: $left" >&2
+    # shellcheck disable=SC2086 # one word for each process
+    kill -9 $left || true
+  fi
+  rm -rf "$work"
+}
+
+# Starts a Docker daemon of our own, unless one answers.
+start_docker() {
+  docker version >/dev/null 2>&1 && return
+  export DOCKER_HOST="unix://$work/docker.sock"
+  dockerd --host "$DOCKER_HOST" --data-root "$work/docker" --exec-root "$work/docker-run" \
+    --pidfile "$work/dockerd.pid" >"$work/dockerd.log" 2>&1 &
+  dockerd=$!
+  for _ in $(seq 90); do
+    docker version >/dev/null 2>&1 && return
+    sleep 1
+  done
+  echo "dockerd did not start, so ContainersIT will be skipped and this run will fail:" >&2
+  tail -n 20 "$work/dockerd.log" >&2
+}
+
+# The clients' versions are pinned; what they depend on may move.
+download_clients_and_image() {
+  renice -n 19 -p "$BASHPID" >/dev/null # Maven leaves a core idle for minutes before the integration tests.
+  python3 -m venv "$work/venv"
+  "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
+    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1
+  npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
+  if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
+    deploy/base-image rhizome-base >/dev/null
+  fi
+}
+
+# Starts Docker. Stock clients and a base image are then made in the background, while Maven compiles.
+prepare_tests() {
+  start_docker
+  export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
+  export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
+  export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"
+  export RHIZOME_PLAYWRIGHT_NODE_PATH="$work/npm/node_modules"
+  set -m # a process group of its own, which can be stopped as a whole
+  download_clients_and_image &
+  preparing=$!
+  set +m
+}
+
+# run_tests PROFILE [CLASS#METHOD...]: fails if a test fails, or if any test but the named ones did not run.
+run_tests() {
+  mvn -B -ntp "-P$1" verify && python3 .ci/reports.py check "$work/started" "${@:2}"
+}
+
+test_totals() {
+  python3 .ci/reports.py totals "$work/started"
+}
+
+nodes_before=$(running_nodes 2>/dev/null)
+trap leave_nothing EXIT
+install_packages
