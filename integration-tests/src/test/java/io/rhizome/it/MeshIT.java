@@ -31,6 +31,12 @@ import io.rhizome.node.protocol.inference.ServerMetadataRequest;
 import io.rhizome.node.protocol.inference.ServerReadyRequest;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -193,15 +199,32 @@ final class MeshIT {
                     .setContents(InferTensorContents.newBuilder().addFp32Contents(1)))
             .build();
     for (int i : new int[] {PUSHED_TO, BYSTANDER}) {
-      long start = System.nanoTime();
       Status status = statusOf(() -> mesh.client(i).infer(request, Duration.ofMillis(300)));
       assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMillis(1200));
+      // A gRPC client gives up by itself. This client would wait for the answer, so only the node
+      // can end it.
+      HttpResponse<String> ended = inferOverRest(mesh.node(i), "timer", Duration.ofMillis(300));
+      assertThat(ended.statusCode()).as(ended.body()).isEqualTo(504);
     }
     Awaitility.await("nothing of it left in flight")
         .atMost(LIMIT)
         .until(() -> inFlight(mesh, PUSHED_TO) == 0 && inFlight(mesh, BYSTANDER) == 0);
     assertThat(mesh.client(BYSTANDER).infer(request, LIMIT).getModelName()).isEqualTo("timer");
+  }
+
+  private static HttpResponse<String> inferOverRest(
+      NodeProcess node, String model, Duration deadline) throws IOException, InterruptedException {
+    String body =
+        """
+        {"parameters": {"timeout": %d},
+         "inputs": [{"name": "x", "datatype": "FP32", "shape": [1], "data": [1]}]}
+        """
+            .formatted(TimeUnit.MICROSECONDS.convert(deadline));
+    URI uri =
+        URI.create("http://127.0.0.1:%d/v2/models/%s/infer".formatted(node.httpPort(), model));
+    HttpRequest request =
+        HttpRequest.newBuilder(uri).timeout(LIMIT).POST(BodyPublishers.ofString(body)).build();
+    return HttpClient.newHttpClient().send(request, BodyHandlers.ofString());
   }
 
   private static int inFlight(LocalMesh mesh, int i) {
