@@ -6,6 +6,7 @@ import io.rhizome.it.Command;
 import io.rhizome.it.Directories;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.engine.MockEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +21,13 @@ import java.util.Random;
  * @param commit names the release, and its folder
  */
 record Release(Checkout checkout, String commit) {
-  /** The first release whose data later releases must be able to read. */
+  /** Release 0.1, the first whose data later releases must be able to read. */
   static final String FIRST = "b2f5de6";
+
+  /** Release 0.2. Node 2 of its stored mesh has an engine attached: see {@link #startEngine}. */
+  static final String SECOND = "e69fea3";
+
+  private static final String STORED_ENGINE_URL = "http://127.0.0.1:25090";
 
   /** The size of the stored mesh, whose nodes are all at site a. */
   static final int NODES = 3;
@@ -44,6 +50,18 @@ record Release(Checkout checkout, String commit) {
     LocalMesh mesh = LocalMesh.unpack(checkout, file("mesh.tar.gz"), NODES, ports);
     mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_JAVA_OPTS", JAVA_OPTIONS));
     return mesh;
+  }
+
+  /**
+   * Starts the engine that the stored mesh of {@link #SECOND} serves as model {@code talk}, and
+   * writes its free port into the stored address. Call it before the nodes start.
+   */
+  static MockEngine startEngine(LocalMesh mesh) throws IOException, InterruptedException {
+    Path attached = mesh.node(2).directory().resolve("engines.json");
+    String stored = Files.readString(attached);
+    MockEngine engine = MockEngine.start("kind=lm_studio", "models=tiny:1b");
+    Files.writeString(attached, stored.replace(STORED_ENGINE_URL, engine.url()));
+    return engine;
   }
 
   /** Puts its distribution into a new directory, and returns its launcher. */

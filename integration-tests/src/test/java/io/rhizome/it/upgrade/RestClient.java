@@ -26,13 +26,38 @@ record RestClient(HttpClient http, NodeProcess node) {
    * @param key an API key, or none
    */
   String infer(String model, byte[] input, String... key) throws IOException, InterruptedException {
+    JsonNode outputs = answer(model, input, key).path("outputs");
+    return outputs.path(outputs.size() - 1).at("/data/0").asText();
+  }
+
+  /** Like {@link #infer}, but returns the whole response. */
+  JsonNode answer(String model, byte[] input, String... key)
+      throws IOException, InterruptedException {
     HttpRequest.Builder request =
         request("/v2/models/" + model + "/infer").POST(BodyPublishers.ofByteArray(input));
     for (String each : key) {
       request.header("Authorization", "Bearer " + each);
     }
-    JsonNode outputs = JSON.readTree(send(request)).path("outputs");
-    return outputs.path(outputs.size() - 1).at("/data/0").asText();
+    return JSON.readTree(send(request));
+  }
+
+  /** Returns the text with which a language model answers a greeting. */
+  String chat(String model) throws IOException, InterruptedException {
+    String body =
+        """
+        {"model": "%s", "max_tokens": 4, "messages": [{"role": "user", "content": "Hello"}]}
+        """
+            .formatted(model);
+    HttpRequest.Builder request =
+        request("/v1/chat/completions")
+            .header("Content-Type", "application/json")
+            .POST(BodyPublishers.ofString(body));
+    return JSON.readTree(send(request)).at("/choices/0/message/content").asText();
+  }
+
+  /** Returns the body of a page. */
+  String get(String path) throws IOException, InterruptedException {
+    return send(request(path));
   }
 
   /** Submits a job of JSON lines and returns true if it was accepted. */

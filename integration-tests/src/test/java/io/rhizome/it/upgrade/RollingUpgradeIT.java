@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.engine.MockEngine;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
@@ -13,8 +14,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
-/** Upgrades a mesh from an earlier release to the current build, one node at a time. */
+/** Upgrades a mesh from each earlier release to the current build, one node at a time. */
 @Order(1)
 final class RollingUpgradeIT {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
@@ -23,38 +25,55 @@ final class RollingUpgradeIT {
       "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[1]}]}";
 
   private final HttpClient http = HttpClient.newHttpClient();
+  private final Checkout checkout = Checkout.find();
 
   @Test
-  void losesNothingWhilePolicyIsWrittenAndJobsRun() throws Exception {
-    Checkout checkout = Checkout.find();
-    Release first = new Release(checkout, Release.FIRST);
-    byte[] image = Files.readAllBytes(checkout.sevenImage());
-    try (LocalMesh mesh = first.storedMesh()) {
-      Path earlier = first.unpackInto(mesh.directory().resolve("earlier"));
-      mesh.nodes().forEach(node -> node.useLauncher(earlier));
-      mesh.startAll();
-      awaitWhole(mesh);
-      UpgradeTraffic traffic = UpgradeTraffic.start(mesh, image);
-      try (traffic) {
-        restart(mesh, traffic, 1, checkout.launcher());
-        // Node 2, of the earlier release, is the only one that holds this model.
-        assertThat(rest(mesh, 1).infer("slow", NUMBER.getBytes(StandardCharsets.UTF_8)))
-            .isNotEmpty();
-        restart(mesh, traffic, 2, earlier);
-        restart(mesh, traffic, 2, checkout.launcher());
-        restart(mesh, traffic, 3, checkout.launcher());
-      } catch (Throwable e) {
-        System.err.println(mesh.logTails());
-        throw e;
-      }
-      assertThat(traffic.failures()).isEmpty();
-      assertThat(traffic.written()).hasSizeGreaterThan(mesh.nodes().size());
-      for (int i = 1; i <= mesh.nodes().size(); i++) {
-        int node = i;
-        StoredMeshIT.await("policy at node " + i)
-            .until(() -> StoredMeshIT.resources(mesh, node).containsAll(traffic.written()));
-        awaitResults(rest(mesh, 3), "during-" + i);
-      }
+  void losesNothingFromTheFirstRelease() throws Throwable {
+    Release release = new Release(checkout, Release.FIRST);
+    byte[] number = NUMBER.getBytes(StandardCharsets.UTF_8);
+    try (LocalMesh mesh = release.storedMesh()) {
+      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).infer("slow", number)).isNotEmpty());
+    }
+  }
+
+  @Test
+  void losesNothingFromTheSecondRelease() throws Throwable {
+    Release release = new Release(checkout, Release.SECOND);
+    try (LocalMesh mesh = release.storedMesh();
+        MockEngine engine = Release.startEngine(mesh)) {
+      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
+      assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
+    }
+  }
+
+  /**
+   * Starts the mesh on the earlier release, and upgrades it while policy is written and jobs run.
+   *
+   * @param hopToEarlier asks node 1, once it is upgraded, for a model that only node 2 serves
+   */
+  private void upgrade(Release release, LocalMesh mesh, Executable hopToEarlier) throws Throwable {
+    Path earlier = release.unpackInto(mesh.directory().resolve("earlier"));
+    mesh.nodes().forEach(node -> node.useLauncher(earlier));
+    mesh.startAll();
+    awaitWhole(mesh);
+    UpgradeTraffic traffic = UpgradeTraffic.start(mesh, Files.readAllBytes(checkout.sevenImage()));
+    try (traffic) {
+      restart(mesh, traffic, 1, checkout.launcher());
+      hopToEarlier.execute();
+      restart(mesh, traffic, 2, earlier);
+      restart(mesh, traffic, 2, checkout.launcher());
+      restart(mesh, traffic, 3, checkout.launcher());
+    } catch (Throwable e) {
+      System.err.println(mesh.logTails());
+      throw e;
+    }
+    assertThat(traffic.failures()).isEmpty();
+    assertThat(traffic.written()).hasSizeGreaterThan(mesh.nodes().size());
+    for (int i = 1; i <= mesh.nodes().size(); i++) {
+      int node = i;
+      StoredMeshIT.await("policy at node " + i)
+          .until(() -> StoredMeshIT.resources(mesh, node).containsAll(traffic.written()));
+      awaitResults(rest(mesh, 3), "during-" + i);
     }
   }
 
@@ -65,8 +84,7 @@ final class RollingUpgradeIT {
   /** Restarts node i with the given launcher while a neighbour runs a job. */
   private void restart(LocalMesh mesh, UpgradeTraffic traffic, int i, Path launcher)
       throws IOException, InterruptedException {
-    String lines =
-        (Files.readString(Checkout.find().seven()).replace("\n", "") + "\n").repeat(ITEMS);
+    String lines = (Files.readString(checkout.seven()).replace("\n", "") + "\n").repeat(ITEMS);
     RestClient neighbour = rest(mesh, i == 1 ? 3 : 1);
     StoredMeshIT.await("job").until(() -> neighbour.submit("during-" + i, "digits", lines));
     traffic.avoid(i);
@@ -83,7 +101,7 @@ final class RollingUpgradeIT {
     mesh.awaitMembers();
     mesh.awaitHolders("digits", 2);
     for (int i : new int[] {1, 3}) {
-      StoredMeshIT.await("jobs at node " + i).until(() -> rest(mesh, i).done("pending") >= 0);
+      StoredMeshIT.await("jobs at node " + i).until(() -> rest(mesh, i).done("done1") >= 0);
     }
   }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.upgrade;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.engine.MockEngine;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
@@ -17,20 +19,19 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 
-/** The data that an earlier release stored, opened by the present one. */
+/** The data that earlier releases stored, opened by the present one. */
 final class StoredMeshIT {
-  /** The API key of tenant acme in the stored mesh. */
-  private static final String API_KEY =
+  /** The API keys of tenant acme in the stored meshes. */
+  private static final String FIRST_API_KEY =
       "rzk1.fjvmhvyzd6e3nm73.KnO2fnG-NDBpCSS-FAx9ndTC5JJ1x9-U0MX0VYcp0bk";
 
+  private static final String SECOND_API_KEY =
+      "rzk1.2iqs7sl2fd5ebx4b.lS7Aei8M-y1T20yKf4-1hYmMysWWp8NE__pZaxC9o4U";
+
+  /** The resources that both stored meshes have. */
   private static final List<String> POLICY =
-      List.of(
-          "Site/a",
-          "Tenant/acme",
-          "Model/prod",
-          "Route/r1",
-          "Placement/p1",
-          "ApiKey/fjvmhvyzd6e3nm73");
+      List.of("Site/a", "Tenant/acme", "Model/prod", "Route/r1", "Placement/p1");
+
   private static final Duration LIMIT = Duration.ofMinutes(6);
   private static final int FINISHED_ITEMS = 50;
   private static final int PENDING_ITEMS = 4_000;
@@ -44,10 +45,11 @@ final class StoredMeshIT {
       RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
 
       await("policy").until(() -> resources(mesh, 3).containsAll(POLICY));
+      assertThat(resources(mesh, 3)).contains("ApiKey/fjvmhvyzd6e3nm73");
 
       // Node 3 does not hold the model: the request hops.
       byte[] seven = Files.readAllBytes(checkout.sevenImage());
-      await("model").until(() -> rest.infer("prod", seven, API_KEY).endsWith(":7"));
+      await("model").until(() -> rest.infer("prod", seven, FIRST_API_KEY).endsWith(":7"));
 
       await("job").until(() -> rest.done("pending") == PENDING_ITEMS);
       assertEachItemHasOneResult(rest, "pending", PENDING_ITEMS);
@@ -58,6 +60,46 @@ final class StoredMeshIT {
       assertThat(mesh.operate(3, "placement", "status").out())
           .contains("Placement/p1 only reports its plan: an earlier release stored it");
     }
+  }
+
+  @Test
+  void opensEnginesRolloutsPinsAndDrainsOfTheSecondRelease() throws Exception {
+    Checkout checkout = Checkout.find();
+    try (LocalMesh mesh = new Release(checkout, Release.SECOND).storedMesh();
+        MockEngine engine = Release.startEngine(mesh)) {
+      mesh.startAll();
+      mesh.awaitMembers();
+      RestClient rest = new RestClient(HttpClient.newHttpClient(), mesh.node(3));
+
+      await("policy").until(() -> resources(mesh, 3).containsAll(POLICY));
+      assertThat(resources(mesh, 3)).contains("ApiKey/2iqs7sl2fd5ebx4b", "Rollout/rolled");
+
+      byte[] seven = Files.readAllBytes(checkout.sevenImage());
+      await("model").until(() -> rest.infer("prod", seven, SECOND_API_KEY).endsWith(":7"));
+
+      await("engine").until(() -> !rest.chat("talk").isEmpty());
+      assertThat(engine.lastRequest().body()).asString(UTF_8).contains("tiny:1b");
+
+      awaitOutput(mesh, "rollout status", "reverted");
+      await("version 1 to serve the reverted rollout")
+          .until(() -> rest.answer("rolled", seven).path("model_version").asText().equals("1"));
+
+      awaitOutput(mesh, "placement status", "pinned", "node-2", "drained");
+      awaitOutput(mesh, "model ls", "resting");
+      assertThat(rest.get("/v2/models")).as("served models").doesNotContain("resting");
+
+      await("job").until(() -> rest.done("done1") == FINISHED_ITEMS);
+      assertEachItemHasOneResult(rest, "done1", FINISHED_ITEMS);
+
+      mesh.operate(3, "key", "create", "new", "--tenant", "acme");
+    }
+  }
+
+  /** Waits until a command at node 1 prints all of the words. */
+  private static void awaitOutput(LocalMesh mesh, String command, String... words) {
+    await(command)
+        .untilAsserted(
+            () -> assertThat(mesh.tryToOperate(1, command.split(" ")).out()).contains(words));
   }
 
   /** Waits for an answer that a node may not be able to give at first. */

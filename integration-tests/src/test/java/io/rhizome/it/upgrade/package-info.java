@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Compatibility tests against the data and binaries of an earlier release, kept in {@code
+ * Compatibility tests against the data and binaries of earlier releases, kept in {@code
  * src/test/released}. Start reading at {@link io.rhizome.it.upgrade.StoredMeshIT}.
  */
 @NullMarked
