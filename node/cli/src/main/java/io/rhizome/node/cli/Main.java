@@ -1,6 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import io.rhizome.node.cli.setup.ConfigCommand;
+import io.rhizome.node.cli.setup.HealthCommand;
+import io.rhizome.node.cli.setup.InitCommand;
+import io.rhizome.node.cli.setup.JoinCommand;
+import io.rhizome.node.cli.setup.UpCommand;
+import io.rhizome.node.cli.mesh.NodesCommand;
+import io.rhizome.node.cli.mesh.StatusCommand;
+import io.rhizome.node.cli.mesh.TopCommand;
+import io.rhizome.node.cli.placement.DrainCommand;
+import io.rhizome.node.cli.placement.PauseCommand;
+import io.rhizome.node.cli.placement.PlacementCommand;
+import io.rhizome.node.cli.placement.ResumeCommand;
+import io.rhizome.node.cli.placement.RolloutCommand;
+import io.rhizome.node.cli.access.CertifyCommand;
+import io.rhizome.node.cli.access.KeyCommand;
+import io.rhizome.node.cli.access.ReplaceKeyCommand;
+import io.rhizome.node.cli.access.RevokeCommand;
+import io.rhizome.node.cli.access.RotateKeyCommand;
+import io.rhizome.node.cli.access.TokenCommand;
+import io.rhizome.node.cli.policy.ApplyCommand;
+import io.rhizome.node.cli.policy.AuditCommand;
+import io.rhizome.node.cli.policy.DeleteCommand;
+import io.rhizome.node.cli.policy.DiffCommand;
+import io.rhizome.node.cli.policy.GetCommand;
+import io.rhizome.node.cli.policy.HistoryCommand;
+import io.rhizome.node.cli.policy.PolicyCommand;
+import io.rhizome.node.cli.policy.RollbackCommand;
+import io.rhizome.node.cli.policy.SchemaCommand;
+import io.rhizome.node.cli.job.JobCommand;
+import io.rhizome.node.cli.infer.ExplainCommand;
+import io.rhizome.node.cli.infer.InferCommand;
+import io.rhizome.node.cli.engine.EngineCommand;
+import io.rhizome.node.cli.model.ModelCommand;
+import io.rhizome.node.cli.model.PinCommand;
+import io.rhizome.node.cli.model.UnpinCommand;
+import io.rhizome.node.cli.output.ErrorText;
+import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.node.cli.output.TerminalWriter;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,9 +63,6 @@ import picocli.CommandLine.Spec;
     description = "A peer-to-peer mesh for AI inference.",
     versionProvider = VersionCommand.class)
 public final class Main implements Runnable {
-  /** The exit status of a command that failed. */
-  static final int FAILED = 1;
-
   private static final List<Class<?>> COMMANDS =
       List.of(
           UpCommand.class,
@@ -155,7 +190,7 @@ public final class Main implements Runnable {
           err.println("rhizome: " + problems.get(0));
           problems.stream().skip(1).forEach(err::println);
           err.flush();
-          return FAILED;
+          return ExitStatus.FAILED;
         });
     int status = commands.execute(args);
     out.flush();

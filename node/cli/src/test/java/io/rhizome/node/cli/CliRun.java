@@ -11,8 +11,8 @@ import java.io.StringWriter;
  * @param out the standard output
  * @param err the standard error
  */
-record CliRun(int status, String out, String err) {
-  static CliRun of(String... args) {
+public record CliRun(int status, String out, String err) {
+  public static CliRun of(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int status = Main.run(new PrintWriter(out, true), new PrintWriter(err, true), args);

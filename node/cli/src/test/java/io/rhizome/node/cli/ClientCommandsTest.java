@@ -3,6 +3,7 @@ package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.cli.output.Json;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

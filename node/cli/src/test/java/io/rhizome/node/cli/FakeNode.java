@@ -89,11 +89,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A node's public port with canned responses and real authentication. */
-final class FakeNode {
-  static final String MESH = "mesh-of-tests";
+public final class FakeNode {
+  public static final String MESH = "mesh-of-tests";
 
-  final String id;
-  final String address;
+  public final String id;
+  public final String address;
   private final Server server;
   private final Identity identity;
   private final AdmittedMembers roster;
@@ -104,9 +104,9 @@ final class FakeNode {
   private final HealthStatusManager health = new HealthStatusManager();
   private final ShowModelResponse shown;
 
-  final FakeJobs jobs = new FakeJobs();
+  public final FakeJobs jobs = new FakeJobs();
 
-  FakeNode(Path dir) throws IOException {
+  public FakeNode(Path dir) throws IOException {
     identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Identity operator = Identity.loadOrCreate(dir.resolve("operator.key"));
     roster =
@@ -204,16 +204,16 @@ final class FakeNode {
   }
 
   /** The manifest of the last push. */
-  Manifest pushed() {
+  public Manifest pushed() {
     return ManifestJson.parse(pushed);
   }
 
   /** Makes health checks report NOT_SERVING. */
-  void drain() {
+  public void drain() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 
-  void stop() throws InterruptedException {
+  public void stop() throws InterruptedException {
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
   }
 

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.keys;
 
+import io.rhizome.gossip.NodeId;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.io.ByteArrayInputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PublicKey;
@@ -73,5 +82,21 @@ public final class PublicKeys {
       lastKey = known;
     }
     return known;
+  }
+
+  /** Returns the id of the key in the first certificate of a PEM file. */
+  public static NodeId idInCertificate(Path file) throws IOException {
+    String pem = Files.readString(file);
+    int begin = Math.max(0, pem.indexOf("-----BEGIN CERTIFICATE-----"));
+    byte[] from = pem.substring(begin).getBytes(StandardCharsets.US_ASCII);
+    try {
+      PublicKey key =
+          CertificateFactory.getInstance("X.509")
+              .generateCertificate(new ByteArrayInputStream(from))
+              .getPublicKey();
+      return NodeId.ofPublicKey(key.getEncoded());
+    } catch (CertificateException e) {
+      throw new ConfigException(file + ": no X.509 certificate in PEM form in it", e);
+    }
   }
 }

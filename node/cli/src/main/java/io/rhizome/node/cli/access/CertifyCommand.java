@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.node.cli.policy.PolicyNames;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.output.Json;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.identity.admission.AdmissionKind;
+import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome certify NODE}: issues a certificate for a node's public ports. */
+@Command(
+    name = "certify",
+    description = {
+      "Issue node certificates, signed by the mesh's CA (ca.key next to the operator " + "key).",
+      "Nodes install them automatically. Clients verify them with ca.pem."
+    })
+public final class CertifyCommand implements Callable<Integer> {
+  /** The most certificates that fit into one proposal. */
+  private static final int MAX_AT_ONCE = 32;
+
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "NODE",
+      description = "Names or ids (default: all nodes that are up).")
+  List<String> names = List.of();
+
+  @Option(
+      names = "--host",
+      split = ",",
+      paramLabel = "HOST",
+      description =
+          "Host names and addresses to certify in addition to the advertised one, such as a "
+              + "load balancer's.")
+  List<String> hosts = List.of();
+
+  @Option(
+      names = "--new-authority",
+      description =
+          "Create a CA if the mesh has none or ca.key is lost. Clients must then trust the "
+              + "new ca.pem.")
+  boolean newAuthority;
+
+  @Override
+  public Integer call() throws IOException {
+    Path directory = policy.node.operator.file().resolveSibling("");
+    requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
+    try (PolicyView view = policy.open()) {
+      List<NodeInfo> up = view.nodes().stream().filter(NodeChoice::isUp).toList();
+      List<Resource> chosen = chosen(view, up);
+      MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
+      List<Change> changes = new ArrayList<>();
+      SortedMap<String, Set<String>> certified = new TreeMap<>();
+      for (Resource node : chosen) {
+        Roster.Entry entry = EntryBody.parse(node.key(), node.body());
+        Set<String> known = hosts(entry, up);
+        NodeCertificate made =
+            new NodeCertificate(entry.id(), authority.certify(entry.key(), known, Instant.now()));
+        ResourceKey key = NodeCertificate.key(entry.id());
+        changes.add(Change.put(key, made.body(), view.version(key)));
+        certified.put(entry.name(), known);
+      }
+      for (int i = 0; i < changes.size(); i += MAX_AT_ONCE) {
+        view.propose(changes.subList(i, Math.min(changes.size(), i + MAX_AT_ONCE)));
+      }
+      print(certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
+      return 0;
+    }
+  }
+
+  private void requireAuthority(Path key) {
+    if (Files.exists(key) == newAuthority) {
+      throw new ConfigException(
+          newAuthority
+              ? "%s: the CA key already exists; omit --new-authority".formatted(key)
+              : "%s: no such file; `rhizome init --hosts` wrote it beside operator.key. If the mesh has no authority, make one with --new-authority"
+                  .formatted(key));
+    }
+  }
+
+  private void print(SortedMap<String, Set<String>> certified, Path authority) {
+    PrintWriter out = spec.commandLine().getOut();
+    if (policy.json) {
+      ObjectNode made = Json.MAPPER.createObjectNode().put("authority", authority.toString());
+      made.set("certified", Json.MAPPER.valueToTree(certified));
+      out.println(Json.document(made));
+      return;
+    }
+    certified.forEach(
+        (name, known) -> out.println("certified " + name + " for " + String.join(", ", known)));
+    out.println("clients verify them with " + authority);
+  }
+
+  private List<Resource> chosen(PolicyView view, List<NodeInfo> up) {
+    List<String> wanted = names.isEmpty() ? up.stream().map(NodeInfo::getNodeId).toList() : names;
+    if (!hosts.isEmpty() && wanted.size() != 1) {
+      throw new ConfigException("--host is for one node: name it, as in: rhizome certify node-1");
+    }
+    PolicyNames known = new PolicyNames(view);
+    return wanted.stream().map(name -> known.admitted(AdmissionKind.NODE, name)).toList();
+  }
+
+  private Set<String> hosts(Roster.Entry node, List<NodeInfo> up) {
+    Set<String> all = new LinkedHashSet<>();
+    for (NodeInfo info : up) {
+      if (info.getNodeId().equals(node.id().toString())) {
+        all.add(Endpoint.parse(info.getApiAddress()).host());
+        all.add(Endpoint.parse(info.getMeshAddress()).host());
+      }
+    }
+    all.addAll(hosts);
+    if (all.isEmpty()) {
+      throw new ConfigException(
+          "node '%s' is not up, so its address is not known: name it with --host"
+              .formatted(node.name()));
+    }
+    return all;
+  }
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The commands for API keys, join tokens, certificates and the keys of members. They write resources through {@code policy}. Start reading at {@link io.rhizome.node.cli.access.KeyCreateCommand}. */
+@NullMarked
+package io.rhizome.node.cli.access;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.engine;
+
+import io.rhizome.node.cli.options.CommandGroup;
+import picocli.CommandLine.Command;
+
+/** {@code rhizome engine ...}. */
+@Command(
+    name = "engine",
+    description = "Attach engines such as Ollama or vLLM to a node, list and detach them.",
+    subcommands = {EngineAddCommand.class, EngineListCommand.class, EngineRemoveCommand.class})
+public final class EngineCommand extends CommandGroup {}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.engine;
+
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusException;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.DetachEngineRequest;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome engine rm URL}: detaches an engine without stopping it. */
+@Command(
+    name = "rm",
+    description =
+        "Detach an engine from a node. The engine keeps running and finishes its requests.")
+final class EngineRemoveCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeChoice target = new NodeChoice();
+
+  @Parameters(paramLabel = "URL", description = "The engine's address, as `engine ls` shows it.")
+  String url = "";
+
+  @Override
+  public Integer call() throws IOException, StatusException {
+    Identity operator = target.node.operator.load();
+    try (NodeClient client = target.connect()) {
+      var unused =
+          client
+              .engines(operator)
+              .detachEngine(DetachEngineRequest.newBuilder().setUrl(url).build());
+      spec.commandLine().getOut().println("detached " + url + " from " + client.address());
+      return 0;
+    }
+  }
+}

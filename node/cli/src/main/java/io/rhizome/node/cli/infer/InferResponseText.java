@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.infer;
+
+import io.rhizome.node.cli.output.Json;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.api.json.InferResponseWriter;
+import io.rhizome.node.api.json.OutputForms;
+import io.rhizome.node.cli.infer.AnswerLines.Scored;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.store.Datatype;
+import io.rhizome.store.Manifest;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
+
+/** Formats an inference response as text or as Open Inference Protocol v2 JSON. */
+public final class InferResponseText {
+  private static final int MAX_SHOWN = 16;
+  private static final OutputForms ALL_JSON = new OutputForms(false, new TreeMap<>());
+
+  private final JsonNode response;
+
+  /** Throws {@link IOException} if the response is malformed. */
+  public InferResponseText(ModelInferResponse response) throws IOException {
+    try {
+      this.response = Json.MAPPER.readTree(InferResponseWriter.write(response, ALL_JSON).bytes());
+    } catch (MalformedException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  JsonNode json() {
+    return response;
+  }
+
+  /**
+   * Prints one line per row for a task's response, otherwise all output tensors.
+   *
+   * @param inputs the name of each row's input; printed if there are several
+   */
+  void print(PrintWriter out, List<String> inputs) {
+    List<String> lines = new AnswerLines(response, inputs).lines();
+    if (lines.isEmpty()) {
+      printOutputs(out);
+    }
+    lines.forEach(out::println);
+    String by = parameter("rhizome_served_by");
+    if (!by.isEmpty()) {
+      out.println("served by " + by + " via " + parameter("rhizome_path").replace(",", " -> "));
+    }
+  }
+
+  /** Returns the top class and its score, or all output values if there is no classification. */
+  public Scored summary() {
+    List<String> values = new ArrayList<>();
+    for (JsonNode output : response.path("outputs")) {
+      Optional<Scored> best = Scored.ofClass(output.path("data").path(0).asText());
+      if (output.path("name").asText().equals(Manifest.CLASSIFICATION) && best.isPresent()) {
+        return best.get();
+      }
+      output.path("data").forEach(value -> values.add(value.asText()));
+    }
+    return new Scored(String.join(" ", values), "");
+  }
+
+  private void printOutputs(PrintWriter out) {
+    out.println(
+        "model %s version %s"
+            .formatted(
+                response.path("model_name").asText(), response.path("model_version").asText()));
+    for (JsonNode output : response.path("outputs")) {
+      JsonNode data = output.path("data");
+      String shown =
+          StreamSupport.stream(data.spliterator(), false)
+              .limit(MAX_SHOWN)
+              .map(JsonNode::asText)
+              .collect(Collectors.joining(" "));
+      String rest =
+          data.size() > MAX_SHOWN ? " ... (" + data.size() + " in all; --json shows them)" : "";
+      String type = output.path("datatype").asText();
+      JsonNode shape = output.path("shape");
+      out.println(output.path("name").asText() + " " + type + shape + ": " + shown + rest);
+      boolean scores = type.equals(Datatype.FP32.name()) && shape.size() == 2;
+      if (scores && shape.path(0).asLong() == 1) {
+        argmax(data).ifPresent(index -> out.println("  argmax " + index));
+      }
+    }
+  }
+
+  private String parameter(String name) {
+    return response.path("parameters").path(name).asText();
+  }
+
+  /** Returns the index of the largest element, or empty if any element is not a number. */
+  private static OptionalInt argmax(JsonNode data) {
+    int best = 0;
+    for (int i = 0; i < data.size(); i++) {
+      if (!data.get(i).isNumber()) {
+        return OptionalInt.empty();
+      }
+      if (data.get(i).asDouble() > data.get(best).asDouble()) {
+        best = i;
+      }
+    }
+    return data.isEmpty() ? OptionalInt.empty() : OptionalInt.of(best);
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import io.rhizome.node.cli.output.NaturalOrder;
+import io.rhizome.client.calls.JobInput;
+import io.rhizome.client.calls.MediaRequest;
+import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Job input with one item per file, for a model that decodes files. The file name becomes the id of
+ * the request and its result.
+ *
+ * @param model the target model's metadata
+ * @param files the files in {@linkplain NaturalOrder natural order}
+ */
+record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInput {
+  /** Files that Windows creates in image directories. Other systems do not hide them. */
+  private static final Set<String> HIDDEN_ON_WINDOWS = Set.of("thumbs.db", "desktop.ini");
+
+  JobFiles {
+    files = List.copyOf(files);
+  }
+
+  /** The regular files of that directory, without hidden ones. */
+  static JobFiles in(Path directory, Supplier<ModelMetadataResponse> model) throws IOException {
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      for (Path file : entries) {
+        if (Files.isRegularFile(file) && !isHidden(file)) {
+          files.add(file);
+        }
+      }
+    }
+    if (files.isEmpty()) {
+      throw new ConfigException(directory + ": has no files, or hidden ones only");
+    }
+    files.sort(Comparator.comparing(JobFiles::name, new NaturalOrder()));
+    return new JobFiles(model.get(), files);
+  }
+
+  private static boolean isHidden(Path file) throws IOException {
+    return Files.isHidden(file) || HIDDEN_ON_WINDOWS.contains(name(file).toLowerCase(Locale.ROOT));
+  }
+
+  private static String name(Path file) {
+    return String.valueOf(file.getFileName());
+  }
+
+  @Override
+  public long bytes() throws IOException {
+    long bytes = 0;
+    for (Path file : files) {
+      bytes += Files.size(file);
+    }
+    return bytes;
+  }
+
+  @Override
+  public Items from(int first) throws IOException {
+    if (first > files.size()) {
+      throw new ConfigException(
+          "the directory has %d files, but %d are already uploaded: pass the original input or another --id"
+              .formatted(files.size(), first));
+    }
+    long before = new JobFiles(model, files.subList(0, first)).bytes();
+    return new Items() {
+      private int at = first;
+      private long read = before;
+
+      @Override
+      public @Nullable ModelInferRequest next() throws IOException {
+        if (at == files.size()) {
+          return null;
+        }
+        Path path = files.get(at);
+        ByteString file = ByteString.copyFrom(Files.readAllBytes(path));
+        at++;
+        read += file.size();
+        return MediaRequest.of(model, List.of(file)).setId(name(path)).build();
+      }
+
+      @Override
+      public long bytesRead() {
+        return read;
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+}

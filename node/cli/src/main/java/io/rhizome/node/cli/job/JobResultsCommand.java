@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.JobDownload;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.rhizome.node.api.json.JobResultWriter;
+import io.rhizome.v1.JobResult;
+import io.rhizome.v1.ReadResultsRequest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome job results}: reads the results available so far. */
+@Command(
+    name = "results",
+    description = "Print the available results as JSON lines, or write them to files.")
+final class JobResultsCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeOption node = new NodeOption();
+
+  @Parameters(paramLabel = "ID", description = "The job's id.")
+  String id = "";
+
+  @Option(
+      names = "--out",
+      paramLabel = "DIR",
+      description = "Write one file per item to DIR. Failed items go to DIR/failed.")
+  @Nullable Path directory;
+
+  @Option(
+      names = "--csv",
+      description = "Print CSV, with the file name or request id of each item.")
+  boolean csv;
+
+  @Option(names = "--failed", description = "Only items that failed, with their errors.")
+  boolean failedOnly;
+
+  @Option(
+      names = "--first",
+      paramLabel = "N",
+      description = "The index of the first item (default: 0).")
+  int first;
+
+  @Override
+  public Integer call() throws IOException, StatusException, InterruptedException {
+    Path to = directory;
+    if (csv && to != null) {
+      throw new ParameterException(spec.commandLine(), "pass either --csv or --out, not both");
+    }
+    try (NodeClient client = node.connect()) {
+      if (csv) {
+        read(client, new ResultCsv(spec.commandLine().getOut())::write);
+      } else if (to == null) {
+        read(client, this::print);
+      } else {
+        ResultFiles files = new ResultFiles(to);
+        read(client, files::write);
+        spec.commandLine().getOut().println(files.summary());
+      }
+      return 0;
+    }
+  }
+
+  private void print(JobResult result) throws IOException {
+    spec.commandLine()
+        .getOut()
+        .print(new String(JobResultWriter.line(result), StandardCharsets.UTF_8));
+  }
+
+  private void read(NodeClient client, JobDownload.Sink sink) throws IOException, StatusException, InterruptedException {
+    ReadResultsRequest request = ReadResultsRequest.newBuilder().setId(id).setFirstItem(first).setFailedOnly(failedOnly).build();
+    new JobDownload(client, BackOff.sleeping(spec.commandLine().getErr()::println)).read(request, sink);
+  }
+}

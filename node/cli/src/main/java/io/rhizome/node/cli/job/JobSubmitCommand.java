@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.JobInput;
+import io.rhizome.client.calls.JobUpload;
+import io.rhizome.client.calls.MediaRequest;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobSpec;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.HexFormat;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome job submit}: submits a job to a node's site. */
+@Command(
+    name = "submit",
+    description =
+        "Run a model on every item of an input. Resumes the upload if the connection " + "breaks.")
+final class JobSubmitCommand implements Callable<Integer> {
+  private static final long METADATA_SECONDS = 30;
+
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeOption node = new NodeOption();
+
+  @Parameters(index = "0", paramLabel = "MODEL", description = "The model's name.")
+  String model = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "INPUT",
+      description =
+          "A file with one Open Inference Protocol v2 JSON request per line, - for standard "
+              + "input, or a directory with one file per item, such as PNGs.")
+  String input = "";
+
+  @Option(
+      names = "--id",
+      paramLabel = "ID",
+      description =
+          "The job id. Submitting the same id again creates no second job (default: random).")
+  String id = "";
+
+  @Option(
+      names = "--version",
+      paramLabel = "N",
+      description = "The model version (default: the current one).")
+  long version;
+
+  @Option(
+      names = "--priority",
+      paramLabel = "0-9",
+      description = "Jobs of higher priority run first (default: 0).")
+  int priority;
+
+  @Option(
+      names = "--expires",
+      paramLabel = "TIME",
+      description = "Delete the job and its results after this time, such as 12h (default: 7d).")
+  String expires = "";
+
+  @Option(
+      names = "--objective",
+      paramLabel = "GOAL",
+      description = "The quantity to minimise: latency, cost or energy (default: latency).")
+  String objective = "";
+
+  @Option(
+      names = "--window",
+      paramLabel = "HOURS",
+      description =
+          "The daily window in which items may start: 22:00-06:00 in this machine's time "
+              + "zone, or '22:00-06:00 Europe/Rome' (default: any time).")
+  String window = "";
+
+  @Option(names = "--on-mains", description = "Run only on nodes with mains power.")
+  boolean onMains;
+
+  @Option(names = "--wait", description = "Wait for the job to end, like job watch.")
+  boolean wait;
+
+  @Option(names = "--json", description = "Print JSON.")
+  boolean json;
+
+  @Override
+  public Integer call() throws IOException, StatusException, InterruptedException {
+    Duration kept = expires.isEmpty() ? Duration.ZERO : Expiry.after(expires);
+    boolean fresh = id.isEmpty();
+    JobSpec wanted =
+        JobSpec.newBuilder()
+            .setId(fresh ? JobUpload.newId() : id)
+            .setModel(model)
+            .setVersion(version)
+            .setPriority(priority)
+            .setExpiresSeconds(kept.toSeconds())
+            .setObjective(objective)
+            .setWindow(zoned(window, ZoneId.systemDefault()))
+            .setOnMains(onMains)
+            .build();
+    PrintWriter err = spec.commandLine().getErr();
+    if (fresh) {
+      err.println("job " + wanted.getId() + "; if this is interrupted, resume with --id");
+    }
+    try (NodeClient client = node.connect();
+        JobInput items = JobInputs.open(input, System.in, () -> metadata(client))) {
+      warnIfUnknown(client, err);
+      JobInfo accepted =
+          new JobUpload(client, ProgressBar.on(err), BackOff.sleeping(err::println))
+              .send(wanted, items, fresh);
+      PrintWriter out = spec.commandLine().getOut();
+      if (json) {
+        out.println(wait ? Json.of(accepted) : Json.document(Json.of(accepted)));
+      } else {
+        out.println("submitted job " + accepted.getId() + ": " + accepted.getItems() + " items");
+      }
+      return wait ? JobWatchCommand.watch(client, accepted.getId(), json, spec) : 0;
+    }
+  }
+
+  /** Appends this machine's time zone to a window that has none. */
+  static String zoned(String window, ZoneId machine) {
+    if (window.isEmpty() || window.contains(" ")) {
+      return window;
+    }
+    String zone = machine.getId();
+    if (zone.startsWith("GMT+") || zone.startsWith("GMT-")) {
+      // Java reduces rules such as TZ=CET-1CEST,M3.5.0,M10.5.0/3 to a fixed offset, which loses
+      // daylight saving time.
+      throw new ConfigException(
+          ("--window: this machine's time zone has no name; add the zone, as in '%s Europe/Rome',"
+                  + " or '%s %s' if its clocks never change")
+              .formatted(window, window, zone.substring(3)));
+    }
+    return window + " " + zone;
+  }
+
+  /**
+   * Warns about an unknown model. A job may be submitted before its model is pushed, but a
+   * misspelled name would make it wait until it expires.
+   */
+  private void warnIfUnknown(NodeClient client, PrintWriter err) {
+    try {
+      var unused = metadata(client);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
+        err.println(
+            "warning: %s; the job waits until a node has it, see: rhizome model ls"
+                .formatted(e.getStatus().getDescription()));
+      }
+      // The submission itself reports any other error.
+    }
+  }
+
+  private ModelMetadataResponse metadata(NodeClient client) {
+    var stub = client.inference().withDeadlineAfter(METADATA_SECONDS, TimeUnit.SECONDS);
+    return MediaRequest.model(stub, model, version == 0 ? "" : Long.toString(version));
+  }
+}

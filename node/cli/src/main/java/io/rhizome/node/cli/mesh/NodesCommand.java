@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.mesh;
+
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.Table;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListNodesResponse;
+import io.rhizome.v1.ModelHeld;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.NodeOverview;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome nodes}: the mesh as one node sees it. */
+@Command(
+    name = "nodes",
+    description = "List the members of the mesh as one node sees them.",
+    footer = {
+      "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
+      "WAIT: expected queue delay. RUN: typical service time.",
+      "GPUS: utilisation and memory of each GPU.",
+      "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month."
+    })
+public final class NodesCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeOption node = new NodeOption();
+
+  @Option(names = "--json", description = "Print JSON.")
+  boolean json;
+
+  @Option(names = "--resources", description = "Show cores, memory, disk, power and GPUs.")
+  boolean resources;
+
+  @Option(names = "--links", description = "Show the links to other sites, with traffic and cost.")
+  boolean links;
+
+  @Override
+  public Integer call() {
+    try (NodeClient client = node.connect()) {
+      if (resources || links) {
+        printInventories(client, spec.commandLine().getOut());
+        return 0;
+      }
+      ListNodesResponse nodes =
+          client.admin().listNodes(ListNodesRequest.newBuilder().setWithLoad(true).build());
+      PrintWriter out = spec.commandLine().getOut();
+      if (json) {
+        out.println(Json.document(Json.of(nodes)));
+        return 0;
+      }
+      boolean withGpus = nodes.getNodesList().stream().anyMatch(info -> info.getGpusCount() > 0);
+      Table table =
+          new Table(
+              cells(
+                  withGpus ? "GPUS" : null,
+                  List.of(
+                      "NAME", "ID", "STATUS", "SITE", "RTT", "API", "LOAD", "WAIT", "RUN",
+                      "MODELS")));
+      for (NodeInfo info : byName(nodes.getNodesList(), NodeChoice::name)) {
+        String gpus =
+            info.getGpusList().stream().map(GpuText::of).collect(Collectors.joining("; "));
+        table.row(
+            cells(
+                withGpus ? gpus : null,
+                List.of(
+                    NodeChoice.name(info) + (info.getSelf() ? " *" : ""),
+                    NodeChoice.shortId(info.getNodeId()),
+                    status(info),
+                    info.getLabelsOrDefault("site", ""),
+                    rtt(info),
+                    info.getApiAddress(),
+                    info.getLimit() == 0 ? "" : info.getInFlight() + "/" + info.getLimit(),
+                    info.getLimit() == 0 ? "" : millis(info.getQueueMicros()),
+                    info.getLimit() == 0 ? "" : millis(info.getServiceMicros()),
+                    info.getModelsList().stream()
+                        .map(NodesCommand::held)
+                        .collect(Collectors.joining(" ")))));
+      }
+      table.print(out);
+      return 0;
+    }
+  }
+
+  private void printInventories(NodeClient client, PrintWriter out) {
+    GetOverviewResponse overview =
+        client.admin().getOverview(GetOverviewRequest.getDefaultInstance());
+    if (json) {
+      out.println(Json.document(Json.of(overview)));
+      return;
+    }
+    List<NodeOverview> nodes = byName(overview.getNodesList(), NodeOverview::getName);
+    if (resources) {
+      InventoryTables.resources(nodes).print(out);
+    }
+    if (links) {
+      InventoryTables.links(nodes).print(out);
+    }
+  }
+
+  /** Builds a row, with {@code gpus} as the second to last cell unless it is null. */
+  private static String[] cells(@Nullable String gpus, List<String> others) {
+    List<String> cells = new ArrayList<>(others);
+    if (gpus != null) {
+      cells.add(cells.size() - 1, gpus);
+    }
+    return cells.toArray(String[]::new);
+  }
+
+  private static <T> List<T> byName(List<T> nodes, Function<T, String> name) {
+    return nodes.stream()
+        .sorted(Comparator.<T>comparingInt(each -> name.apply(each).length()).thenComparing(name))
+        .toList();
+  }
+
+  static String status(NodeInfo info) {
+    boolean paused = info.getStatus().equals("ALIVE") && info.containsLabels("paused");
+    return paused ? "paused" : info.getStatus().toLowerCase(Locale.ROOT);
+  }
+
+  private static String held(ModelHeld held) {
+    String name = held.getName() + ":" + held.getVersion();
+    return held.getState().equals("READY")
+        ? name
+        : name + "(" + held.getState().toLowerCase(Locale.ROOT) + ")";
+  }
+
+  private static String rtt(NodeInfo info) {
+    long micros = info.getRttMicros();
+    return info.getSelf() || micros < 0 ? "" : millis(micros);
+  }
+
+  static String millis(long micros) {
+    return String.format(Locale.ROOT, "%.2f ms", micros / 1000.0);
+  }
+}

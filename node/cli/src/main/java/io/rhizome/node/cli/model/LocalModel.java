@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.model;
+
+import io.rhizome.client.ModelBundle;
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.tasks.TaskFiles;
+import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.manifest.OnnxFile;
+import io.rhizome.node.models.ConversionAdvice;
+import io.rhizome.node.models.ModelException;
+import io.rhizome.node.models.ModelFile;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.TensorSpec;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A model on the user's disk.
+ *
+ * @param engine the engine that runs the model
+ * @param files the path of each file, by its name in the manifest
+ * @param inputs the inputs that the file declares, if any
+ * @param outputs the outputs that the file declares, if any
+ * @param parameters the engine parameters that follow from the file
+ * @param repository the task files next to the model
+ */
+record LocalModel(
+    String engine,
+    SortedMap<String, Path> files,
+    List<TensorSpec> inputs,
+    List<TensorSpec> outputs,
+    Map<String, String> parameters,
+    TaskFiles repository) {
+  private static final String ONNX_NAME = "model.onnx";
+  private static final String ONNX_SUFFIX = ".onnx";
+
+  private static final String ONNX_FOLDER = "onnx";
+
+  /** Folders in which exporters put the ONNX file. */
+  private static final List<String> ONNX_FOLDERS = List.of("", ONNX_FOLDER);
+
+  /**
+   * Reads a model from a file or folder.
+   *
+   * @param described true if the user declares inputs and outputs, so they are not read from the
+   *     file
+   */
+  static LocalModel read(Path given, boolean described) throws IOException, ModelException {
+    Path file = Files.isDirectory(given) ? onnxIn(given) : given;
+    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+      throw new ConfigException(file + ": no such file, or not readable");
+    }
+    String engine = ModelFile.engineOf(file);
+    if (engine.equals(GgufOptions.ENGINE)) {
+      return readGguf(file);
+    }
+    ModelBundle model;
+    if (engine.equals(ModelFile.PYTORCH)) {
+      model = ModelBundle.torchScript(file, List.of(), List.of());
+    } else {
+      model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
+    }
+    return new LocalModel(model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository(file));
+  }
+
+  /**
+   * Reads all parts of a GGUF model. A manifest needs tensors, so two stand for the HTTP bodies.
+   */
+  private static LocalModel readGguf(Path file) throws ModelException {
+    List<Path> parts =
+        GgufFile.partNames(String.valueOf(file.getFileName())).stream()
+            .map(file::resolveSibling)
+            .toList();
+    List<String> names =
+        parts.size() == 1 ? List.of("model.gguf") : GgufFile.partNames("model", parts.size());
+    SortedMap<String, Path> files = new TreeMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      files.put(names.get(i), parts.get(i));
+    }
+    return new LocalModel(
+        GgufOptions.ENGINE,
+        files,
+        List.of(TensorSpec.parse("request:BYTES[1]")),
+        List.of(TensorSpec.parse("response:BYTES[1]")),
+        GgufFile.readParameters(parts),
+        TaskFiles.none());
+  }
+
+  /** Returns the file's parameters, overridden by the user's. */
+  SortedMap<String, String> parametersWith(Map<String, String> given) {
+    SortedMap<String, String> all = new TreeMap<>(parameters);
+    all.putAll(given);
+    if (engine.equals(GgufOptions.ENGINE)) {
+      try {
+        GgufOptions.validate(all);
+      } catch (InferenceException e) {
+        throw new ConfigException("--param: " + e.getMessage());
+      }
+    }
+    return all;
+  }
+
+  /** Finds the task files in the model's folder, or in the parent of an {@code onnx} folder. */
+  private static TaskFiles repository(Path file) {
+    Path folder = file.toAbsolutePath().resolveSibling("");
+    return TaskFiles.in(folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder);
+  }
+
+  /** Returns a copy with additional files, keyed by their names in the manifest. */
+  LocalModel with(SortedMap<String, Path> more) {
+    SortedMap<String, Path> all = new TreeMap<>(files);
+    all.putAll(more);
+    return new LocalModel(engine, all, inputs, outputs, parameters, repository);
+  }
+
+  /** Finds a folder's ONNX file, preferring the full-precision {@code model.onnx}. */
+  private static Path onnxIn(Path folder) throws IOException {
+    List<Path> found = new ArrayList<>();
+    for (String name : ONNX_FOLDERS) {
+      Path inner = folder.resolve(name);
+      if (Files.isDirectory(inner)) {
+        try (Stream<Path> entries = Files.list(inner)) {
+          entries.filter(entry -> entry.toString().endsWith(ONNX_SUFFIX)).forEach(found::add);
+        }
+      }
+    }
+    found.sort(
+        Comparator.comparing((Path path) -> !path.endsWith(ONNX_NAME)).thenComparing(p -> p));
+    if (found.isEmpty()) {
+      try (Stream<Path> entries = Files.list(folder)) {
+        List<String> names = entries.map(entry -> String.valueOf(entry.getFileName())).toList();
+        throw new ConfigException(
+            folder
+                + " "
+                + ConversionAdvice.ofFolder(
+                    folder.toString(), names, TaskType.exported(TaskFiles.in(folder))));
+      }
+    }
+    if (found.size() > 1 && !found.get(0).endsWith(ONNX_NAME)) {
+      throw new ConfigException(folder + " holds several ONNX files: pass one of " + found);
+    }
+    return found.get(0);
+  }
+}

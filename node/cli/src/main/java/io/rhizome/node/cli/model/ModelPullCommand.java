@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.model;
+
+import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.cli.hub.Checksum;
+import io.rhizome.node.cli.hub.HubClient;
+import io.rhizome.node.cli.hub.HubFile;
+import io.rhizome.node.cli.hub.HubReference;
+import io.rhizome.node.cli.hub.HubSnapshot;
+import io.rhizome.node.cli.hub.Progress;
+import io.rhizome.node.manifest.OnnxFile;
+import io.rhizome.node.models.ModelException;
+import io.rhizome.store.FileTrees;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome model pull}: fetches a model from outside the mesh and publishes it. */
+@Command(
+    name = "pull",
+    description = {
+      "Download a model from Hugging Face or a web server, sign it and push it to a node.",
+      "Set HF_TOKEN for gated models and HF_ENDPOINT for a mirror."
+    })
+final class ModelPullCommand implements Callable<Integer> {
+  private static final String HUB_SCHEME = "hf://";
+  private static final Pattern NOT_IN_NAMES = Pattern.compile("[^A-Za-z0-9._-]");
+
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin ModelPublisher publisher = new ModelPublisher();
+
+  @Parameters(
+      paramLabel = "SOURCE",
+      description = "hf://OWNER/NAME, hf://OWNER/NAME@REVISION, or the https:// address of a file.")
+  String source = "";
+
+  @Option(names = "--name", description = "The model's name (default: that of the source).")
+  String name = "";
+
+  @Option(
+      names = "--file",
+      paramLabel = "PATH",
+      description = "The ONNX or GGUF file in the repository (default: full-precision ONNX).")
+  String file = "";
+
+  @Option(
+      names = "--sha256",
+      paramLabel = "HEX",
+      description = "The SHA-256 of the file at an https:// address.")
+  String sha256 = "";
+
+  @Option(
+      names = "--downloads",
+      paramLabel = "DIR",
+      defaultValue = "${env:XDG_CACHE_HOME:-${sys:user.home}/.cache}/rhizome/downloads",
+      description =
+          "Directory for downloads until they are pushed, so that an interrupted pull can "
+              + "resume.")
+  Path downloads = Path.of("");
+
+  @Override
+  public Integer call() throws Exception {
+    HubClient hub = HubClient.of(System.getenv());
+    Path folder;
+    Path model;
+    String sourceName;
+    if (source.startsWith(HUB_SCHEME)) {
+      HubReference reference = HubReference.parse(source);
+      HubSnapshot snapshot = hub.list(reference);
+      sourceName = reference.shortName();
+      folder = downloads.resolve(snapshot.repository().replace('/', '_') + "@" + snapshot.commit());
+      model = fetch(hub, snapshot, folder);
+    } else {
+      URI address = URI.create(source);
+      sourceName = Path.of(address.getPath()).getFileName().toString().replaceFirst("\\.\\w+$", "");
+      folder = downloads.resolve(checksum().hex());
+      model = hub.fetch(address, checksum(), folder, bar());
+    }
+    String published = name.isEmpty() ? NOT_IN_NAMES.matcher(sourceName).replaceAll("-") : name;
+    int status =
+        publisher.publish(published, LocalModel.read(model, publisher.describesAll()), spec);
+    if (status == 0) {
+      FileTrees.delete(folder);
+    }
+    return status;
+  }
+
+  /** Downloads the model file, its other parts or external weights, and its task files. */
+  private Path fetch(HubClient hub, HubSnapshot snapshot, Path folder)
+      throws IOException, ModelException {
+    HubFile chosen = snapshot.model(file);
+    err()
+        .printf(
+            Locale.ROOT,
+            "%s at %.12s, licence %s: %s, %.1f MiB%n",
+            snapshot.repository(),
+            snapshot.commit(),
+            snapshot.licence().isEmpty() ? "not stated" : snapshot.licence(),
+            chosen.path(),
+            chosen.bytes() / 1024.0 / 1024.0);
+    Path model = hub.fetch(snapshot, chosen, folder, bar());
+    if (chosen.path().endsWith(HubSnapshot.GGUF)) {
+      for (String part : GgufFile.partNames(chosen.path())) {
+        if (!part.equals(chosen.path())) {
+          hub.fetch(snapshot, snapshot.file(part), folder, bar());
+        }
+      }
+      return model;
+    }
+    for (String beside : OnnxFile.read(model).externalFiles()) {
+      hub.fetch(snapshot, snapshot.beside(chosen, beside), folder, bar());
+    }
+    new TaskFilesDownload(hub, folder, err()).fetch(snapshot);
+    return model;
+  }
+
+  private Checksum checksum() {
+    if (sha256.isEmpty()) {
+      throw new ConfigException(
+          "pass --sha256 HEX: a model is code, so the download must be verified");
+    }
+    return Checksum.sha256(sha256);
+  }
+
+  private Progress bar() {
+    ProgressBar bar = ProgressBar.on(err());
+    return (bytes, total) -> bar.show(bytes, total, "");
+  }
+
+  private PrintWriter err() {
+    return spec.commandLine().getErr();
+  }
+}

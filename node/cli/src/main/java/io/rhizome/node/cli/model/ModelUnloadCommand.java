@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.model;
+
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusException;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.UnloadModelRequest;
+import picocli.CommandLine.Command;
+
+/** {@code rhizome model unload}: stops serving a model on a node. */
+@Command(name = "unload", description = "Stop serving a model on a node; its files stay.")
+final class ModelUnloadCommand extends ModelVersionsCommand {
+  ModelUnloadCommand() {
+    super("unloaded %d version(s) of %s on %s");
+  }
+
+  @Override
+  int apply(NodeClient node, Identity operator, String model, long version) throws StatusException {
+    return node.adminWithProof(operator)
+        .unloadModel(UnloadModelRequest.newBuilder().setName(model).setVersion(version).build())
+        .getUnloaded();
+  }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.options;
+
+import io.rhizome.node.cli.output.ErrorText;
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.KnownMesh;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.client.calls.NodeAddress.Transport;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Options for connecting to a node: address, credentials and trust anchors. */
+public final class NodeOption {
+  private static final String LOCAL = "127.0.0.1:" + NodeAddress.PORT;
+
+  public @Mixin OperatorOption operator = new OperatorOption();
+
+  @Option(
+      names = "--node",
+      paramLabel = "NODE",
+      defaultValue = "${env:RHIZOME_NODE:-" + LOCAL + "}",
+      description =
+          "The node's public gRPC address, HOST:PORT, or a node's name. tls://HOST:PORT#ID accepts"
+              + " the node with that id only (RHIZOME_NODE; default "
+              + LOCAL
+              + ").")
+  public String address = "";
+
+  @Option(
+      names = "--ca",
+      paramLabel = "FILE",
+      defaultValue = "${env:RHIZOME_CA:-}",
+      description =
+          "CA certificates for verifying nodes, as PEM (RHIZOME_CA; default ca.pem next to "
+              + "the operator key).")
+  String ca = "";
+
+  @Option(
+      names = "--api-key",
+      paramLabel = "KEY",
+      defaultValue = "${env:RHIZOME_API_KEY:-}",
+      description =
+          "The API key, if the node requires one (RHIZOME_API_KEY). Visible in the process "
+              + "list: prefer the variable or --api-key-file.")
+  String apiKey = "";
+
+  @Option(
+      names = "--api-key-file",
+      paramLabel = "FILE",
+      description = "A file that holds the API key, in place of --api-key.")
+  @Nullable Path apiKeyFile;
+
+  @Option(
+      names = "--client-key",
+      paramLabel = "FILE",
+      description = "A private key for TLS client authentication, instead of an API key.")
+  @Nullable Path clientKey;
+
+  /**
+   * Connects to the node. Makes a call only to resolve a node name. The caller closes the client.
+   */
+  public NodeClient connect() {
+    Credentials credentials = credentials();
+    return address.contains(":")
+        ? new NodeClient(NodeAddress.parse(address), credentials)
+        : connectByName(credentials);
+  }
+
+  /** Resolves the option as a node name, falling back to a host name. */
+  private NodeClient connectByName(Credentials credentials) {
+    String reason;
+    try (NodeClient client = new NodeClient(entryAddress(), credentials)) {
+      List<NodeInfo> nodes = client.nodes();
+      for (NodeInfo info : nodes) {
+        if (NodeChoice.name(info).equals(address)) {
+          return connectTo(info, credentials);
+        }
+      }
+      reason =
+          "%s knows only %s"
+              .formatted(
+                  client.address(),
+                  nodes.stream().map(NodeChoice::name).sorted().collect(Collectors.joining(", ")));
+    } catch (StatusRuntimeException e) {
+      reason = ErrorText.of(e);
+    }
+    try {
+      var unused = InetAddress.getByName(address);
+    } catch (UnknownHostException e) {
+      throw new ConfigException(
+          "--node: '%s' is neither a host nor a node's name: %s".formatted(address, reason), e);
+    }
+    return new NodeClient(NodeAddress.of(new Endpoint(address, NodeAddress.PORT)), credentials);
+  }
+
+  /**
+   * Returns the first node to contact: {@code --node} if it is an address, otherwise the default.
+   */
+  private NodeAddress entryAddress() {
+    String usual = System.getenv().getOrDefault("RHIZOME_NODE", LOCAL);
+    return NodeAddress.parse(address.contains(":") ? address : usual.contains(":") ? usual : LOCAL);
+  }
+
+  /** Connects to a peer with the same credentials, expecting its key. */
+  public NodeClient connectTo(NodeInfo peer) {
+    return connectTo(peer, credentials());
+  }
+
+  private NodeClient connectTo(NodeInfo peer, Credentials credentials) {
+    Transport transport =
+        entryAddress().transport() == Transport.TLS ? Transport.TLS : Transport.DETECTED;
+    return new NodeClient(
+        new NodeAddress(Endpoint.parse(peer.getApiAddress()), transport, null),
+        credentials.expecting(NodeId.parse(peer.getNodeId())));
+  }
+
+  private String apiKey() {
+    return apiKeyFile == null ? apiKey : ApiKeyFile.read("--api-key-file", apiKeyFile);
+  }
+
+  private Credentials credentials() {
+    KnownMesh known = KnownMesh.beside(operator.file());
+    Identity client;
+    try {
+      client = clientKey == null ? null : Identity.load(clientKey);
+    } catch (IOException e) {
+      throw new ConfigException("--client-key: " + e.getMessage(), e);
+    }
+    return new Credentials(
+        apiKey(), client, operator.fileIfThere(), ca.isEmpty() ? known : known.with(Path.of(ca)));
+  }
+}

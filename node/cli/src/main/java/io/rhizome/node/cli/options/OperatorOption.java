@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.options;
+
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that selects the operator key. */
+public final class OperatorOption {
+  private static final Path DEFAULT_FILE = Path.of("operator.key");
+
+  @Option(
+      names = "--operator-key",
+      paramLabel = "FILE",
+      description =
+          "The operator key (RHIZOME_OPERATOR_KEY; default ./operator.key). Required for "
+              + "changes; replaces an API key for reads.")
+  @Nullable Path given;
+
+  /** The file, which may be absent. */
+  public Path file() {
+    if (given != null) {
+      return given;
+    }
+    String variable = System.getenv("RHIZOME_OPERATOR_KEY");
+    return variable == null || variable.isEmpty() ? DEFAULT_FILE : Path.of(variable);
+  }
+
+  public Identity load() throws IOException {
+    return Credentials.loadOperator(file());
+  }
+
+  /**
+   * Returns the key file for calls that do not require it. Returns null if the option is absent and
+   * the default file is unreadable.
+   */
+  @Nullable Path fileIfThere() {
+    return given == null && !Files.isReadable(file()) ? null : file();
+  }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.output;
+
+import io.rhizome.client.calls.Causes;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.node.cli.hub.HubException;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.models.ModelException;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.net.BindException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import org.jspecify.annotations.Nullable;
+
+/** Formats a failure as one line, with a remedy if one is known. */
+public final class ErrorText {
+  private ErrorText() {}
+
+  public static String of(Throwable failure) {
+    if (failure instanceof StatusRuntimeException e) {
+      return ofStatus(e.getStatus());
+    }
+    if (failure instanceof StatusException e) {
+      return ofStatus(e.getStatus());
+    }
+    if (portInUse(failure)) {
+      return failure.getMessage()
+          + "; a port is in use: stop the process that uses it, or choose other ports, as in"
+          + " --set api.port=8011 --set mesh.port=7710";
+    }
+    if (failure instanceof NoSuchFileException e) {
+      return e.getFile() + ": no such file";
+    }
+    if (failure instanceof AccessDeniedException e) {
+      return e.getFile() + ": permission denied";
+    }
+    String message = failure.getMessage();
+    if (message == null) {
+      return failure.getClass().getSimpleName() + " (run with --debug for details)";
+    }
+    boolean userFacing =
+        failure instanceof ConfigException
+            || failure instanceof IllegalArgumentException
+            || failure instanceof ModelException
+            || failure instanceof InferenceException
+            || failure instanceof HubException
+            || failure.getClass() == IOException.class;
+    return userFacing ? message : failure.getClass().getSimpleName() + ": " + message;
+  }
+
+  private static boolean portInUse(Throwable failure) {
+    // Netty's epoll transport throws its own type, recognisable only by the message.
+    return Causes.of(failure).anyMatch(cause -> cause instanceof BindException || String.valueOf(cause.getMessage()).contains("Address already in use"));
+  }
+
+  private static String ofStatus(Status status) {
+    String description = status.getDescription();
+    return description == null
+        ? "the node answered " + status.getCode()
+        : description + " (" + status.getCode() + ")";
+  }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.output;
+
+import io.rhizome.client.calls.UploadProgress;
+import java.io.PrintWriter;
+
+/** A progress bar on standard error. Prints nothing unless that is a terminal. */
+public final class ProgressBar implements UploadProgress {
+  private static final int WIDTH = 40;
+
+  private final PrintWriter err;
+  private final boolean terminal;
+
+  public ProgressBar(PrintWriter err, boolean terminal) {
+    this.err = err;
+    this.terminal = terminal;
+  }
+
+  /** A bar on this process's standard error; the launcher knows whether that is a terminal. */
+  public static ProgressBar on(PrintWriter err) {
+    return new ProgressBar(err, Boolean.getBoolean("rhizome.terminal"));
+  }
+
+  /**
+   * Returns a bar that is disabled if there is a prefix, because several nodes then share the
+   * output.
+   */
+  public static ProgressBar on(PrintWriter err, String prefix) {
+    return prefix.isEmpty() ? on(err) : new ProgressBar(err, false);
+  }
+
+  @Override
+  public void sent(long sentBytes, long totalBytes) {
+    show(sentBytes, totalBytes, "");
+  }
+
+  /** Shows progress in bytes, followed by a short suffix. */
+  public void show(long done, long total, String suffix) {
+    draw(done, total, "%d of %d KiB%-16s".formatted(done >> 10, total >> 10, suffix));
+  }
+
+  /** Shows progress in items, followed by a short suffix. */
+  public void showCount(long done, long total, String suffix) {
+    draw(done, total, "%d of %d%-24s".formatted(done, total, suffix));
+  }
+
+  private void draw(long done, long total, String text) {
+    if (!terminal || total <= 0) {
+      return;
+    }
+    int filled = (int) (Math.min(done, total) * WIDTH / total);
+    err.printf(
+        done >= total ? "\r[%s%s] %s%n" : "\r[%s%s] %s",
+        "#".repeat(filled),
+        " ".repeat(WIDTH - filled),
+        text);
+    err.flush();
+  }
+}

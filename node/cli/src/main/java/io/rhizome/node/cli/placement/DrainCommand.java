@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.placement;
+
+import io.rhizome.node.cli.options.NodesChoice;
+import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusException;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
+import io.rhizome.text.Durations;
+import io.rhizome.v1.DrainNodeRequest;
+import io.rhizome.v1.DrainNodeResponse;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome drain}: moves a node's copies to other nodes. */
+@Command(
+    name = "drain",
+    description = {
+      "Move a node's placed models to other nodes, and give it no new ones.",
+      "Each copy serves until its replacement is warm. The node stays drained after a restart."
+    })
+public final class DrainCommand implements Callable<Integer> {
+  private static final long POLL_MILLIS = 500;
+
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodesChoice target = new NodesChoice();
+
+  @Option(names = "--undo", description = "Let the node take copies again.")
+  boolean undo;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      description = "Fail if copies are still moving after this time (default: 5m).")
+  String timeout = "5m";
+
+  @Override
+  public Integer call() throws Exception {
+    Duration limit =
+        Durations.parse(timeout)
+            .orElseThrow(
+                () ->
+                    new ConfigException(
+                        "--timeout takes a duration such as 30s or 5m, not '" + timeout + "'"));
+    Identity operator = target.node.operator.load();
+    return target.onEach(
+        spec.commandLine().getErr(),
+        (client, prefix) ->
+            drain(
+                client,
+                operator,
+                limit,
+                line -> spec.commandLine().getOut().println(prefix + line)));
+  }
+
+  private int drain(NodeClient client, Identity operator, Duration limit, Consumer<String> print)
+      throws StatusException, InterruptedException {
+    DrainNodeRequest request = DrainNodeRequest.newBuilder().setDraining(!undo).build();
+    DrainNodeResponse left = client.placement(operator).drainNode(request);
+    if (undo) {
+      print.accept(client.address() + " takes copies again");
+      return 0;
+    }
+    left.getMovingList().forEach(copy -> print.accept("moving " + copy));
+    long began = System.nanoTime();
+    while (left.getMovingCount() > 0
+        && Duration.ofNanos(System.nanoTime() - began).compareTo(limit) < 0) {
+      Thread.sleep(POLL_MILLIS);
+      left = client.placement(operator).drainNode(request);
+    }
+    left.getStayingList().forEach(print);
+    left.getMovingList()
+        .forEach(
+            copy -> print.accept(copy + " has not moved yet; `rhizome placement plan` says why"));
+    boolean empty = left.getMovingCount() + left.getStayingCount() == 0;
+    print.accept(
+        empty
+            ? "drained " + client.address()
+            : client.address() + " takes no new copies, but still serves some");
+    return empty ? 0 : ExitStatus.FAILED;
+  }
+}

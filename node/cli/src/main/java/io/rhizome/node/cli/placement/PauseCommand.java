@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.placement;
+
+import io.rhizome.node.cli.options.NodesChoice;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.PauseNodeRequest;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome pause}: stops a node from running new requests. */
+@Command(
+    name = "pause",
+    description = {
+      "Stop running new requests on a node, until `rhizome resume` or a restart.",
+      "Running requests finish. The node stays in the mesh and forwards its clients' " + "requests."
+    })
+public class PauseCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodesChoice target = new NodesChoice();
+
+  /** True if this command pauses the node, false if it resumes it. */
+  boolean paused() {
+    return true;
+  }
+
+  @Override
+  public Integer call() throws Exception {
+    Identity operator = target.node.operator.load();
+    return target.onEach(
+        spec.commandLine().getErr(),
+        (client, prefix) -> {
+          var unused =
+              client
+                  .adminWithProof(operator)
+                  .pauseNode(PauseNodeRequest.newBuilder().setPaused(paused()).build());
+          String done = paused() ? "paused " : "resumed ";
+          spec.commandLine().getOut().println(prefix + done + client.address());
+          return 0;
+        });
+  }
+}

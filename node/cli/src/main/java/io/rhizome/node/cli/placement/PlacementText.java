@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.placement;
+
+import io.rhizome.node.cli.output.Table;
+import io.rhizome.v1.PlacementOverview;
+import java.io.PrintWriter;
+import java.util.Locale;
+
+/** Prints placement's state and plan as tables. */
+final class PlacementText {
+  private PlacementText() {}
+
+  static void printStatus(PlacementOverview overview, PrintWriter out) {
+    Table table = new Table("MODEL", "VERSION", "PLACEMENT", "READY", "MIN", "REQ/S", "COPIES");
+    for (PlacementOverview.Model model : overview.getModelsList()) {
+      long ready = model.getCopiesList().stream().filter(PlacementText::isReady).count();
+      table.row(
+          model.getName(),
+          Long.toString(model.getVersion()),
+          String.join(",", model.getPlacementsList()) + (model.getPlanOnly() ? " (plan only)" : ""),
+          Long.toString(ready),
+          Integer.toString(model.getMinimum()),
+          String.format(Locale.ROOT, "%.1f", model.getRequestsPerSecond()),
+          String.join(", ", model.getCopiesList().stream().map(PlacementText::describe).toList()));
+    }
+    if (overview.getModelsCount() > 0) {
+      table.printWrapped(out);
+    }
+    if (overview.getMovesCount() > 0) {
+      out.println(overview.getMovesCount() + " move(s) planned; see `rhizome placement plan`");
+    }
+    printProblems(overview, out);
+  }
+
+  static void printPlan(PlacementOverview overview, PrintWriter out) {
+    Table table = new Table("ACTION", "MODEL", "VERSION", "NODE", "WHY");
+    for (PlacementOverview.Step move : overview.getMovesList()) {
+      table.row(
+          move.getAction().toLowerCase(Locale.ROOT),
+          move.getModel(),
+          Long.toString(move.getVersion()),
+          move.getNode(),
+          move.getExplanation()
+              + (move.getDeferred() ? "; waits until enough other copies are warm" : "")
+              + (move.getPlanOnly() ? " (plan only)" : ""));
+    }
+    if (overview.getMovesCount() == 0) {
+      out.println("nothing would move");
+    } else {
+      table.printWrapped(out);
+    }
+    printProblems(overview, out);
+  }
+
+  private static void printProblems(PlacementOverview overview, PrintWriter out) {
+    for (PlacementOverview.Model model : overview.getModelsList()) {
+      String subject = model.getName() + " version " + model.getVersion();
+      if (model.getMissing() > 0) {
+        out.println(subject + " stays " + model.getMissing() + " below its minimum:");
+        model
+            .getObstaclesMap()
+            .forEach((obstacle, nodes) -> out.println("  " + nodes + " node(s): " + obstacle));
+      }
+      for (PlacementOverview.Copy copy : model.getCopiesList()) {
+        if (!copy.getFailure().isEmpty()) {
+          out.println(subject + " failed on " + copy.getNode() + ": " + copy.getFailure());
+        }
+      }
+    }
+    overview.getNotesList().forEach(out::println);
+  }
+
+  private static boolean isReady(PlacementOverview.Copy copy) {
+    return copy.getState().equals("READY");
+  }
+
+  private static String describe(PlacementOverview.Copy copy) {
+    String state =
+        copy.getFailure().isEmpty() ? copy.getState().toLowerCase(Locale.ROOT) : "failed";
+    return copy.getNode()
+        + (isReady(copy) ? "" : " (" + state + ")")
+        + (copy.getPinned() ? " (pinned)" : "");
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.placement;
+
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.Table;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.text.Printable;
+import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.RolloutInfo;
+import io.rhizome.v1.RolloutWaveInfo;
+import java.io.PrintWriter;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome rollout status}: the waves and the verdict of each rollout. */
+@Command(
+    name = "status",
+    description = "List the waves of each rollout, and say why it waits or has ended.")
+final class RolloutStatusCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeOption node = new NodeOption();
+
+  @Option(names = "--json", description = "Print JSON.")
+  boolean json;
+
+  @Override
+  public Integer call() {
+    ListRolloutsResponse status;
+    try (NodeClient client = node.connect()) {
+      status = client.rollouts();
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (json) {
+      out.println(Json.document(Json.of(status)));
+    } else if (status.getRolloutsCount() + status.getWarningsCount() == 0) {
+      out.println("policy has no Rollout; `rhizome schema Rollout` shows its fields");
+    } else {
+      status.getRolloutsList().forEach(rollout -> print(rollout, out));
+      status
+          .getWarningsList()
+          .forEach(warning -> out.println("warning: " + Printable.escape(warning)));
+    }
+    return 0;
+  }
+
+  private static void print(RolloutInfo rollout, PrintWriter out) {
+    out.println(
+        Printable.escape(
+            "%s, version %d to %d: %s"
+                .formatted(
+                    rollout.getModel(),
+                    rollout.getFromVersion(),
+                    rollout.getToVersion(),
+                    rollout.getPhase().toLowerCase(Locale.ROOT))));
+    if (!rollout.getReason().isEmpty()) {
+      out.println(Printable.escape(rollout.getReason()));
+    }
+    if (!rollout.getWaitingFor().isEmpty()) {
+      out.println("waiting: " + Printable.escape(rollout.getWaitingFor()));
+    }
+    Table table = new Table("WAVE", "STATE", "NODES", "OLD COPIES", "NEW COPIES", "SITES");
+    for (int i = 0; i < rollout.getWavesCount(); i++) {
+      RolloutWaveInfo wave = rollout.getWaves(i);
+      table.row(
+          String.valueOf(i + 1),
+          wave.getState().toLowerCase(Locale.ROOT),
+          String.valueOf(wave.getNodes()),
+          String.valueOf(wave.getOldCopies()),
+          String.valueOf(wave.getNewCopies()),
+          wave.getSitesCount() == 0 ? "(all unlisted)" : String.join(", ", wave.getSitesList()));
+    }
+    table.printWrapped(out);
+    out.println();
+  }
+}

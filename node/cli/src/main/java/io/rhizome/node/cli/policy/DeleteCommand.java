@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome delete}: deletes a policy resource. */
+@Command(name = "delete", description = "Delete one resource.")
+public final class DeleteCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
+  String resource = "";
+
+  @Override
+  public Integer call() throws IOException {
+    delete(policy, resource, resource + " does not exist; list resources with: rhizome get", spec);
+    return 0;
+  }
+
+  /**
+   * Deletes a resource and prints the result.
+   *
+   * @param absent the message of the {@link ConfigException} if the resource does not exist
+   */
+  public static void delete(PolicyOption policy, String resource, String absent, CommandSpec spec)
+      throws IOException {
+    try (PolicyView view = policy.open()) {
+      ResourceKey key = new PolicyNames(view).find(resource);
+      if (view.find(key).isEmpty()) {
+        throw new ConfigException(absent);
+      }
+      long version = view.propose(List.of(Change.delete(key, view.version(key))));
+      CommittedLine.print(key, "deleted", version, policy.json, spec.commandLine().getOut());
+    }
+  }
+}

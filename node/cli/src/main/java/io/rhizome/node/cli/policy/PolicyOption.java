@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.client.calls.BackOff;
+import java.io.IOException;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Options shared by policy commands: node, operator key and output format. */
+public final class PolicyOption {
+  @Spec(Spec.Target.MIXEE)
+  CommandSpec spec = CommandSpec.create();
+
+  public @Mixin NodeOption node = new NodeOption();
+
+  @Option(names = "--json", description = "Print JSON.")
+  public boolean json;
+
+  /** Connects and reads policy; the caller closes. */
+  public PolicyView open() throws IOException {
+    return PolicyView.read(
+        node, node.operator.load(), BackOff.sleeping(spec.commandLine().getErr()::println));
+  }
+}

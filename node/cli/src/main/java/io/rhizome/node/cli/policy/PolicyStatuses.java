@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PolicyStatusRequest;
+import io.rhizome.v1.PolicyStatusResponse;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * The policy status of every node.
+ *
+ * @param here the status of the node contacted first
+ * @param nodes the nodes known to that node
+ * @param answers the statuses by node id, without nodes that did not respond
+ */
+record PolicyStatuses(
+    PolicyStatusResponse here,
+    List<NodeInfo> nodes,
+    SortedMap<String, PolicyStatusResponse> answers) {
+  private static final long PEER_SECONDS = 3;
+
+  /** Queries the connected node, then each of its peers. */
+  static PolicyStatuses ask(NodeOption node, NodeClient client) {
+    PolicyStatusResponse here =
+        client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
+    List<NodeInfo> nodes = client.nodes();
+    SortedMap<String, PolicyStatusResponse> answers = new TreeMap<>();
+    for (NodeInfo info : nodes) {
+      if (info.getSelf()) {
+        answers.put(info.getNodeId(), here);
+      } else {
+        ask(node, info, answers);
+      }
+    }
+    return new PolicyStatuses(here, nodes, answers);
+  }
+
+  private static void ask(
+      NodeOption node, NodeInfo info, SortedMap<String, PolicyStatusResponse> answers) {
+    try (NodeClient peer = node.connectTo(info)) {
+      answers.put(
+          info.getNodeId(),
+          peer.policyStatus()
+              .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
+              .policyStatus(PolicyStatusRequest.getDefaultInstance()));
+    } catch (StatusRuntimeException e) {
+      // A missing entry is reported as "no answer".
+      answers.remove(info.getNodeId());
+    }
+  }
+
+  /** Returns the highest policy version reported. */
+  long newest() {
+    return answers.values().stream().mapToLong(PolicyStatusResponse::getVersion).max().orElse(0);
+  }
+
+  /** Returns the highest epoch reported. */
+  long epoch() {
+    return answers.values().stream().mapToLong(PolicyStatusResponse::getEpoch).max().orElse(0);
+  }
+
+  /** Returns a node's name, or its short id if the name is unknown. */
+  String name(String nodeId) {
+    return nodes.stream()
+        .filter(info -> info.getNodeId().equals(nodeId))
+        .map(NodeChoice::name)
+        .findFirst()
+        .orElse(NodeChoice.shortId(nodeId));
+  }
+
+  /** Returns a diagnosis and remedy if no majority of the voters responded. */
+  Optional<String> quorumProblem() {
+    List<String> voters = here.getVotersList();
+    List<String> missing = voters.stream().filter(id -> !answers.containsKey(id)).toList();
+    if (voters.isEmpty()) {
+      return Optional.of("this node knows no voter yet");
+    }
+    if (voters.size() - missing.size() > voters.size() / 2) {
+      return Optional.empty();
+    }
+    // Among nodes with the newest version, prefer a voter: its log may hold entries beyond its
+    // commit index.
+    String from =
+        answers.entrySet().stream()
+            .max(
+                Comparator.comparingLong(
+                        (Map.Entry<String, PolicyStatusResponse> entry) ->
+                            entry.getValue().getVersion())
+                    .thenComparing(entry -> voters.contains(entry.getKey())))
+            .map(entry -> name(entry.getKey()))
+            .orElse("NODE");
+    return Optional.of(
+        ("no quorum: %d of %d voters unreachable: %s; bring %s back, or if that is lost for good:"
+                + " rhizome policy recover --from %s")
+            .formatted(
+                missing.size(),
+                voters.size(),
+                missing.stream().map(this::name).collect(Collectors.joining(", ")),
+                missing.size() == 1 ? "it" : "one",
+                from));
+  }
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeClient;
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.node.identity.Proposals;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.ProposalId;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.GetPolicyRequest;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PolicyStatusRequest;
+import io.rhizome.v1.ProposeRequest;
+import java.io.ByteArrayOutputStream;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+
+/** A snapshot of policy read from one node. Proposes operator-signed changes based on it. */
+public final class PolicyView implements AutoCloseable {
+  private final NodeClient client;
+  private final Identity operator;
+  private final String mesh;
+  private final PolicyImage image;
+  private final BackOff founding;
+
+  private PolicyView(
+      NodeClient client, Identity operator, String mesh, PolicyImage image, BackOff founding) {
+    this.client = client;
+    this.operator = operator;
+    this.mesh = mesh;
+    this.image = image;
+    this.founding = founding;
+  }
+
+  /**
+   * Connects and reads policy.
+   *
+   * @param founding waits while a new mesh has no policy yet
+   */
+  static PolicyView read(NodeOption node, Identity operator, BackOff founding) {
+    NodeClient client = node.connect();
+    try {
+      String mesh =
+          client
+              .policyWithProof(operator)
+              .policyStatus(PolicyStatusRequest.getDefaultInstance())
+              .getMesh();
+      var parts = client.policyWithProof(operator).getPolicy(GetPolicyRequest.getDefaultInstance());
+      ByteArrayOutputStream image = new ByteArrayOutputStream();
+      parts.forEachRemaining(part -> image.writeBytes(part.getPart().toByteArray()));
+      return new PolicyView(
+          client, operator, mesh, PolicyCodec.image(image.toByteArray()), founding);
+    } catch (RuntimeException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  /** Returns the mesh id. */
+  public String mesh() {
+    return mesh;
+  }
+
+  PolicyImage image() {
+    return image;
+  }
+
+  public PolicySnapshot snapshot() {
+    return image.snapshot();
+  }
+
+  public Optional<Resource> find(ResourceKey key) {
+    return snapshot().get(key.kind(), key.name());
+  }
+
+  /** Returns the resource's version, or {@link Change#ABSENT} if it does not exist. */
+  public long version(ResourceKey key) {
+    return find(key).map(Resource::version).orElse(Change.ABSENT);
+  }
+
+  /** Returns the known nodes and their models, or an empty list if the call fails. */
+  public List<NodeInfo> nodes() {
+    try {
+      return client
+          .adminWithProof(operator)
+          .listNodes(ListNodesRequest.getDefaultInstance())
+          .getNodesList();
+    } catch (StatusException | StatusRuntimeException e) {
+      return List.of();
+    }
+  }
+
+  /** See {@link NodeClient#address(NodeInfo)}. */
+  public NodeAddress address(NodeInfo self) {
+    return client.address(self);
+  }
+
+  /**
+   * Commits the changes atomically, based on this snapshot.
+   *
+   * @return the resulting policy version
+   */
+  public long propose(List<Change> changes) {
+    if (changes.size() > PolicyLimits.MAX_CHANGES) {
+      throw new ConfigException(
+          "%d resources would change; at most %d are committed at once: apply them in parts"
+              .formatted(changes.size(), PolicyLimits.MAX_CHANGES));
+    }
+    Proposal proposal =
+        Proposals.sign(
+            operator,
+            Proof.By.OPERATOR,
+            ProposalId.random(new SecureRandom()),
+            mesh,
+            snapshot().version(),
+            changes);
+    return propose(proposal);
+  }
+
+  private long propose(Proposal proposal) {
+    ByteString encoded = ByteString.copyFrom(PolicyCodec.encode(proposal));
+    ProposeRequest request = ProposeRequest.newBuilder().setProposal(encoded).build();
+    while (true) {
+      try {
+        return client.policy().propose(request).getVersion();
+      } catch (StatusRuntimeException e) {
+        if (snapshot().version() > 0 || !waitForFounding(e.getStatus())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private boolean waitForFounding(Status status) {
+    try {
+      return founding.awaitRetry(status);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.rhizome.node.identity.admission.AdmissionKind;
+import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.resources.Kind;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The changes that restore policy from a backup.
+ *
+ * <p>User-declared resources are restored exactly. Internal resources, such as admissions, are
+ * never changed or deleted. They are recreated only if they are missing, were not revoked since,
+ * and come from the same mesh. The mesh key and the founding record are never restored.
+ *
+ * @param steps the change for each resource
+ * @param same the number of unchanged resources
+ */
+record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
+  /** The size budget for a proposal's changes, which leaves space for its proof. */
+  private static final int COMMIT_BYTES = 44 << 10;
+
+  private static final int NAME_BYTES = 200;
+
+  /**
+   * The change to one resource.
+   *
+   * @param effect "created", "changed" or "deleted"
+   */
+  record Step(String effect, Change change) {}
+
+  static RestorePlan of(PolicySnapshot backup, PolicySnapshot now, boolean sameMesh) {
+    SortedMap<ResourceKey, Step> steps = new TreeMap<>();
+    int same = 0;
+    for (Resource old : backup.resources().values()) {
+      Resource present = now.resources().get(old.key());
+      if (!declared(old.key()) && (present != null || !sameMesh || barred(old, now))) {
+        continue;
+      }
+      if (present == null) {
+        steps.put(old.key(), new Step("created", Change.put(old.key(), old.body(), Change.ABSENT)));
+      } else if (present.body().equals(old.body())) {
+        same++;
+      } else {
+        steps.put(
+            old.key(), new Step("changed", Change.put(old.key(), old.body(), present.version())));
+      }
+    }
+    for (Resource present : now.resources().values()) {
+      if (declared(present.key()) && !backup.resources().containsKey(present.key())) {
+        steps.put(
+            present.key(), new Step("deleted", Change.delete(present.key(), present.version())));
+      }
+    }
+    return new RestorePlan(steps, same);
+  }
+
+  /** Returns whether the current policy forbids recreating the resource. */
+  private static boolean barred(Resource old, PolicySnapshot now) {
+    Optional<AdmissionKind> kind = AdmissionKind.of(old.key().kind());
+    if (kind.isEmpty()) {
+      return false;
+    }
+    String id = old.key().name();
+    return switch (kind.get()) {
+      case NODE, OPERATOR ->
+          now.resources().containsKey(AdmissionKind.REVOKED.key(id))
+              || now.list(old.key().kind()).values().stream()
+                  .anyMatch(present -> name(present).equals(name(old)));
+      case REVOKED ->
+          now.resources().containsKey(AdmissionKind.NODE.key(id))
+              || now.resources().containsKey(AdmissionKind.OPERATOR.key(id));
+      case TOKEN -> false;
+      case MESH_KEY, FOUNDING -> true;
+    };
+  }
+
+  private static String name(Resource entry) {
+    return EntryBody.parse(entry.key(), entry.body()).name();
+  }
+
+  private static boolean declared(ResourceKey key) {
+    return Kind.of(key.kind()).isPresent();
+  }
+
+  /** Returns the number of existing resources that would be changed or deleted. */
+  long replaced() {
+    return steps.values().stream().filter(step -> !step.effect().equals("created")).count();
+  }
+
+  /**
+   * Splits the changes into commits within the size limits. Deletions come first, to free capacity.
+   */
+  List<List<Change>> commits() {
+    List<Change> ordered = new ArrayList<>();
+    steps.values().stream()
+        .map(Step::change)
+        .filter(change -> change.body() == null)
+        .forEach(ordered::add);
+    steps.values().stream()
+        .map(Step::change)
+        .filter(change -> change.body() != null)
+        .forEach(ordered::add);
+    List<List<Change>> commits = new ArrayList<>();
+    List<Change> commit = new ArrayList<>();
+    int bytes = 0;
+    for (Change change : ordered) {
+      int size = size(change);
+      if (!commit.isEmpty()
+          && (commit.size() == PolicyLimits.MAX_CHANGES || bytes + size > COMMIT_BYTES)) {
+        commits.add(commit);
+        commit = new ArrayList<>();
+        bytes = 0;
+      }
+      commit.add(change);
+      bytes += size;
+    }
+    if (!commit.isEmpty()) {
+      commits.add(commit);
+    }
+    return commits;
+  }
+
+  /** Estimates the size of a commit. */
+  static long bytes(List<Change> commit) {
+    return commit.stream().mapToLong(RestorePlan::size).sum();
+  }
+
+  private static int size(Change change) {
+    String body = change.body();
+    return NAME_BYTES + (body == null ? 0 : body.getBytes(StandardCharsets.UTF_8).length);
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.setup;
+
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeClient;
+import io.grpc.health.v1.HealthGrpc;
+import java.util.concurrent.TimeUnit;
+import io.rhizome.node.keys.PublicKeys;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.client.calls.NodeAddress.Transport;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.config.NodeConfig.PemFiles;
+import io.rhizome.node.keys.Identity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome health}: a health check for containers and scripts. */
+@Command(
+    name = "health",
+    description = "Exit 0 if a node is serving, 1 if it is starting, draining or unreachable.")
+public final class HealthCommand implements Callable<Integer> {
+  private static final long HEALTH_SECONDS = 3;
+
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Mixin NodeOption node = new NodeOption();
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "DIR",
+      description =
+          "The directory of a local node, from which its address and key are read (default: "
+              + "use --node).")
+  @Nullable Path dir;
+
+  @Override
+  public Integer call() throws IOException {
+    try (NodeClient client = dir == null ? node.connect() : local(dir)) {
+      ServingStatus status =
+          HealthGrpc.newBlockingStub(client.channel()).withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS).check(HealthCheckRequest.getDefaultInstance()).getStatus();
+      spec.commandLine().getOut().println(status);
+      return status == ServingStatus.SERVING ? 0 : ExitStatus.FAILED;
+    }
+  }
+
+  private static NodeClient local(Path dir) throws IOException {
+    NodeConfig config =
+        NodeConfig.load(
+            ConfigFile.existing(dir.resolve(NodeConfig.FILE)), System.getenv(), new TreeMap<>());
+    boolean anywhere = List.of("0.0.0.0", "::").contains(config.api().bind());
+    Endpoint endpoint =
+        new Endpoint(anywhere ? "127.0.0.1" : config.api().bind(), config.api().port());
+    NodeAddress address =
+        config.apiPlaintext()
+            ? new NodeAddress(endpoint, Transport.PLAIN, null)
+            : new NodeAddress(endpoint, Transport.TLS, shownKey(config));
+    return new NodeClient(address, Credentials.NONE);
+  }
+
+  private static NodeId shownKey(NodeConfig config) throws IOException {
+    PemFiles files = config.apiCertificate();
+    return files == null
+        ? Identity.load(config.data().resolve("identity/node.key")).nodeId()
+        : PublicKeys.idInCertificate(files.certificate());
+  }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.setup;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.JoinResponse;
+import io.rhizome.mesh.v1.JoinSeed;
+import io.rhizome.mesh.v1.JoinToken;
+import io.rhizome.node.config.ConfigReport;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.identity.admission.AdmissionFile;
+import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.identity.admission.JoinText;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.mesh.JoinClient;
+import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.quorum.PolicyCopyFile;
+import io.rhizome.store.DurableFiles;
+import io.rhizome.text.ConfigException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome join}: creates a node directory and has a mesh admit the node. */
+@Command(name = "join", description = "Create a node in a directory and join a mesh with a token.")
+public final class JoinCommand implements Callable<Integer> {
+  private static final String ANY = "0.0.0.0";
+
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "TOKEN",
+      description =
+          "A token from `rhizome token create`, or - to read it from standard input, which "
+              + "keeps it out of the process list.")
+  String token = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "DIR",
+      description = "The node's directory: absent, empty, or left by an interrupted join.")
+  Path dir = Path.of("");
+
+  @Option(names = "--name", paramLabel = "NAME", description = "The node's name.")
+  String name = "";
+
+  @Option(
+      names = "--label",
+      paramLabel = "NAME=VALUE",
+      description =
+          "Choose a label value if the token allows several: region, security, site or tier.")
+  Map<String, String> labels = new TreeMap<>();
+
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      description =
+          "The host name or address to advertise. The node then listens on all interfaces "
+              + "(default: loopback only).")
+  String host = "";
+
+  @Option(
+      names = "--api-port",
+      defaultValue = "8001",
+      description = "Client gRPC port (default: ${DEFAULT-VALUE}).")
+  int apiPort;
+
+  @Option(
+      names = "--http-port",
+      defaultValue = "8000",
+      description = "Client HTTP port (default: ${DEFAULT-VALUE}).")
+  int httpPort;
+
+  @Option(
+      names = "--mesh-port",
+      defaultValue = "7700",
+      description = "Mesh port, TCP and UDP (default: ${DEFAULT-VALUE}).")
+  int meshPort;
+
+  @Option(names = "--up", description = "Start the node after joining, like `rhizome up DIR`.")
+  boolean up;
+
+  @Override
+  public Integer call() throws Exception {
+    JoinToken joinToken = JoinText.parse(token.equals("-") ? readLine() : token);
+    requireUnusedDirectory();
+    Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
+    String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
+    PrintWriter err = spec.commandLine().getErr();
+    JoinResponse response =
+        new JoinClient(identity, joinToken)
+            .join(nodeName, claims(joinToken), line -> err.println(line));
+    saveAdmissions(response, identity);
+    // Written last: the configuration file marks the directory as complete.
+    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
+    PrintWriter out = spec.commandLine().getOut();
+    out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
+    if (!host.isEmpty()) {
+      out.println(
+          "to let clients verify it with ca.pem, start it and have an operator run: rhizome certify "
+              + nodeName);
+    }
+    if (!up) {
+      out.println("start it with: rhizome up " + dir);
+      return 0;
+    }
+    return UpCommand.run(
+        ConfigReport.read(dir.resolve(NodeConfig.FILE), System.getenv(), new TreeMap<>()), out);
+  }
+
+  private static String readLine() throws IOException {
+    String line =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+    if (line == null) {
+      throw new ConfigException("no token on standard input");
+    }
+    return line.trim();
+  }
+
+  /** Accepts an absent or empty directory, or one left by an interrupted join. */
+  private void requireUnusedDirectory() throws IOException {
+    if (Files.exists(dir.resolve(NodeConfig.FILE))) {
+      throw new ConfigException(
+          dir + " is a node already; start it with `rhizome up`, or join with another directory");
+    }
+    if (Files.isDirectory(dir)) {
+      try (var entries = Files.list(dir)) {
+        if (entries.anyMatch(
+            entry -> !List.of("identity", "policy").contains(entry.getFileName().toString()))) {
+          throw new ConfigException(dir + " is not empty; give the node a directory of its own");
+        }
+      }
+    }
+  }
+
+  /** Returns the requested labels plus those for which the token allows only one value. */
+  private SortedMap<String, String> claims(JoinToken joinToken) {
+    SortedMap<String, String> claims = new TreeMap<>(labels);
+    joinToken
+        .getLabelsMap()
+        .forEach(
+            (label, claim) -> {
+              if (claim.getValuesCount() == 1) {
+                claims.putIfAbsent(label, claim.getValues(0));
+              } else if (!claims.containsKey(label)) {
+                throw new ConfigException(
+                    "the token allows several values; choose one: --label %s=%s"
+                        .formatted(label, String.join("|", claim.getValuesList())));
+              }
+            });
+    return claims;
+  }
+
+  private void saveAdmissions(JoinResponse response, Identity identity) throws IOException {
+    Admissions admissions =
+        Admissions.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
+    if (!admissions.isNode(identity.nodeId())) {
+      throw new IOException(
+          "the mesh accepted the join but does not list this node as admitted; try again");
+    }
+    Path policy = dir.resolve("policy");
+    new AdmissionFile(policy).save(admissions);
+    FollowerPolicyStore.saveCopy(
+        new PolicyCopyFile(policy.resolve("copy")),
+        response.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),
+        PolicyImage.EMPTY);
+  }
+
+  private String yaml(String nodeName, JoinToken joinToken) {
+    return new NodeYaml(
+            nodeName,
+            "",
+            "",
+            host.isEmpty() ? "127.0.0.1" : ANY,
+            host,
+            new NodeYaml.Ports(apiPort, httpPort, meshPort),
+            joinToken.getSeedsList().stream()
+                .map(JoinSeed::getAddress)
+                .map(Endpoint::parse)
+                .toList())
+        .text();
+  }
+}

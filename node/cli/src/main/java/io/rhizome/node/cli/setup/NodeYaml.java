@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.setup;
+
+import io.rhizome.gossip.Endpoint;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The initial configuration of a new node.
+ *
+ * @param name the node's name
+ * @param roster the roster's path; empty for a node that joins with a token
+ * @param meshKey the mesh key's path; empty for a node that joins with a token
+ * @param bind the listen address
+ * @param advertise the advertised host; empty to use {@code bind}
+ * @param seeds mesh addresses to join through
+ */
+record NodeYaml(
+    String name,
+    String roster,
+    String meshKey,
+    String bind,
+    String advertise,
+    Ports ports,
+    List<Endpoint> seeds) {
+  /** The gRPC, HTTP and mesh ports. */
+  record Ports(int api, int http, int mesh) {}
+
+  private String identity() {
+    return roster.isEmpty()
+        ? ""
+        : """
+          identity:
+            # The founding nodes and their labels. All founders need the same file, which is copied
+            # into policy at the first start.
+            roster: %s
+            # The key that encrypts gossip until policy replaces it. Keep it secret.
+            meshKey: %s
+
+          """
+            .formatted(roster, meshKey);
+  }
+
+  /** Returns the bind, port and advertise lines of a section. */
+  private String listen(int port) {
+    return String.join(
+        "\n",
+        "  bind: " + bind,
+        "  port: " + port,
+        "  # The advertised host. Defaults to the bind address, or the machine's address.",
+        advertise.isEmpty()
+            ? "  # advertise: node.example.org"
+            : "  advertise: \"" + advertise + "\"");
+  }
+
+  String text() {
+    return """
+        # One node of the mesh. Start it with: rhizome up THIS_DIRECTORY
+        # Every key can also be set by environment (mesh.port is RHIZOME_MESH_PORT) or by flag
+        # (--set mesh.port=7710). Relative paths start at this file.
+
+        node:
+          # The node's name.
+          name: %s
+
+        # The data directory: identity/, policy/, models/ and a lock file. One per node.
+        data: .
+
+        %smesh:
+          # The port for peers: TCP (mutual TLS) and UDP (encrypted gossip).
+        %s
+
+        api:
+          # The gRPC port for clients. Unless bound to loopback, it uses TLS with the node's key
+          # and requires API keys. To turn TLS off:
+          # plaintext: true
+        %s
+          # Lets any client load and unload models on this node, as in Triton. An operator
+          # can always do so with: rhizome model load.
+          # allowModelControl: true
+
+        http:
+          # The REST port for clients.
+          bind: %s
+          port: %d
+          # To turn TLS off:
+          # plaintext: true
+          # Origins allowed by CORS; none by default.
+          # corsOrigins:
+          #   - https://app.example.org
+
+        # Mesh addresses to join through; any one that is up is enough.
+        seeds:
+        %s
+
+        # Labels of your own; region, security, site and tier come with admission.
+        # labels:
+        #   rack: r12
+
+        executor:
+          # The number of concurrent requests; 0 means one per core.
+          workers: 0
+          # The number of requests that may wait for a worker.
+          queue: 256
+
+        request:
+          # The timeout of requests without a deadline.
+          defaultTimeout: 30s
+          # The largest request.
+          maxBytes: 16MiB
+
+        # Batch jobs of the site. Two more ports, used once there are jobs; by default the two
+        # after mesh.port.
+        # jobs:
+        #   enabled: true
+        #   maxBytes: 4GiB
+
+        policy:
+          # The time after which an unreachable voter is replaced.
+          replaceVoterAfter: 60s
+        """
+        .formatted(
+            name,
+            identity(),
+            listen(ports.mesh()),
+            listen(ports.api()),
+            bind,
+            ports.http(),
+            seeds.stream().map(seed -> "  - \"" + seed + "\"").collect(Collectors.joining("\n")));
+  }
+}

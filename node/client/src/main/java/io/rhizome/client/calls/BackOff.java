@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.calls;
+
+import java.util.function.Consumer;
+import io.grpc.Status;
+import java.io.PrintWriter;
+
+/**
+ * Exponential backoff, from 0.25 s to 8 s, for calls to an unavailable node. Reports the reason for
+ * waiting. Gives up after {@value #MAX_TRIES} retries without progress, or {@value
+ * #MAX_STARTING_TRIES} while the site's job store is starting. Not thread-safe.
+ */
+public final class BackOff {
+  private static final int MAX_TRIES = 8;
+  private static final int MAX_STARTING_TRIES = 40;
+  private static final long FIRST_MILLIS = 250;
+  private static final long LONGEST_MILLIS = 8_000;
+  private static final int DOUBLINGS = 5;
+
+  /** The words with which a node reports that the job store of its site is not open yet. */
+  private static final String STORE_STARTING = "the job store is starting";
+
+  private final Pause pause;
+  private final Consumer<String> report;
+  private int tries;
+  private String lastReason = "";
+
+  /** Sleeps; replaced in tests. */
+  public interface Pause {
+    void millis(long millis) throws InterruptedException;
+  }
+
+  public BackOff(Pause pause, Consumer<String> report) {
+    this.pause = pause;
+    this.report = report;
+  }
+
+  /** Returns a backoff that sleeps in real time. */
+  public static BackOff sleeping(Consumer<String> report) {
+    return new BackOff(Thread::sleep, report);
+  }
+
+  /** Resets the retry count. */
+  public void progressed() {
+    tries = 0;
+  }
+
+  /** Waits and returns true if the call should be retried. Otherwise returns false immediately. */
+  public boolean awaitRetry(Status status) throws InterruptedException {
+    String reason = String.valueOf(status.getDescription());
+    int most = reason.contains(STORE_STARTING) ? MAX_STARTING_TRIES : MAX_TRIES;
+    if (status.getCode() != Status.Code.UNAVAILABLE || tries >= most) {
+      return false;
+    }
+    if (!reason.equals(lastReason)) {
+      report.accept("waiting: " + reason);
+      lastReason = reason;
+    }
+    pause.millis(Math.min(FIRST_MILLIS << Math.min(tries, DOUBLINGS), LONGEST_MILLIS));
+    tries++;
+    return true;
+  }
+}

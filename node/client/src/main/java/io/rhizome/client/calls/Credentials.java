@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.calls;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import io.rhizome.text.ConfigException;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Identity;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's credentials and trust anchors.
+ *
+ * @param apiKey empty if there is none
+ * @param client the TLS client key, or null
+ * @param operator the operator key file, or null; also authenticates read-only calls
+ * @param known the trust anchors for verifying nodes
+ */
+public record Credentials(
+    String apiKey, @Nullable Identity client, @Nullable Path operator, KnownMesh known) {
+  public static final Credentials NONE = new Credentials("", null, null, KnownMesh.NOTHING);
+
+  /** Returns a copy that expects the given node's key. */
+  public Credentials expecting(NodeId node) {
+    return new Credentials(apiKey, client, operator, known.of(node));
+  }
+
+  /** Reads an operator's key file. */
+  public static Identity loadOperator(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      throw new ConfigException(
+          file
+              + ": no such file; this call needs an operator's key: pass --operator-key FILE or set"
+              + " RHIZOME_OPERATOR_KEY (`rhizome init` wrote operator.key)");
+    }
+    return Identity.load(file);
+  }
+
+}

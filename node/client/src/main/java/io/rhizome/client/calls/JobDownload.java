@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.calls;
+
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.rhizome.v1.JobResult;
+import io.rhizome.v1.ReadResultsRequest;
+import java.io.IOException;
+
+/** Reads a job's results. After a broken connection, resumes behind the last result. */
+public final class JobDownload {
+  private final NodeClient client;
+  private final BackOff backOff;
+
+  /** Receives results one at a time. */
+  @FunctionalInterface
+  public interface Sink {
+    void accept(JobResult result) throws IOException;
+  }
+
+  public JobDownload(NodeClient client, BackOff backOff) {
+    this.client = client;
+    this.backOff = backOff;
+  }
+
+  /** Passes each result that is available so far to the sink, once and in the order of the items. */
+  public void read(ReadResultsRequest request, Sink sink) throws IOException, StatusException, InterruptedException {
+    int next = request.getFirstItem();
+    while (true) {
+      BlockingClientCall<?, JobResult> results = client.jobStreams().readResults(request.toBuilder().setFirstItem(next).build());
+      try {
+        for (JobResult result = results.read(); result != null; result = results.read()) {
+          sink.accept(result);
+          next = result.getItem() + 1;
+          backOff.progressed();
+        }
+        return;
+      } catch (StatusException e) {
+        if (!backOff.awaitRetry(e.getStatus())) {
+          throw e;
+        }
+      } catch (IOException | InterruptedException | RuntimeException e) {
+        results.cancel("the client stopped reading", e);
+        throw e;
+      }
+    }
+  }
+}

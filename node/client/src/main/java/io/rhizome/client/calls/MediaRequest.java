@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.calls;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub;
+import io.rhizome.node.protocol.inference.InferTensorContents;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
+import io.rhizome.store.Datatype;
+import io.rhizome.text.ConfigException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+
+/** Builds requests with encoded images or recordings, which the serving node decodes. */
+public final class MediaRequest {
+  private MediaRequest() {}
+
+  /**
+   * Returns the metadata of the version to send files to. If the current version accepts no files,
+   * picks the newest loaded version that does.
+   *
+   * @param version the requested version; empty for any
+   */
+  public static ModelMetadataResponse model(
+      GRPCInferenceServiceBlockingStub node, String name, String version) {
+    Function<String, ModelMetadataResponse> metadata =
+        which ->
+            node.modelMetadata(
+                ModelMetadataRequest.newBuilder().setName(name).setVersion(which).build());
+    ModelMetadataResponse wanted = metadata.apply(version);
+    if (takesFiles(wanted) || !version.isEmpty()) {
+      return wanted;
+    }
+    return wanted.getVersionsList().stream()
+        .sorted(Comparator.comparing(Long::valueOf, Comparator.reverseOrder()))
+        .map(metadata)
+        .filter(MediaRequest::takesFiles)
+        .findFirst()
+        .orElse(wanted);
+  }
+
+  private static boolean takesFiles(ModelMetadataResponse model) {
+    return model.getInputsCount() == 1
+        && model.getInputs(0).getDatatype().equals(Datatype.BYTES.name());
+  }
+
+  /** All files as elements of the model's only input, which must be BYTES. */
+  public static ModelInferRequest.Builder of(ModelMetadataResponse model, List<ByteString> files) {
+    if (!takesFiles(model)) {
+      throw new ConfigException(
+          "model '"
+              + model.getName()
+              + "' does not accept encoded files: pass a request as FILE.json, or push the model with"
+              + " --preprocess");
+    }
+    return ModelInferRequest.newBuilder().addInputs(tensor(model.getInputs(0).getName(), files));
+  }
+
+  /** Returns a BYTES input with these elements. */
+  public static ModelInferRequest.InferInputTensor tensor(String name, List<ByteString> elements) {
+    return ModelInferRequest.InferInputTensor.newBuilder().setName(name).setDatatype(Datatype.BYTES.name()).addShape(elements.size()).setContents(InferTensorContents.newBuilder().addAllBytesContents(elements)).build();
+  }
+}

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.calls;
+
+import io.rhizome.v1.ListModelsRequest;
+import io.rhizome.v1.ModelInfo;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.OperatorProof;
+import io.rhizome.node.keys.TlsProfile;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.EngineServiceGrpc;
+import io.rhizome.v1.GetPlacementRequest;
+import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.ListEnginesRequest;
+import io.rhizome.v1.ListEnginesResponse;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListRolloutsRequest;
+import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PlacementOverview;
+import io.rhizome.v1.PlacementServiceGrpc;
+import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.RolloutServiceGrpc;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** A connection to one node's public port. Thread-safe, but a stub with a proof serves one call only. */
+public final class NodeClient implements AutoCloseable {
+  private static final int MAX_MESSAGE_BYTES = 1 << 30;
+  private static final long READ_SECONDS = 10;
+
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final NodeAddress address;
+  private final Credentials credentials;
+
+  /** Null for a plain-text connection. */
+  private final @Nullable NodeTrust trust;
+
+  private final ManagedChannel channel;
+
+  public NodeClient(NodeAddress address, Credentials credentials) {
+    this.address = address;
+    this.credentials = credentials;
+    Metadata headers = new Metadata();
+    if (!credentials.apiKey().isEmpty()) {
+      headers.put(AUTHORIZATION, "Bearer " + credentials.apiKey());
+    }
+    this.trust = speaksTls() ? new NodeTrust(address, credentials.known()) : null;
+    this.channel =
+        secured(
+                NettyChannelBuilder.forAddress(
+                    address.endpoint().host(), address.endpoint().port()))
+            .directExecutor()
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            .intercept(
+                new ConnectionErrorInterceptor(),
+                MetadataUtils.newAttachHeadersInterceptor(headers))
+            .build();
+  }
+
+  private NettyChannelBuilder secured(NettyChannelBuilder builder) {
+    if (trust == null) {
+      return builder.usePlaintext();
+    }
+    try {
+      SslContextBuilder tls = SslContextBuilder.forClient().trustManager(trust);
+      Identity self = credentials.client();
+      return builder.sslContext(
+          TlsProfile.build(
+              self == null ? tls : tls.keyManager(self.privateKey(), self.certificate())));
+    } catch (SSLException e) {
+      throw new IllegalStateException("this machine does not support TLS 1.3", e);
+    }
+  }
+
+  private boolean speaksTls() {
+    if (address.transport() != NodeAddress.Transport.DETECTED) {
+      return address.transport() == NodeAddress.Transport.TLS;
+    }
+    boolean tls = PortProbe.speaksTls(address.endpoint());
+    if (!tls
+        && credentials.known().authority() != null
+        && !credentials.apiKey().isEmpty()
+        && !NodeTrust.isLoopback(address.endpoint().host())) {
+      throw new ConfigException(
+          "%s does not speak TLS, though the mesh has the CA %s: the API key would cross the network in the clear; to allow that: --node plain://%s"
+              .formatted(address.endpoint(), credentials.known().authority(), address.endpoint()));
+    }
+    return tls;
+  }
+
+  public NodeAddress address() {
+    return address;
+  }
+
+  /** Returns the node's advertised address, with its key pinned if possible. */
+  public NodeAddress address(NodeInfo self) {
+    Endpoint endpoint = Endpoint.parse(self.getApiAddress());
+    if (trust == null) {
+      return NodeAddress.of(endpoint);
+    }
+    // An operator-supplied certificate does not carry the node's key.
+    NodeId id = NodeId.parse(self.getNodeId());
+    return new NodeAddress(endpoint, NodeAddress.Transport.TLS, trust.presented(id) ? id : null);
+  }
+
+  /** Returns a stub for one read-only call, with a short deadline. */
+  public AdminServiceGrpc.AdminServiceBlockingStub admin() {
+    return asOperator(reading());
+  }
+
+  /** The nodes that this one knows, itself included. */
+  public List<NodeInfo> nodes() {
+    return admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList();
+  }
+
+  /** Returns the newest version of a model that the node knows, or 0 if it knows none. */
+  public long newestVersion(String name) {
+    return admin()
+        .listModels(ListModelsRequest.getDefaultInstance())
+        .getModelsList()
+        .stream()
+        .filter(model -> model.getName().equals(name))
+        .mapToLong(ModelInfo::getVersion)
+        .max()
+        .orElse(0);
+  }
+
+  /** Adds an operator proof if an operator key is configured. */
+  private <S extends AbstractStub<S>> S asOperator(S stub) {
+    Path operator = credentials.operator();
+    if (operator == null) {
+      return stub;
+    }
+    try {
+      return stub.withInterceptors(proof(Credentials.loadOperator(operator)));
+    } catch (IOException e) {
+      throw new ConfigException(operator + ": cannot be read: " + e.getMessage(), e);
+    }
+  }
+
+  private AdminServiceGrpc.AdminServiceBlockingStub reading() {
+    return AdminServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Fetches a challenge and returns a proof for a single call. */
+  private OperatorProof proof(Identity by) {
+    return new OperatorProof(by, reading().challenge(ChallengeRequest.getDefaultInstance()));
+  }
+
+  /** Returns the connection, for stubs of other services. Its calls carry the API key. */
+  public Channel channel() {
+    return channel;
+  }
+
+  /** Returns an inference stub. The caller sets the deadline. */
+  public GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub inference() {
+    return GRPCInferenceServiceGrpc.newBlockingStub(channel);
+  }
+
+  /** Returns a stub for one call with an operator proof and no deadline. */
+  public AdminServiceGrpc.AdminServiceBlockingV2Stub adminWithProof(Identity by) {
+    return AdminServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
+  }
+
+  /** Returns an engine stub for one call with an operator proof and no deadline. */
+  public EngineServiceGrpc.EngineServiceBlockingV2Stub engines(Identity by) {
+    return EngineServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
+  }
+
+  /** The engines that are attached to this node. */
+  public ListEnginesResponse listEngines() {
+    return asOperator(
+            EngineServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+        .listEngines(ListEnginesRequest.getDefaultInstance());
+  }
+
+  /** A stub for one placement call by an operator. */
+  public PlacementServiceGrpc.PlacementServiceBlockingV2Stub placement(Identity by) {
+    return PlacementServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
+  }
+
+  /** The state and the plan of placement in the whole mesh. */
+  public PlacementOverview placementOverview() {
+    return asOperator(
+            PlacementServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+        .getPlacement(GetPlacementRequest.getDefaultInstance());
+  }
+
+  /** The state of all rollouts, as the node knows it. */
+  public ListRolloutsResponse rollouts() {
+    return asOperator(
+            RolloutServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+        .listRollouts(ListRolloutsRequest.getDefaultInstance());
+  }
+
+  /** Returns a stub for one policy status call. */
+  public PolicyServiceGrpc.PolicyServiceBlockingStub policyStatus() {
+    return asOperator(policy());
+  }
+
+  /** Returns a stub with a short deadline for proposals, which carry their own signatures. */
+  public PolicyServiceGrpc.PolicyServiceBlockingStub policy() {
+    return PolicyServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Returns a policy stub for one call with an operator proof. */
+  public PolicyServiceGrpc.PolicyServiceBlockingStub policyWithProof(Identity by) {
+    return policy().withInterceptors(proof(by));
+  }
+
+  /** Returns a job stub with a short deadline. */
+  public JobServiceGrpc.JobServiceBlockingStub jobs() {
+    return JobServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Returns a stub for streaming job calls, without a deadline. */
+  public JobServiceGrpc.JobServiceBlockingV2Stub jobStreams() {
+    return JobServiceGrpc.newBlockingV2Stub(channel);
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+
+  /** Adds the node's address and a remedy to connection errors. */
+  private final class ConnectionErrorInterceptor implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+        @Override
+        public void start(Listener<R> listener, Metadata headers) {
+          super.start(
+              new SimpleForwardingClientCallListener<>(listener) {
+                @Override
+                public void onClose(Status status, Metadata trailers) {
+                  super.onClose(explain(status), trailers);
+                }
+              },
+              headers);
+        }
+      };
+    }
+
+    private Status explain(Status status) {
+      Throwable cause = status.getCause();
+      CertificateException untrusted =
+          cause == null ? null : Causes.find(cause, CertificateException.class);
+      boolean usualRestPort = address.endpoint().port() == NodeAddress.REST_PORT;
+      if (untrusted != null && !usualRestPort) {
+        return Status.UNAUTHENTICATED.withDescription(untrusted.getMessage());
+      }
+      String description = String.valueOf(status.getDescription());
+      if (untrusted != null || description.contains("invalid content-type")) {
+        return status.withDescription(
+            "%s is the REST port; commands use %d, or the node's api.port"
+                .formatted(address.endpoint(), NodeAddress.PORT));
+      }
+      if (status.getCode() == Status.Code.UNAVAILABLE && cause != null) {
+        String reason =
+            Causes.find(cause, ConnectException.class) != null
+                    || Causes.find(cause, UnknownHostException.class) != null
+                ? "; is the node up? start it with: rhizome up DIR"
+                : "; the connection broke: " + cause.getMessage();
+        return status.withDescription("cannot reach " + address + reason);
+      }
+      if (trust == null && description.contains("closed for unknown reason")) {
+        return status.withDescription(
+            "%s closed the connection; if it speaks TLS, pass %s"
+                .formatted(address, address.endpoint()));
+      }
+      if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+        return status.withDescription("no answer from " + address + " in time");
+      }
+      return status;
+    }
+  }
+}
