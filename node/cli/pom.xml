@@ -14,7 +14,7 @@
   <name>Rhizome node: command line</name>
 
   <properties>
-    <test.jvm.flags>-Xmx768m ${atomix.opens}</test.jvm.flags>
+    <test.jvm.flags>-Xmx768m ${atomix.opens} ${ignite.opens}</test.jvm.flags>
     <git.commit.id.abbrev>unknown</git.commit.id.abbrev>
     <!-- Scripts of users expect the distribution here. -->
     <distribution.parent>${project.basedir}/../daemon/target</distribution.parent>

@@ -6,21 +6,26 @@ import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.Collections;
-import java.util.Map;
 
 /**
- * The files of a model on this machine, with the tensors that the model takes and returns. Immutable.
+ * The files of a model on this machine, with the tensors that the model takes and returns.
+ * Immutable.
  *
  * @param engine the engine that runs the model
  * @param files the path of each file, by its name in the manifest
  * @param inputs the inputs, in the model's order
  * @param outputs the outputs, in the model's order
  */
-public record ModelBundle(String engine, SortedMap<String, Path> files, List<TensorSpec> inputs, List<TensorSpec> outputs) {
+public record ModelBundle(
+    String engine,
+    SortedMap<String, Path> files,
+    List<TensorSpec> inputs,
+    List<TensorSpec> outputs) {
   public ModelBundle {
     files = Collections.unmodifiableSortedMap(new TreeMap<>(files));
     inputs = List.copyOf(inputs);
@@ -38,12 +43,15 @@ public record ModelBundle(String engine, SortedMap<String, Path> files, List<Ten
     return onnx(file, OnnxFile.read(file), inputs, outputs);
   }
 
-  private static ModelBundle onnx(Path file, OnnxFile onnx, List<TensorSpec> inputs, List<TensorSpec> outputs) {
+  private static ModelBundle onnx(
+      Path file, OnnxFile onnx, List<TensorSpec> inputs, List<TensorSpec> outputs) {
     SortedMap<String, Path> files = new TreeMap<>(Map.of("model.onnx", file));
     for (String name : onnx.externalFiles()) {
       Path beside = file.resolveSibling(name);
       if (!Files.isRegularFile(beside)) {
-        throw new ConfigException("%s keeps its weights in '%s', which is not there: put both into one directory".formatted(file, name));
+        throw new ConfigException(
+            "%s keeps its weights in '%s', which is not there: put both into one directory"
+                .formatted(file, name));
       }
       files.put(name, beside);
     }
@@ -51,7 +59,8 @@ public record ModelBundle(String engine, SortedMap<String, Path> files, List<Ten
   }
 
   /** Describes a TorchScript file, which declares no tensors; see {@link TensorSpec#parse}. */
-  public static ModelBundle torchScript(Path file, List<TensorSpec> inputs, List<TensorSpec> outputs) {
+  public static ModelBundle torchScript(
+      Path file, List<TensorSpec> inputs, List<TensorSpec> outputs) {
     return new ModelBundle("pytorch", new TreeMap<>(Map.of("model.pt", file)), inputs, outputs);
   }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.cli.setup.NewMeshFiles;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.node.Node;
+import io.rhizome.node.cli.setup.NewMeshFiles;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.store.FileTrees;

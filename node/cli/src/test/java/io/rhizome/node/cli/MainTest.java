@@ -4,8 +4,8 @@ package io.rhizome.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.rhizome.node.cli.output.ErrorText;
 import io.grpc.netty.NettyServerBuilder;
+import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.config.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import java.util.function.Consumer;
 import io.grpc.Status;
-import java.io.PrintWriter;
+import java.util.function.Consumer;
 
 /**
  * Exponential backoff, from 0.25 s to 8 s, for calls to an unavailable node. Reports the reason for

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import io.rhizome.text.ConfigException;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -36,5 +36,4 @@ public record Credentials(
     }
     return Identity.load(file);
   }
-
 }

@@ -23,11 +23,15 @@ public final class JobDownload {
     this.backOff = backOff;
   }
 
-  /** Passes each result that is available so far to the sink, once and in the order of the items. */
-  public void read(ReadResultsRequest request, Sink sink) throws IOException, StatusException, InterruptedException {
+  /**
+   * Passes each result that is available so far to the sink, once and in the order of the items.
+   */
+  public void read(ReadResultsRequest request, Sink sink)
+      throws IOException, StatusException, InterruptedException {
     int next = request.getFirstItem();
     while (true) {
-      BlockingClientCall<?, JobResult> results = client.jobStreams().readResults(request.toBuilder().setFirstItem(next).build());
+      BlockingClientCall<?, JobResult> results =
+          client.jobStreams().readResults(request.toBuilder().setFirstItem(next).build());
       try {
         for (JobResult result = results.read(); result != null; result = results.read()) {
           sink.accept(result);

@@ -42,15 +42,15 @@ public final class JobFollower {
     BlockingClientCall<?, JobInfo> states = client.jobStreams().watchJob(JobProtocol.request(id));
     JobInfo last = null;
     try {
-    for (JobInfo now = states.read(); now != null; now = states.read()) {
-      backOff.progressed();
-      listener.accept(now);
-      last = now;
+      for (JobInfo now = states.read(); now != null; now = states.read()) {
+        backOff.progressed();
+        listener.accept(now);
+        last = now;
+      }
+    } catch (InterruptedException | RuntimeException e) {
+      states.cancel("the client stopped watching", e);
+      throw e;
     }
-} catch (InterruptedException | RuntimeException e) {
- states.cancel("the client stopped watching", e);
- throw e;
-}
     return last;
   }
 }

@@ -2,14 +2,7 @@
 package io.rhizome.client.calls;
 
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.text.ConfigException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The input of a job. Reading can restart at any item, to resume an upload. */

@@ -19,5 +19,4 @@ public final class JobProtocol {
   public static boolean running(JobInfo job) {
     return job.getState().equals(RUNNING);
   }
-
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -12,6 +10,8 @@ import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.HexFormat;
 
 /**
  * Streams a job to a node with flow control. After a broken connection, resumes from the last item

@@ -7,7 +7,6 @@ import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.ConfigException;
 import java.util.Comparator;
@@ -61,6 +60,11 @@ public final class MediaRequest {
 
   /** Returns a BYTES input with these elements. */
   public static ModelInferRequest.InferInputTensor tensor(String name, List<ByteString> elements) {
-    return ModelInferRequest.InferInputTensor.newBuilder().setName(name).setDatatype(Datatype.BYTES.name()).addShape(elements.size()).setContents(InferTensorContents.newBuilder().addAllBytesContents(elements)).build();
+    return ModelInferRequest.InferInputTensor.newBuilder()
+        .setName(name)
+        .setDatatype(Datatype.BYTES.name())
+        .addShape(elements.size())
+        .setContents(InferTensorContents.newBuilder().addAllBytesContents(elements))
+        .build();
   }
 }

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import java.util.SortedMap;
-import java.util.ArrayList;
-import java.security.MessageDigest;
-import java.security.DigestInputStream;
-import java.io.OutputStream;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
@@ -18,9 +13,14 @@ import io.rhizome.v1.PushModelResponse;
 import io.rhizome.v1.SignedManifest;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 
 /** Streams a signed model to a node with flow control. */
 public final class ModelUpload {
@@ -56,11 +56,11 @@ public final class ModelUpload {
     BlockingClientCall<PushModelRequest, PushModelResponse> call =
         client.adminWithProof(operator).pushModel();
     try {
- write(call, manifest, files);
-} catch (IOException | InterruptedException | RuntimeException e) {
- call.cancel("the client stopped sending", e);
- throw e;
-}
+      write(call, manifest, files);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      call.cancel("the client stopped sending", e);
+      throw e;
+    }
     PushModelResponse answer = call.read();
     if (answer == null) {
       throw new IOException("the node ended the call without an answer");
@@ -68,7 +68,9 @@ public final class ModelUpload {
     return answer;
   }
 
-  private void write(BlockingClientCall<PushModelRequest, ?> call, Manifest manifest, List<Path> files) throws IOException, StatusException, InterruptedException {
+  private void write(
+      BlockingClientCall<PushModelRequest, ?> call, Manifest manifest, List<Path> files)
+      throws IOException, StatusException, InterruptedException {
     // write() returns false if the node closed the call; read() then throws the status.
     boolean open = call.write(PushModelRequest.newBuilder().setManifest(signed(manifest)).build());
     long total = manifest.files().stream().mapToLong(Manifest.File::bytes).sum();

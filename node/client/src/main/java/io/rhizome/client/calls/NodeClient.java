@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import io.rhizome.v1.ListModelsRequest;
-import io.rhizome.v1.ModelInfo;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -13,7 +11,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
@@ -32,9 +29,11 @@ import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
+import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
@@ -50,7 +49,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to one node's public port. Thread-safe, but a stub with a proof serves one call only. */
+/**
+ * A connection to one node's public port. Thread-safe, but a stub with a proof serves one call
+ * only.
+ */
 public final class NodeClient implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 1 << 30;
   private static final long READ_SECONDS = 10;
@@ -144,10 +146,7 @@ public final class NodeClient implements AutoCloseable {
 
   /** Returns the newest version of a model that the node knows, or 0 if it knows none. */
   public long newestVersion(String name) {
-    return admin()
-        .listModels(ListModelsRequest.getDefaultInstance())
-        .getModelsList()
-        .stream()
+    return admin().listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream()
         .filter(model -> model.getName().equals(name))
         .mapToLong(ModelInfo::getVersion)
         .max()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-
 /** Is told how far an upload is, on the thread that uploads. */
 @FunctionalInterface
 public interface UploadProgress {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.cli.output.Json;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;

@@ -1,34 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.cli.policy.PolicyOption;
-import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.cli.options.Expiry;
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.node.keys.PublicKeys;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Bytes;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.access.ApiKey.AuthMethod;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Role;
+import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -104,7 +97,11 @@ final class KeyCreateCommand implements Callable<Integer> {
       ApiKey key =
           certificate == null
               ? key(text, end, AuthMethod.SECRET, ApiKey.sha256(text.secret()))
-              : key(text, end, AuthMethod.CERTIFICATE, Bytes.of(PublicKeys.idInCertificate(certificate).bytes()));
+              : key(
+                  text,
+                  end,
+                  AuthMethod.CERTIFICATE,
+                  Bytes.of(PublicKeys.idInCertificate(certificate).bytes()));
       changes.add(Change.put(key.key(), key.body(), Change.ABSENT));
       long version = view.propose(changes);
       print(text, version, view);
@@ -119,7 +116,6 @@ final class KeyCreateCommand implements Callable<Integer> {
   private ApiKey key(KeyText text, long end, AuthMethod by, Bytes hash) {
     return new ApiKey(text.id(), name, tenant(), role, origin, end, by, hash);
   }
-
 
   private void print(KeyText text, long version, PolicyView view) {
     PrintWriter out = spec.commandLine().getOut();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.cli.policy.CommittedLine;
-import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.client.calls.NodeClient;
 import com.google.protobuf.ByteString;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.identity.Proposals;
 import io.rhizome.node.identity.admission.AdmissionFile;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.cli.policy.PolicyOption;
-import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.cli.options.Expiry;
-import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
 import com.google.protobuf.ByteString;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.Claim;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinToken;
+import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.JoinText;
 import io.rhizome.node.identity.admission.TokenBody;

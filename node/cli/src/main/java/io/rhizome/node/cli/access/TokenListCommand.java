@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.cli.policy.PolicyLines;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.TokenBody;
 import io.rhizome.node.policy.Resource;

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The commands for API keys, join tokens, certificates and the keys of members. They write resources through {@code policy}. Start reading at {@link io.rhizome.node.cli.access.KeyCreateCommand}. */
+/**
+ * The commands for API keys, join tokens, certificates and the keys of members. They write
+ * resources through {@code policy}. Start reading at {@link
+ * io.rhizome.node.cli.access.KeyCreateCommand}.
+ */
 @NullMarked
 package io.rhizome.node.cli.access;
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.engine;
 
-import io.rhizome.node.cli.options.ApiKeyFile;
-import io.rhizome.node.cli.options.NodeChoice;
+import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
+import io.rhizome.node.cli.options.ApiKeyFile;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.AttachEngineRequest;
 import io.rhizome.v1.AttachedEngine;

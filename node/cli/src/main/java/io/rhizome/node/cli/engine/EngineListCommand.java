@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.engine;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.AttachedModel;
 import io.rhizome.v1.ListEnginesResponse;

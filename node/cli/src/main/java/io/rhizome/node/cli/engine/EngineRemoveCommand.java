@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.engine;
 
-import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.client.calls.NodeClient;
 import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.DetachEngineRequest;
 import java.io.IOException;

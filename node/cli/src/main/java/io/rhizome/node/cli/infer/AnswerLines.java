@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
-import io.rhizome.node.cli.output.Json;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.store.Manifest;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;

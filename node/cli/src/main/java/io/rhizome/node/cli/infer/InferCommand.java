@@ -3,14 +3,14 @@ package io.rhizome.node.cli.infer;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
 
-import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.cli.output.Json;
+import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.client.calls.NodeClient;
-import com.google.protobuf.ByteString;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.InferBody;
 import io.rhizome.node.api.json.InferRequestReader;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.executor.steps.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

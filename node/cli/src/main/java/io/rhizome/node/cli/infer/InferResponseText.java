@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
-import io.rhizome.node.cli.output.Json;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.api.json.InferResponseWriter;
 import io.rhizome.node.api.json.OutputForms;
 import io.rhizome.node.cli.infer.AnswerLines.Scored;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.store.Datatype;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
-import io.rhizome.client.calls.MediaRequest;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.protocol.inference.InferTensorContents;
+import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.store.Datatype;
 import java.util.List;
 import picocli.CommandLine.Option;
 
@@ -37,7 +35,8 @@ final class TextOptions {
 
   private static void add(ModelInferRequest.Builder request, String name, List<String> elements) {
     if (!elements.isEmpty()) {
-      request.addInputs(MediaRequest.tensor(name, elements.stream().map(ByteString::copyFromUtf8).toList()));
+      request.addInputs(
+          MediaRequest.tensor(name, elements.stream().map(ByteString::copyFromUtf8).toList()));
     }
   }
 }

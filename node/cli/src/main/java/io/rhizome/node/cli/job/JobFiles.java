@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.cli.output.NaturalOrder;
+import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.MediaRequest;
-import com.google.protobuf.ByteString;
+import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;

@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
-import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -11,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Chooses the reader for the input that a user names. */
 final class JobInputs {

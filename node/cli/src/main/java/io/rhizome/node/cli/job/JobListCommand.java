@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.v1.ListJobsRequest;
 import io.rhizome.v1.ListJobsResponse;
 import java.io.PrintWriter;

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.cli.options.NodeOption;
+import io.grpc.StatusException;
 import io.rhizome.client.calls.BackOff;
 import io.rhizome.client.calls.JobDownload;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
 import io.rhizome.node.api.json.JobResultWriter;
+import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.v1.JobResult;
 import io.rhizome.v1.ReadResultsRequest;
 import java.io.IOException;
@@ -80,8 +79,15 @@ final class JobResultsCommand implements Callable<Integer> {
         .print(new String(JobResultWriter.line(result), StandardCharsets.UTF_8));
   }
 
-  private void read(NodeClient client, JobDownload.Sink sink) throws IOException, StatusException, InterruptedException {
-    ReadResultsRequest request = ReadResultsRequest.newBuilder().setId(id).setFirstItem(first).setFailedOnly(failedOnly).build();
-    new JobDownload(client, BackOff.sleeping(spec.commandLine().getErr()::println)).read(request, sink);
+  private void read(NodeClient client, JobDownload.Sink sink)
+      throws IOException, StatusException, InterruptedException {
+    ReadResultsRequest request =
+        ReadResultsRequest.newBuilder()
+            .setId(id)
+            .setFirstItem(first)
+            .setFailedOnly(failedOnly)
+            .build();
+    new JobDownload(client, BackOff.sleeping(spec.commandLine().getErr()::println))
+        .read(request, sink);
   }
 }

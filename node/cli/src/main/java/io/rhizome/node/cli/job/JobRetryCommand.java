@@ -18,7 +18,8 @@ final class JobRetryCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (NodeClient client = choice.node.connect()) {
-      choice.print(client.jobs().retryJob(JobProtocol.request(choice.id)), spec.commandLine().getOut());
+      choice.print(
+          client.jobs().retryJob(JobProtocol.request(choice.id)), spec.commandLine().getOut());
       return 0;
     }
   }

@@ -1,28 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.cli.options.Expiry;
-import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.cli.output.ProgressBar;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.BackOff;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.Status;
-import io.grpc.StatusException;
-import io.grpc.StatusRuntimeException;
+import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.util.HexFormat;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;

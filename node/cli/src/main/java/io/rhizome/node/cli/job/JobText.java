@@ -4,7 +4,6 @@ package io.rhizome.node.cli.job;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.v1.JobInfo;
-import io.rhizome.v1.JobRequest;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.List;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.cli.output.ProgressBar;
+import io.grpc.StatusException;
 import io.rhizome.client.calls.BackOff;
 import io.rhizome.client.calls.JobFollower;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.v1.JobInfo;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The commands of batch jobs, with their input and result files. Prints answers through {@code infer}. Start reading at {@link io.rhizome.node.cli.job.JobSubmitCommand}. */
+/**
+ * The commands of batch jobs, with their input and result files. Prints answers through {@code
+ * infer}. Start reading at {@link io.rhizome.node.cli.job.JobSubmitCommand}.
+ */
 @NullMarked
 package io.rhizome.node.cli.job;
 

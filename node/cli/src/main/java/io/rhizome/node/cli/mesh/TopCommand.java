@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;

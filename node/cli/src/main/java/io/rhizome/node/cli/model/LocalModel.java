@@ -6,21 +6,14 @@ import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
-import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ConversionAdvice;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;
-import io.rhizome.store.Digest;
-import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -75,7 +68,8 @@ record LocalModel(
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
     }
-    return new LocalModel(model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository(file));
+    return new LocalModel(
+        model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository(file));
   }
 
   /**

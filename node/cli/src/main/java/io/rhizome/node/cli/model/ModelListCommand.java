@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListModelsResponse;
 import io.rhizome.v1.ModelHeld;

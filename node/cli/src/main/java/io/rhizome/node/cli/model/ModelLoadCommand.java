@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
-import io.grpc.stub.BlockingClientCall;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.ProgressBar;
-import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
-import io.rhizome.v1.ListModelsRequest;
-import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.PushModelResponse;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.cli.hub.HubClient;
 import io.rhizome.node.cli.hub.HubFile;
 import io.rhizome.node.cli.hub.HubReference;
 import io.rhizome.node.cli.hub.HubSnapshot;
 import io.rhizome.node.cli.hub.Progress;
+import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.store.FileTrees;

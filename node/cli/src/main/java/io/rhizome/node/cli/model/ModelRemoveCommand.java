@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.client.calls.NodeClient;
 import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.RemoveModelRequest;
 import picocli.CommandLine.Command;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
 import io.rhizome.v1.VerifiedFile;
 import io.rhizome.v1.VerifyModelsRequest;
 import io.rhizome.v1.VerifyModelsResponse;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.node.cli.options.NodesChoice;
-import io.rhizome.client.calls.NodeClient;
 import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.keys.Identity;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
-import io.rhizome.node.cli.output.ErrorText;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeAddress.Transport;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.client.calls.NodeAddress.Transport;
+import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;

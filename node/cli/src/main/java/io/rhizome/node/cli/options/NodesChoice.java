@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import java.io.PrintWriter;

@@ -3,7 +3,6 @@ package io.rhizome.node.cli.options;
 
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.output;
 
-import io.rhizome.client.calls.Causes;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.Causes;
 import io.rhizome.node.cli.hub.HubException;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.models.ModelException;
@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
-import org.jspecify.annotations.Nullable;
 
 /** Formats a failure as one line, with a remedy if one is known. */
 public final class ErrorText {
@@ -53,7 +52,11 @@ public final class ErrorText {
 
   private static boolean portInUse(Throwable failure) {
     // Netty's epoll transport throws its own type, recognisable only by the message.
-    return Causes.of(failure).anyMatch(cause -> cause instanceof BindException || String.valueOf(cause.getMessage()).contains("Address already in use"));
+    return Causes.of(failure)
+        .anyMatch(
+            cause ->
+                cause instanceof BindException
+                    || String.valueOf(cause.getMessage()).contains("Address already in use"));
   }
 
   private static String ofStatus(Status status) {

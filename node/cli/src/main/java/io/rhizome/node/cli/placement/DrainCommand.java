@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
+import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;

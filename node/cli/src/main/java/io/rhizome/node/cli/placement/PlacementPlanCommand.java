@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
-import io.rhizome.node.cli.policy.ResourceFiles;
+import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusException;
+import io.rhizome.node.cli.policy.ResourceFiles;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.v1.PlacementOverview;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
 import io.rhizome.v1.PlacementOverview;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.output.Json;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;

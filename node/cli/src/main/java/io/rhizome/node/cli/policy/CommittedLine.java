@@ -9,7 +9,8 @@ import java.io.PrintWriter;
 public final class CommittedLine {
   private CommittedLine() {}
 
-  public static void print(ResourceKey key, String effect, long version, boolean json, PrintWriter out) {
+  public static void print(
+      ResourceKey key, String effect, long version, boolean json, PrintWriter out) {
     print(key, key.toString(), effect, version, json, out);
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;

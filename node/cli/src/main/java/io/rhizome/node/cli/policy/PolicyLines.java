@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.cli.output.Table;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.access.ApiKey;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.RevokedBody;
 import io.rhizome.node.policy.Change;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.access.ApiKey;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;

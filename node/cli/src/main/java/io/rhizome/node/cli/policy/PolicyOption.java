@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.client.calls.BackOff;
+import io.rhizome.node.cli.options.NodeOption;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;

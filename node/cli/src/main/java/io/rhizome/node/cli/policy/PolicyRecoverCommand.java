@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import com.google.protobuf.ByteString;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.client.calls.NodeClient;
-import com.google.protobuf.ByteString;
-import io.rhizome.gossip.Bytes;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyCodec;

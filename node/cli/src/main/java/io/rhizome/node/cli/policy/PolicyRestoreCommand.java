@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.client.calls.NodeClient;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.io.PrintWriter;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.StatusRuntimeException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;

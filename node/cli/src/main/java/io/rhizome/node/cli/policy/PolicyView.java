@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.client.calls.BackOff;
-import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.client.calls.NodeClient;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.identity.Proposals;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;

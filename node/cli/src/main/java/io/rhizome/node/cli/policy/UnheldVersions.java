@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.cli.output.Json;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.config.ConfigReport;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.client.calls.Credentials;
-import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.client.calls.NodeClient;
-import io.grpc.health.v1.HealthGrpc;
-import java.util.concurrent.TimeUnit;
-import io.rhizome.node.keys.PublicKeys;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.calls.NodeAddress.Transport;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.client.calls.NodeAddress.Transport;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.config.NodeConfig.PemFiles;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.PublicKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,7 +52,10 @@ public final class HealthCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (NodeClient client = dir == null ? node.connect() : local(dir)) {
       ServingStatus status =
-          HealthGrpc.newBlockingStub(client.channel()).withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS).check(HealthCheckRequest.getDefaultInstance()).getStatus();
+          HealthGrpc.newBlockingStub(client.channel())
+              .withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS)
+              .check(HealthCheckRequest.getDefaultInstance())
+              .getStatus();
       spec.commandLine().getOut().println(status);
       return status == ServingStatus.SERVING ? 0 : ExitStatus.FAILED;
     }

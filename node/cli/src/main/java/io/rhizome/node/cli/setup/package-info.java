@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The commands that work on a node's directory: they write it, check it, run the node in this process, and probe its health. Start reading at {@link io.rhizome.node.cli.setup.InitCommand}. */
+/**
+ * The commands that work on a node's directory: they write it, check it, run the node in this
+ * process, and probe its health. Start reading at {@link io.rhizome.node.cli.setup.InitCommand}.
+ */
 @NullMarked
 package io.rhizome.node.cli.setup;
 

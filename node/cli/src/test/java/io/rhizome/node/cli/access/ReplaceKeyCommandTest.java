@@ -3,11 +3,11 @@ package io.rhizome.node.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.cli.CliRun;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.node.api.grpc.PolicyRecoveryPort;
 import io.rhizome.node.api.grpc.PolicyService;
+import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.Admissions;

@@ -4,10 +4,10 @@ package io.rhizome.node.cli.job;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.output.Json;
-import com.google.protobuf.ByteString;
 import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.node.cli.FakeNode;
-import io.rhizome.node.cli.output.ProgressBar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Status;
 import io.rhizome.client.calls.BackOff;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
-import io.grpc.Status;
+import io.rhizome.node.cli.FakeNode;
+import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.v1.JobSpec;

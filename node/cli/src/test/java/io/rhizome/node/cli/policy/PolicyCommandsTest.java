@@ -3,11 +3,11 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.client.calls.BackOff;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.client.calls.BackOff;
 import io.rhizome.node.identity.admission.AdmissionKind;
 import io.rhizome.node.identity.admission.EntryBody;
 import io.rhizome.node.keys.Identity;
@@ -18,8 +18,6 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.rhizome.node.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.output.Json;
-import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

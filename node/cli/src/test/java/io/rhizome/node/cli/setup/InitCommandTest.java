@@ -3,8 +3,8 @@ package io.rhizome.node.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.cli.CliRun;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.keys.Identity;
