@@ -70,7 +70,7 @@ function Review({ plan, onApplied }) {
     )}
     ${(plan.warnings ?? []).map(
       (warning) => html`
-        <p class="warn">${warning}</p>
+        <p class="notice warn">${warning}</p>
       `,
     )}
     <${Problem} error=${apply.error} />
