@@ -51,7 +51,7 @@ public final class Bytes {
   }
 
   /** The last four bytes as a big-endian integer; 0 if there are fewer. */
-  int last() {
+  public int last() {
     int at = content.length - Integer.BYTES;
     return at < 0 ? 0 : ByteBuffer.wrap(content).getInt(at);
   }

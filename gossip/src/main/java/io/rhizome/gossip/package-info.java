@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Membership, failure detection and the state that each node advertises.
- *
- * <p>Start with {@code Swim}, the protocol's state machine, then {@link
- * io.rhizome.gossip.MembershipView}, the snapshot that the rest of the node uses. Imports only the
- * JDK, JSpecify and Netty's primitive maps; time, randomness and IO are passed in. Sockets, threads
- * and ciphers are in {@code io.rhizome.gossip.transport}.
+ * The membership of a mesh, as the rest of a node and its routers see it: nodes, their addresses
+ * and the state that they advertise. Start at {@link io.rhizome.gossip.MembershipView}. The
+ * protocol is in {@code swim}; its sockets, threads and ciphers are in {@code transport}. Imports
+ * only the JDK and JSpecify.
  */
 @NullMarked
 package io.rhizome.gossip;

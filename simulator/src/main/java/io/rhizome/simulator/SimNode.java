@@ -2,19 +2,19 @@
 package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.NodeIdResolver;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PacketSource;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.Swim;
-import io.rhizome.gossip.SwimCounters;
-import io.rhizome.gossip.SwimEvent;
-import io.rhizome.gossip.SwimOutput;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.NodeIdResolver;
+import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.Swim;
+import io.rhizome.gossip.swim.SwimCounters;
+import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.SwimOutput;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;

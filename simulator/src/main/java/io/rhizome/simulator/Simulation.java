@@ -2,12 +2,12 @@
 package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.PacketSource;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.time.Duration;
 import java.util.ArrayList;

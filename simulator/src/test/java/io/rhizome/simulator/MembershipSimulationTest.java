@@ -4,12 +4,12 @@ package io.rhizome.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.GossipConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

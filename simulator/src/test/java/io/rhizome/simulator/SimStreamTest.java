@@ -4,9 +4,9 @@ package io.rhizome.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
-import io.rhizome.gossip.Message;
-import io.rhizome.gossip.PacketSource;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.PacketSource;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.time.Duration;
 import java.util.ArrayList;

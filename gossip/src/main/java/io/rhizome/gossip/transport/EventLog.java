@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.SwimEvent;
 import org.slf4j.Logger;
 
 /** Logs membership events. */

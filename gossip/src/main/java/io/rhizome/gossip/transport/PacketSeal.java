@@ -2,8 +2,8 @@
 package io.rhizome.gossip.transport;
 
 import io.rhizome.gossip.Bytes;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.coordinate;
 
-import static io.rhizome.gossip.Fixtures.id;
+import static io.rhizome.gossip.swim.Fixtures.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

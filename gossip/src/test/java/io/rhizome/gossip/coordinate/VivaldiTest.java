@@ -3,7 +3,7 @@ package io.rhizome.gossip.coordinate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.gossip.Fixtures;
+import io.rhizome.gossip.swim.Fixtures;
 import java.util.Random;
 import java.util.function.LongFunction;
 import net.jqwik.api.Arbitraries;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.Fixtures;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.swim.Fixtures;
+import io.rhizome.gossip.swim.GossipConfig;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Bytes;
-import io.rhizome.gossip.Fixtures;
-import io.rhizome.gossip.Message;
+import io.rhizome.gossip.swim.Fixtures;
+import io.rhizome.gossip.swim.Message;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

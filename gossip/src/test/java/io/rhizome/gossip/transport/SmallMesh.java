@@ -2,14 +2,14 @@
 package io.rhizome.gossip.transport;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.Fixtures;
-import io.rhizome.gossip.GossipConfig;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.PacketSource;
-import io.rhizome.gossip.Swim;
-import io.rhizome.gossip.SwimEvent;
-import io.rhizome.gossip.SwimOutput;
+import io.rhizome.gossip.swim.Fixtures;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.Swim;
+import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.SwimOutput;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

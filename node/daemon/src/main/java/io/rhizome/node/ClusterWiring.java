@@ -2,9 +2,9 @@
 package io.rhizome.node;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;

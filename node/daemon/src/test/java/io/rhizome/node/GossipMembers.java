@@ -3,10 +3,10 @@ package io.rhizome.node;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.PacketSeal;
 import io.rhizome.gossip.transport.StreamTransport;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.GossipConfig;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.simulator.SimNetwork;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member.Status;
+import io.rhizome.gossip.swim.GossipConfig;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.Topology;
 import io.rhizome.simulator.experiment.plain.PlainConfig;

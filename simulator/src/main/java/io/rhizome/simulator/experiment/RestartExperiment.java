@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
+import io.rhizome.gossip.swim.GossipConfig;
 import io.rhizome.simulator.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.rhizome.gossip.GossipConfig;
 import io.rhizome.gossip.Member.Status;
+import io.rhizome.gossip.swim.GossipConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

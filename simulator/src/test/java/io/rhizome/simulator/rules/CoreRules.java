@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
 final class CoreRules {
   private static final String[] CORE = {
     "io.rhizome.gossip",
+    "io.rhizome.gossip.swim",
     "io.rhizome.gossip.coordinate..",
     "io.rhizome.scheduler..",
     "io.rhizome.store..",
@@ -48,7 +49,8 @@ final class CoreRules {
   static final ArchRule GOSSIP_STANDS_ALONE =
       classes()
           .that()
-          .resideInAnyPackage("io.rhizome.gossip", "io.rhizome.gossip.coordinate..")
+          .resideInAnyPackage(
+              "io.rhizome.gossip", "io.rhizome.gossip.swim", "io.rhizome.gossip.coordinate..")
           .should()
           .onlyDependOnClassesThat()
           .resideInAnyPackage(
@@ -56,6 +58,7 @@ final class CoreRules {
               "org.jspecify..",
               "io.netty.util.collection",
               "io.rhizome.gossip",
+              "io.rhizome.gossip.swim",
               "io.rhizome.gossip.coordinate..");
 
   static final ArchRule SCHEDULER_SEES_GOSSIP_VALUES =
@@ -101,6 +104,7 @@ final class CoreRules {
               "com.fasterxml.jackson..",
               "picocli..",
               "io.rhizome.gossip",
+              "io.rhizome.gossip.swim",
               "io.rhizome.text",
               "io.rhizome.simulator..");
 

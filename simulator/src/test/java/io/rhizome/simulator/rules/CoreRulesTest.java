@@ -31,7 +31,7 @@ class CoreRulesTest {
 
   @Test
   void theRulesLookAtTheCoreModules() {
-    assertThat(SHIPPED.contain("io.rhizome.gossip.Swim")).isTrue();
+    assertThat(SHIPPED.contain("io.rhizome.gossip.swim.Swim")).isTrue();
     assertThat(SHIPPED.contain("io.rhizome.scheduler.ClusterView")).isTrue();
     assertThat(SHIPPED.contain("io.rhizome.store.Manifest")).isTrue();
     assertThat(SHIPPED.contain("io.rhizome.simulator.Simulation")).isTrue();

@@ -2,7 +2,7 @@
 package io.rhizome.node.identity;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.RecordAuthority;
+import io.rhizome.gossip.swim.RecordAuthority;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;

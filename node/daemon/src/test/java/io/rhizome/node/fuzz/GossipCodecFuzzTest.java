@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
-import io.rhizome.gossip.Message;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.RecordKey;
-import io.rhizome.gossip.SignedRecord;
-import io.rhizome.gossip.SuspectMessage;
+import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.RecordKey;
+import io.rhizome.gossip.swim.SignedRecord;
+import io.rhizome.gossip.swim.SuspectMessage;
 import io.rhizome.gossip.transport.GossipCodec;
 import io.rhizome.gossip.transport.MalformedPacketException;
 import java.nio.ByteBuffer;

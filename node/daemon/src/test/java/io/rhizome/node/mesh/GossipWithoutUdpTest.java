@@ -10,7 +10,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
-import io.rhizome.gossip.SwimEvent;
+import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.gossip.transport.StreamTransport;

@@ -5,7 +5,7 @@ import static io.rhizome.node.serving.ServingFixture.A;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.SwimCounters;
+import io.rhizome.gossip.swim.SwimCounters;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;

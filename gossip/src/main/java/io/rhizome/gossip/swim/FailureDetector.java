@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.coordinate.Coordinate;
+import io.rhizome.gossip.coordinate.Vivaldi;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Predicate;
+
+/**
+ * SWIM's failure detector with the Lifeguard extensions. Sends and answers direct and indirect
+ * probes, and suspects members that do not respond. {@link ProbeSchedule} times the probes, and
+ * {@link MemberTable} applies the results.
+ */
+final class FailureDetector {
+  /** The expected number of members that immediately probe a new suspect. */
+  private static final int VERIFIERS = 32;
+
+  /** Dead members are pinged more often if there is more than one per this many usable members. */
+  private static final int FEW_DEAD = 4;
+
+  /** The nonce of a ping whose ack is ignored. */
+  private static final long UNAWAITED = 0;
+
+  private final GossipConfig config;
+  private final NodeId self;
+  private final Random random;
+  private final MemberTable table;
+  private final PacketSender sender;
+  private final AntiEntropy antiEntropy;
+  private final LocalHealth health;
+  private final ProbeSchedule probes;
+  private final RelayedProbes relayed;
+  private final RelaySelector relaySelector;
+  private final Vivaldi vivaldi;
+  private long nextDeadPingNanos;
+
+  FailureDetector(
+      GossipConfig config,
+      NodeId self,
+      Random random,
+      MemberTable table,
+      PacketSender sender,
+      AntiEntropy antiEntropy,
+      RelaySelector relaySelector,
+      long nowNanos) {
+    this.config = config;
+    this.self = self;
+    this.random = random;
+    this.table = table;
+    this.sender = sender;
+    this.antiEntropy = antiEntropy;
+    this.relaySelector = relaySelector;
+    this.vivaldi = new Vivaldi(new Random(random.nextLong()));
+    this.health = new LocalHealth(config.lifeguard().worstHealth());
+    this.probes = new ProbeSchedule(config, random, table, health, nowNanos);
+    this.relayed = new RelayedProbes(config);
+    this.nextDeadPingNanos = nowNanos + config.deadProbeIntervalNanos();
+  }
+
+  /** Worsens the local health score by {@code evidence}. */
+  void degradeHealth(int evidence) {
+    health.degrade(evidence);
+  }
+
+  boolean isIsolated(long now) {
+    return probes.isIsolated(now);
+  }
+
+  void onTick(long now, SwimOutput out) {
+    for (RelayedProbes.Relay relay : relayed.unanswered(now)) {
+      sender.send(
+          PacketSender.replyTo(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
+    }
+    probes.onTick(now, new ProbeActions(now, out));
+    if (relaySelector.isKeepAliveDue(now)) {
+      for (NodeId relay : relaySelector.relays()) {
+        Peer peer = table.get(relay);
+        if (peer != null) {
+          out.stream(relay, peer.contact.mesh(), List.of(new Message.Ping(UNAWAITED, relay)));
+        }
+      }
+    }
+  }
+
+  long nextDeadlineNanos() {
+    long next = Math.min(probes.nextDeadlineNanos(), relaySelector.nextDeadlineNanos());
+    next = Math.min(next, nextDeadPingNanos);
+    return relayed.nextDeadlineNanos(next);
+  }
+
+  /** Probes that member now. */
+  void probe(long now, Peer peer) {
+    probes.start(now, peer);
+  }
+
+  /** Periodically pings a random dead member, without waiting for an ack. */
+  void pingDeadMember(long now, SwimOutput out) {
+    if (now - nextDeadPingNanos < 0) {
+      return;
+    }
+    // Many simultaneous deaths suggest a partition.
+    boolean many = table.all().size() - table.usable().size() > table.usableCount() / FEW_DEAD;
+    nextDeadPingNanos =
+        now + (many ? config.probeIntervalNanos() : config.deadProbeIntervalNanos());
+    Peer dead = table.sampleDead(random);
+    if (dead != null) {
+      sender.send(sender.to(now, dead, out), ping(dead, UNAWAITED));
+    }
+  }
+
+  void onPing(PacketSource from, Message.Ping ping, PacketPacker answers) {
+    if (!ping.target().equals(self)) {
+      return;
+    }
+    if (from.link() == PacketSource.Link.DATAGRAM) {
+      relaySelector.onPing();
+    }
+    answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
+    Message objection = table.correctionFor(from.id());
+    if (objection != null) {
+      answers.add(objection);
+    } else if (table.get(from.id()) == null) {
+      antiEntropy.pulls(from.id()).forEach(answers::add);
+    }
+  }
+
+  void onAck(long now, PacketSource from, Message.Ack ack, SwimOutput out) {
+    Probe probe = probes.find(ack.nonce());
+    if (probe != null) {
+      if (from.id().equals(probe.peer.id)) {
+        probes.onAnswered(now, probe);
+        if (from.link() == PacketSource.Link.DATAGRAM || probe.pingedOnce()) {
+          long sent = probe.sentNanos(ack.nonce());
+          onRoundTrip(probe.peer, now - sent, from.link(), ack.coordinate());
+        }
+        relaySelector.onAnswer();
+        sender.onAnswer(from.link());
+        table.links().onAnswer(now, probe.peer, from.link(), out);
+      } else {
+        probes.onRelayed(now, probe, from.id());
+      }
+    }
+    RelayedProbes.Relay relay = relayed.end(now, from.id(), ack.nonce());
+    if (relay != null) {
+      sender.send(
+          PacketSender.replyTo(relay.asker(), out),
+          List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
+    }
+  }
+
+  private void onRoundTrip(Peer peer, long nanos, PacketSource.Link link, Coordinate theirs) {
+    peer.coordinate = theirs;
+    if (link == PacketSource.Link.DATAGRAM) {
+      vivaldi.observe(peer.id, theirs, nanos);
+    }
+    probes.onRoundTrip(nanos);
+    table.links().onRoundTrip(peer, nanos);
+  }
+
+  /** The local node's network coordinate. */
+  Coordinate coordinate() {
+    return vivaldi.coordinate();
+  }
+
+  void onNack(long now, PacketSource from, Message.Nack nack) {
+    probes.onNack(now, from.id(), nack.nonce());
+  }
+
+  void onPingRequest(long now, PacketSource from, Message.PingRequest request, SwimOutput out) {
+    Peer target = table.get(request.target());
+    if (target != null && target.status != Member.Status.LEFT) {
+      long nonce = random.nextLong();
+      relayed.begin(now, nonce, from, request.nonce(), target.id);
+      sender.send(sender.to(now, target, out), ping(target, nonce));
+    }
+  }
+
+  void onSuspectMessage(long now, SuspectMessage suspectMessage, SwimOutput out) {
+    Peer peer = table.get(suspectMessage.target());
+    if (table.onSuspectMessage(now, suspectMessage, out)
+        && peer != null
+        && !peer.link.answeredSince(now - config.probeIntervalNanos())
+        && random.nextInt(table.usableCount()) < VERIFIERS) {
+      probes.start(now, peer);
+    }
+  }
+
+  /** Builds a ping that includes any suspicion of the target, so that it can refute at once. */
+  private List<Message> ping(Peer target, long nonce) {
+    List<Message> messages = new ArrayList<>();
+    messages.add(new Message.Ping(nonce, target.id));
+    Message objection = table.correctionFor(target.id);
+    if (objection != null) {
+      messages.add(objection);
+    }
+    return messages;
+  }
+
+  /** Executes probe steps during one tick. */
+  private final class ProbeActions implements ProbeSchedule.Steps {
+    private final long now;
+    private final SwimOutput out;
+
+    ProbeActions(long now, SwimOutput out) {
+      this.now = now;
+      this.out = out;
+    }
+
+    @Override
+    public void ask(Probe probe) {
+      Peer peer = probe.peer;
+      if (!sender.isOpen(now, peer)) {
+        askOthers(probe);
+        return;
+      }
+      List<Message> ping = ping(peer, probe.pingNonce());
+      sender.send(packet -> out.send(peer.contact.mesh(), packet), ping);
+      if (sender.isStreamed(peer) || !peer.contact.relays().isEmpty()) {
+        out.stream(peer.id, peer.contact.mesh(), ping);
+      }
+    }
+
+    @Override
+    public void askOthers(Probe probe) {
+      Peer peer = probe.peer;
+      List<Peer> helpers = new ArrayList<>();
+      NodeId last = peer.link.relay();
+      List<NodeId> preferred = new ArrayList<>(peer.contact.relays());
+      if (last != null && !preferred.contains(last)) {
+        preferred.add(last);
+      }
+      for (NodeId id : preferred) {
+        Peer helper = table.get(id);
+        if (helper != null && helper.status.usable()) {
+          helpers.add(helper);
+        }
+      }
+      if (peer.contact.relays().isEmpty()) {
+        Predicate<Peer> other =
+            helper -> helper != peer && helper.suspicion == null && !helpers.contains(helper);
+        helpers.addAll(sender.partners(now, random, config.indirectProbes(), other));
+      }
+      Message request = new Message.PingRequest(probe.nonce, peer.id);
+      for (Peer helper : helpers) {
+        sender.send(sender.to(now, helper, out), List.of(request));
+      }
+      if (sender.isOpen(now, peer)) {
+        List<Message> ping = ping(peer, probe.pingNonce());
+        out.send(peer.contact.mesh(), ping);
+        if (!probe.isHelped()) {
+          out.stream(peer.id, peer.contact.mesh(), ping);
+        }
+      }
+      probe.onAsked(helpers.stream().map(helper -> helper.id).toList());
+    }
+
+    @Override
+    public void silent(Probe probe) {
+      table.links().onSilence(now, probe, out);
+    }
+
+    @Override
+    public void relayed(Probe probe) {
+      NodeId helper = probe.relayedBy();
+      if (helper != null) {
+        health.improve();
+        table.links().onRelayed(now, probe, helper, out);
+      }
+    }
+
+    @Override
+    public void failed(Probe probe, boolean heard) {
+      silent(probe);
+      table.suspectMember(now, probe.peer, heard, out);
+    }
+  }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import java.util.List;
+
+/** Sends packets to one destination. */
+@FunctionalInterface
+interface PacketSink {
+  /** Sends one packet of at most {@link Message#PACKET_BYTES}; it may be lost. */
+  void send(List<Message> packet);
+}

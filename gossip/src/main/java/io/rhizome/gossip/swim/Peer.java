@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.coordinate.Coordinate;
+import org.jspecify.annotations.Nullable;
+
+/** The local state for one other member. Only {@link MemberTable} changes the status. */
+final class Peer {
+  final NodeId id;
+
+  /** The id prefix, cached for fast searches. */
+  final long prefix;
+
+  final PeerLink link = new PeerLink();
+  private SignedRecord alive;
+  private @Nullable SignedRecord leave;
+  private long incarnation;
+  Contact contact;
+
+  /** The labels and model records of the current boot epoch. */
+  OwnerRecords records = new OwnerRecords();
+
+  Member.Status status = Member.Status.ALIVE;
+  long sinceNanos;
+  long rttNanos = -1;
+
+  /** The coordinate from the last ack; null before the first. */
+  @Nullable Coordinate coordinate;
+
+  /** The round-trip time that last triggered a view change. */
+  long shownRttNanos = -1;
+
+  /** The reachability published in the view. */
+  Reachability shownReachability = Reachability.DIRECT;
+
+  /** The index in {@link UsableMembers}; -1 if the member is not usable. */
+  int usableIndex = -1;
+
+  /** The member's contribution to {@link RangeSums}. */
+  int summed;
+
+  /** The open suspicion or, for a dead member, the one that timed out. */
+  @Nullable Suspicion suspicion;
+
+  /** The only suspicion source, as counted by {@link UnconfirmedSuspicions}. */
+  @Nullable NodeId soleSource;
+
+  /** The time of the last confirmed suspicion. The member stays suspect for a while after it. */
+  long lastSuspectedNanos;
+
+  /** The time at which the incarnation last increased within a boot epoch. */
+  long refutedNanos = Long.MIN_VALUE / 2;
+
+  /** The time at which anti-entropy last challenged the member. */
+  long lastChallengedNanos = Long.MIN_VALUE / 2;
+
+  Peer(SignedRecord alive, Contact contact, long nowNanos) {
+    this.id = alive.owner();
+    this.prefix = id.prefix();
+    this.alive = alive;
+    this.incarnation = alive.version();
+    this.contact = contact;
+    this.sinceNanos = nowNanos;
+  }
+
+  /** The newest incarnation seen. */
+  long incarnation() {
+    return incarnation;
+  }
+
+  /** The latest alive record. */
+  SignedRecord alive() {
+    return alive;
+  }
+
+  /** The leave record received after the latest alive record, or null. */
+  @Nullable SignedRecord leave() {
+    return leave;
+  }
+
+  /** Stores an alive record with a higher incarnation. */
+  void setAlive(SignedRecord record, Contact newContact) {
+    alive = record;
+    leave = null;
+    incarnation = record.version();
+    contact = newContact;
+  }
+
+  /** Stores a leave record. */
+  void setLeave(SignedRecord record) {
+    leave = record;
+    incarnation = Math.max(incarnation, record.version());
+  }
+
+  /** The latest alive or leave record. */
+  SignedRecord latestRecord() {
+    SignedRecord leaveRecord = leave;
+    return leaveRecord == null || leaveRecord.version() < alive.version() ? alive : leaveRecord;
+  }
+
+  int epoch() {
+    return alive.epoch();
+  }
+
+  /** Returns the member's entry for the membership view. */
+  Member member() {
+    return new Member(
+        id,
+        status,
+        incarnation,
+        records.state(contact),
+        rttNanos,
+        status.usable() ? shownReachability : Reachability.NONE,
+        coordinate);
+  }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Schedules probes. Each round visits every member once in a new random order, which bounds the
+ * detection time (SWIM, 4.3). Each interval also probes one unreachable member, to notice recovery
+ * quickly. Members that others suspect are probed on demand. Every {@link Probe} runs
+ * independently, with a random nonce.
+ *
+ * <p>The time-out is three round-trip times, within bounds. A probe lasts one interval or six
+ * time-outs, whichever is longer. {@link LocalHealth} scales these times and is updated by each
+ * result.
+ */
+final class ProbeSchedule {
+  /** Maximum number of concurrent probes. */
+  private static final int MAX_ACTIVE = 64;
+
+  /** The number of finished probes kept so that late acks still update reachability. */
+  private static final int MAX_ENDED = 128;
+
+  private static final int ROUND_TRIPS = 3;
+
+  private final GossipConfig config;
+  private final Random random;
+  private final MemberTable table;
+  private final LocalHealth health;
+  private final List<NodeId> order = new ArrayList<>();
+  private final Map<Long, Probe> active = new LinkedHashMap<>();
+  private final Map<Long, Probe> ended = new LinkedHashMap<>();
+  private long nextRoundNanos;
+  private long lastReplyNanos;
+  private long typicalNanos = -1;
+  private int probesWithoutReply;
+
+  /** Executes the steps of a probe. */
+  interface Steps {
+    void ask(Probe probe);
+
+    /** Sends indirect probes and records the helpers in the probe. */
+    void askOthers(Probe probe);
+
+    void silent(Probe probe);
+
+    void relayed(Probe probe);
+
+    /**
+     * Handles a probe that ended without an ack.
+     *
+     * @param heard true if any ack or nack reached this node during the probe
+     */
+    void failed(Probe probe, boolean heard);
+  }
+
+  ProbeSchedule(
+      GossipConfig config, Random random, MemberTable table, LocalHealth health, long nowNanos) {
+    this.config = config;
+    this.random = random;
+    this.table = table;
+    this.health = health;
+    this.lastReplyNanos = nowNanos;
+    this.nextRoundNanos = nowNanos + random.nextLong(config.probeIntervalNanos());
+  }
+
+  /** Starts and advances the probes that are due. */
+  void onTick(long now, Steps steps) {
+    if (now - nextRoundNanos >= 0) {
+      nextRoundNanos = now + health.scale(config.probeIntervalNanos());
+      Peer next = choose();
+      if (next != null) {
+        start(now, next);
+      }
+      Peer unreached = table.usable().nextUnreached();
+      if (unreached != null) {
+        start(now, unreached);
+      }
+    }
+    for (Probe probe : new ArrayList<>(active.values())) {
+      advance(now, probe, steps);
+    }
+  }
+
+  private void advance(long now, Probe probe, Steps steps) {
+    if (!probe.peer.status.usable()) {
+      active.remove(probe.nonce);
+      return;
+    }
+    for (Probe.Step step = probe.next(now); step != null; step = probe.next(now)) {
+      switch (step) {
+        case ASK -> steps.ask(probe);
+        case ASK_OTHERS -> steps.askOthers(probe);
+        case SILENT -> steps.silent(probe);
+        case RELAYED -> {
+          end(probe);
+          steps.relayed(probe);
+          return;
+        }
+        case FAILED -> {
+          health.degrade(probe.missing());
+          boolean heard = lastReplyNanos - probe.startedNanos >= 0;
+          probesWithoutReply = heard ? 0 : probesWithoutReply + 1;
+          end(probe);
+          steps.failed(probe, heard);
+          return;
+        }
+      }
+    }
+  }
+
+  /** Probes that member now, unless it is being probed or too many are. */
+  void start(long now, Peer peer) {
+    if (active.size() >= MAX_ACTIVE
+        || active.values().stream().anyMatch(probe -> probe.peer == peer)) {
+      return;
+    }
+    long timeout = health.scale(timeoutNanos(peer.rttNanos));
+    long length = health.scale(config.probeIntervalNanos());
+    Probe probe = new Probe(peer, random.nextLong(), now, timeout, length);
+    active.put(probe.nonce, probe);
+  }
+
+  private long timeoutNanos(long rttNanos) {
+    long usual = config.probeTimeoutNanos();
+    long rtt = rttNanos < 0 ? typicalNanos : rttNanos;
+    return rtt < 0 ? usual : Math.max(usual / 4, Math.min(usual * 4, ROUND_TRIPS * rtt));
+  }
+
+  /** Updates the typical round-trip time, which is assumed for unmeasured members. */
+  void onRoundTrip(long nanos) {
+    typicalNanos = typicalNanos < 0 ? nanos : typicalNanos + (nanos - typicalNanos) / 8;
+  }
+
+  /** Returns the active or recently finished probe for a nonce, or null. */
+  @Nullable Probe find(long pingNonce) {
+    Probe probe = active.get(Probe.of(pingNonce));
+    return probe != null ? probe : ended.get(Probe.of(pingNonce));
+  }
+
+  /** Records a helper's nack. */
+  void onNack(long now, NodeId from, long nonce) {
+    Probe probe = active.get(Probe.of(nonce));
+    if (probe != null && probe.onNack(from)) {
+      health.improve();
+      lastReplyNanos = now;
+    }
+  }
+
+  /** Records an ack relayed by a helper. */
+  void onRelayed(long now, Probe probe, NodeId helper) {
+    recordReply(now);
+    probe.onRelayed(helper);
+  }
+
+  /** The probed member answered. */
+  void onAnswered(long now, Probe probe) {
+    recordReply(now);
+    if (active.containsKey(probe.nonce)) {
+      health.improve();
+      end(probe);
+    }
+  }
+
+  private void recordReply(long now) {
+    lastReplyNanos = now;
+    probesWithoutReply = 0;
+  }
+
+  /** True if no member has replied recently, which suggests that this node is isolated. */
+  boolean isIsolated(long now) {
+    return probesWithoutReply >= 2 && now - lastReplyNanos >= 3 * config.probeIntervalNanos();
+  }
+
+  long nextDeadlineNanos() {
+    long next = nextRoundNanos;
+    for (Probe probe : active.values()) {
+      next = Math.min(next, probe.nextNanos());
+    }
+    return next;
+  }
+
+  private void end(Probe probe) {
+    active.remove(probe.nonce);
+    ended.put(probe.nonce, probe);
+    if (ended.size() > MAX_ENDED) {
+      ended.remove(ended.keySet().iterator().next());
+    }
+  }
+
+  private @Nullable Peer choose() {
+    if (order.isEmpty()) {
+      table.usable().forEach(peer -> order.add(peer.id));
+      Collections.shuffle(order, random);
+    }
+    while (!order.isEmpty()) {
+      Peer peer = table.get(order.remove(order.size() - 1));
+      if (peer != null && peer.status.usable()) {
+        return peer;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.Endpoint;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+
+/**
+ * Schedules join requests to seeds. An isolated node retries its seeds indefinitely with capped
+ * exponential back-off. A joined node occasionally contacts a seed that is not a usable member, so
+ * that the sides of a long partition merge again.
+ */
+final class SeedContact {
+  private static final int MAX_SEEDS_AT_ONCE = 8;
+
+  private final GossipConfig config;
+  private final Random random;
+  private List<Endpoint> given = List.of();
+  private List<Endpoint> seeds = List.of();
+  private final Map<Endpoint, Peer> members = new LinkedHashMap<>();
+  private boolean unanswered;
+  private long pauseNanos;
+  private long nextNanos = Long.MAX_VALUE;
+
+  /**
+   * A join attempt.
+   *
+   * @param seeds the seeds to contact
+   * @param nobodyAnswered true if the node is still isolated after an earlier attempt
+   * @param retryNanos the delay until the next attempt
+   */
+  record Attempt(List<Endpoint> seeds, boolean nobodyAnswered, long retryNanos) {}
+
+  SeedContact(GossipConfig config, Random random) {
+    this.config = config;
+    this.random = random;
+    this.pauseNanos = config.joinBackoffMinNanos();
+  }
+
+  void join(long now, List<Endpoint> newSeeds) {
+    given = List.copyOf(newSeeds);
+    resetSeeds(now, given);
+  }
+
+  /** Restarts joining, with former members as additional seeds. */
+  void joinAgain(long now, List<Endpoint> before) {
+    Set<Endpoint> all = new LinkedHashSet<>(given);
+    all.addAll(before);
+    resetSeeds(now, List.copyOf(all));
+  }
+
+  private void resetSeeds(long now, List<Endpoint> addresses) {
+    seeds = addresses;
+    members.clear();
+    nextNanos = seeds.isEmpty() ? Long.MAX_VALUE : now;
+    pauseNanos = config.joinBackoffMinNanos();
+    unanswered = false;
+  }
+
+  boolean isDue(long now) {
+    return nextNanos != Long.MAX_VALUE && now - nextNanos >= 0;
+  }
+
+  long nextDeadlineNanos() {
+    return nextNanos;
+  }
+
+  /** Sends join requests if an attempt is due. */
+  void onTick(long now, UsableMembers inUse, OwnRecords own, SwimOutput out) {
+    if (!isDue(now)) {
+      return;
+    }
+    Attempt attempt = attempt(now, inUse);
+    if (attempt.nobodyAnswered()) {
+      out.onEvent(new SwimEvent.NoSeedReachable(attempt.seeds(), attempt.retryNanos()));
+    }
+    List<Message> join = List.of(new Message.Join(own.alive()));
+    for (Endpoint seed : attempt.seeds()) {
+      out.send(seed, join);
+      if (attempt.nobodyAnswered()) {
+        out.streamToSeed(seed, join);
+      }
+    }
+  }
+
+  /** Selects the seeds for a due attempt and schedules the next attempt. */
+  Attempt attempt(long now, UsableMembers inUse) {
+    List<Endpoint> chosen = new ArrayList<>(seeds);
+    if (inUse.size() == 0) {
+      boolean previousFailed = unanswered;
+      unanswered = true;
+      long pause = pauseNanos + random.nextLong(pauseNanos / 4 + 1);
+      pauseNanos = Math.min(pauseNanos * 2, config.joinBackoffMaxNanos());
+      nextNanos = now + pause;
+      Collections.shuffle(chosen, random);
+      return new Attempt(first(chosen, MAX_SEEDS_AT_ONCE), previousFailed, pause);
+    }
+    unanswered = false;
+    pauseNanos = config.joinBackoffMinNanos();
+    nextNanos = now + config.joinBackoffMaxNanos();
+    chosen.removeIf(seed -> isMember(seed, inUse));
+    Collections.shuffle(chosen, random);
+    return new Attempt(first(chosen, 1), false, config.joinBackoffMaxNanos());
+  }
+
+  /** True if a seed is the address of a usable member. Caches the match. */
+  private boolean isMember(Endpoint seed, UsableMembers inUse) {
+    Peer before = members.get(seed);
+    if (before != null && before.usableIndex >= 0 && before.contact.mesh().equals(seed)) {
+      return true;
+    }
+    members.remove(seed);
+    for (Peer peer : inUse) {
+      if (peer.contact.mesh().equals(seed)) {
+        members.put(seed, peer);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Schedules an early attempt after the last usable member was lost. */
+  void onAlone(long now) {
+    if (!seeds.isEmpty()) {
+      nextNanos = Math.min(nextNanos, now + config.joinBackoffMinNanos());
+    }
+  }
+
+  private static List<Endpoint> first(List<Endpoint> list, int count) {
+    return List.copyOf(list.subList(0, Math.min(list.size(), count)));
+  }
+}
