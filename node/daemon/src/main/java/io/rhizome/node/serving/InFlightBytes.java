@@ -36,6 +36,10 @@ public final class InFlightBytes {
   private static final String FULL = "requests in flight hold all";
 
   private final long limit;
+
+  /** The size up to which a hold is never evicted. */
+  private final long keptBytes;
+
   private final LongSupplier clock;
   private final BooleanSupplier scarce;
   private final AtomicLong held = new AtomicLong();
@@ -62,6 +66,16 @@ public final class InFlightBytes {
    * @param scarce true while connection buffers are so scarce that all reservations must fail
    */
   InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce) {
+    this(limit, clock, scarce, SMALL_BYTES);
+  }
+
+  /** Creates a budget for unknown callers, who lose even small holds if they stall. */
+  public static InFlightBytes forUnknownCallers(long limit, LongSupplier clock) {
+    return new InFlightBytes(limit, clock, InFlightBytes::areBuffersScarce, 0);
+  }
+
+  private InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce, long keptBytes) {
+    this.keptBytes = keptBytes;
     this.limit = limit;
     this.clock = clock;
     this.scarce = scarce;
@@ -73,6 +87,11 @@ public final class InFlightBytes {
    */
   private static boolean areBuffersScarce() {
     return PlatformDependent.usedDirectMemory() > PlatformDependent.maxDirectMemory() / 4 * 3;
+  }
+
+  /** The size of the budget. */
+  public long limit() {
+    return limit;
   }
 
   /** The number of bytes held. */
@@ -165,7 +184,7 @@ public final class InFlightBytes {
         held.addAndGet(-more);
         return false;
       }
-      if (onEvicted != null && before <= SMALL_BYTES && before + more > SMALL_BYTES) {
+      if (onEvicted != null && before <= keptBytes && before + more > keptBytes) {
         evictable.add(this);
       }
       return true;

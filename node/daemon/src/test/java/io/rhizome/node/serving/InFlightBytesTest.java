@@ -26,6 +26,19 @@ class InFlightBytesTest {
   }
 
   @Test
+  void unknownCallersLoseEvenSmallHoldsWhenTheyStall() {
+    long[] nowNanos = {0};
+    boolean[] evicted = {false};
+    InFlightBytes unknown = InFlightBytes.forUnknownCallers(100, () -> nowNanos[0]);
+    assertThat(unknown.receiving(() -> evicted[0] = true).grow(100)).isTrue();
+
+    nowNanos[0] = 3_000_000_000L;
+
+    assertThat(unknown.receiving(() -> {}).grow(100)).isTrue();
+    assertThat(evicted[0]).isTrue();
+  }
+
+  @Test
   void rejectsARequestOverBudgetUnlessItIsTheOnlyOne() {
     InFlightBytes.Hold first = memory.hold();
     assertThat(first.grow(2000 * KIB)).isTrue();

@@ -178,18 +178,23 @@ final class BodyReader implements Subscriber<HttpObject> {
   }
 
   private void append(byte[] part) throws RefusedException {
+    if (unknown != null && length == 0) {
+      // A key that comes first needs no room in the budget that any caller can fill.
+      checkKey(unknown, part, Math.min(part.length, KEY_BYTES));
+    }
     ensureCapacity(part.length);
     System.arraycopy(part, 0, bytes, length, part.length);
     int before = length;
     length += part.length;
     if (unknown != null && before < KEY_BYTES && length >= KEY_BYTES) {
-      checkKey(unknown);
+      checkKey(unknown, bytes, KEY_BYTES);
     }
   }
 
-  private void checkKey(UnknownCaller caller) throws RefusedException {
+  private void checkKey(UnknownCaller caller, byte[] start, int startBytes)
+      throws RefusedException {
     try {
-      if (caller.key().isKnown(bytes, KEY_BYTES)) {
+      if (caller.key().isKnown(start, startBytes)) {
         unknown = null;
         hold.close();
         hold = receiving(caller.budget());

@@ -31,7 +31,7 @@ final class RestGuard {
 
   private final PortAuthenticator authenticator;
   private final InFlightBytes unknownCallers =
-      new InFlightBytes(BodyReader.MAX_UNKNOWN_BYTES, System::nanoTime);
+      InFlightBytes.forUnknownCallers(BodyReader.MAX_UNKNOWN_BYTES, System::nanoTime);
 
   RestGuard(PortAuthenticator authenticator) {
     this.authenticator = authenticator;
