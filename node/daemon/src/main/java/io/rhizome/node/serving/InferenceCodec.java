@@ -45,6 +45,13 @@ public final class InferenceCodec {
     return decode(parse(message));
   }
 
+  /** Returns the most memory that a message and its tensors take while the request waits. */
+  static int memoryBytes(byte[] message) {
+    // One byte of typed contents can become an element of eight.
+    long converted = InferMessage.isLarge(message) ? (long) Long.BYTES * message.length : 0;
+    return message.length + (int) Math.min(MAX_CONVERTED_BYTES, converted);
+  }
+
   /** Returns a request with raw contents for all inputs. */
   public static ModelInferRequest parse(byte[] message) throws MalformedException {
     return InferMessage.parse(message).toRaw(Math.max(MAX_CONVERTED_BYTES, message.length));

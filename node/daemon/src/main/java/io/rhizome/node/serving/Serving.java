@@ -51,9 +51,6 @@ public final class Serving {
   /** The number of active requests from which event loop lag causes load shedding. */
   private static final int MIN_ACTIVE_FOR_SHEDDING = 64;
 
-  /** The number of streams that may wait until an engine begins to answer. */
-  private static final int MAX_WAITING_STREAMS = 1_024;
-
   /** The memory reserved for a stream's chunks in transit, in addition to its request. */
   private static final int STREAM_BYTES = 32 << 10;
 
@@ -70,7 +67,7 @@ public final class Serving {
   private final InFlightBytes inFlightBytes;
   private final RequestCounters counters;
   private final AtomicInteger activeRequests = new AtomicInteger();
-  private final AtomicInteger waitingStreams = new AtomicInteger();
+  private final WaitingStreams waitingStreams;
   private final LongSupplier clock;
   private final @Nullable Tracing tracing;
   private final ModelAccess access;
@@ -132,6 +129,7 @@ public final class Serving {
     this.clock = clock;
     this.random = random;
     this.inFlightBytes = inFlightBytes;
+    this.waitingStreams = new WaitingStreams(inFlightBytes.limit());
     this.admission = admission;
     Peers peers = new Peers(routing::routers);
     this.view =
@@ -188,7 +186,11 @@ public final class Serving {
   public Cancellable serve(InboundRequest inbound, Reply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     ServingError refusal =
-        admit(inbound.request(), inbound.timers(), hold, inbound.message().length);
+        admit(
+            inbound.request(),
+            inbound.timers(),
+            hold,
+            InferenceCodec.memoryBytes(inbound.message()));
     if (refusal != null) {
       counters.addFailed(refusal.code());
       reply.fail(refusal);
@@ -220,11 +222,13 @@ public final class Serving {
   public EngineCall stream(InboundStream inbound, StreamReply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     int bytes = inbound.message().body().length + STREAM_BYTES;
-    ServingError refusal =
-        waitingStreams.get() < MAX_WAITING_STREAMS
-            ? admit(inbound.request(), inbound.timers(), hold, bytes)
-            : new ServingError(
-                ErrorCode.OVERLOADED, MAX_WAITING_STREAMS + " requests wait for engines already");
+    Request request = inbound.request();
+    ServingError refusal = admit(request, inbound.timers(), hold, bytes);
+    String full = refusal == null ? waitingStreams.enter(request, bytes) : null;
+    if (full != null) {
+      hold.close();
+      refusal = new ServingError(ErrorCode.OVERLOADED, full);
+    }
     if (refusal != null) {
       counters.addFailed(refusal.code());
       reply.fail(refusal);
@@ -241,13 +245,13 @@ public final class Serving {
             inbound.caller());
     Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
     activeRequests.incrementAndGet();
-    waitingStreams.incrementAndGet();
+
     StreamExecution execution =
         new StreamExecution(
             context,
             limited,
             () -> release(hold),
-            waitingStreams::decrementAndGet,
+            () -> waitingStreams.leave(request, bytes),
             dispatch,
             new PolicyRequester(
                 limited.request(), limited.deadlineNanos(), hold, access, routing, membership),

@@ -209,16 +209,18 @@ class StreamingTest {
   }
 
   @Test
-  void limitsTheRequestsWaitingForEnginesTo1024() {
+  void limitsATenantsRequestsThatWaitForEngines() {
     ServingFixture roomy = new ServingFixture(null, 1 << 30);
     roomy.attaches(A);
     StreamClient first = roomy.stream();
-    for (int i = 1; i < 1_024; i++) {
+    for (int i = 1; i < WaitingStreams.MAX_OF_SHARE; i++) {
       roomy.stream();
     }
     assertThat(roomy.stream().error())
         .isEqualTo(
-            new ServingError(ErrorCode.OVERLOADED, "1024 requests wait for engines already"));
+            new ServingError(
+                ErrorCode.OVERLOADED,
+                "tenant 'acme' has as many requests waiting for engines as this node takes"));
 
     roomy.streamed.get(0).result.onHead(200, Map.of());
 
