@@ -332,20 +332,24 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
     if (allowed.isEmpty()) {
       return refusal.report(reply);
     }
-    return parsing(
-        request,
-        reply,
+    return callAsTenant(model, allowed, request, requester, reply);
+  }
+
+  /** Edits a request for its tenant and sends it, off the event loops if its body is large. */
+  private EngineCall callAsTenant(
+      String model,
+      List<Offer> offers,
+      EngineRequest request,
+      Requester requester,
+      EngineReply reply) {
+    Supplier<EngineCall> start =
         () ->
             isolation.call(
                 request,
                 requester,
-                allowed.get(0).model().contextTokens(),
+                offers.get(0).model().contextTokens(),
                 reply,
-                (edited, answer) -> send(model, allowed, edited, requester, answer)));
-  }
-
-  /** Starts a call that reads the request's body, off the event loops if the body is large. */
-  private EngineCall parsing(EngineRequest request, EngineReply reply, Supplier<EngineCall> start) {
+                (edited, answer) -> send(model, offers, edited, requester, answer));
     DeferredCall call = new DeferredCall();
     try {
       ports.threads().execute(request.isLarge(), () -> call.set(start.get()));
@@ -377,7 +381,7 @@ public final class LocalEngines implements AttachedEngines, AutoCloseable {
       Requester requester,
       EngineReply reply) {
     List<Offer> offers = List.of(started.offer(model, server, instance));
-    return parsing(request, reply, () -> send(model, offers, request, requester, reply));
+    return callAsTenant(model, offers, request, requester, reply);
   }
 
   private EngineCall send(

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Edits a tenant's request so that it reaches no state that others have in the engine: their
@@ -60,7 +61,10 @@ final class TenantRequest {
   private final EngineRequest request;
   private final Requester requester;
   private final TenantIds ids;
-  private final OllamaContext context;
+  private final int contextTokens;
+
+  /** Null until the body turns out to have options. */
+  private @Nullable OllamaContext ollama;
 
   /** The ids that the client chose, as JSON text without quotes, by the engine's form. */
   private final Map<String, String> chosen = new HashMap<>();
@@ -76,7 +80,7 @@ final class TenantRequest {
     this.request = request;
     this.requester = requester;
     this.ids = ids;
-    this.context = new OllamaContext(contextTokens, request.body().length);
+    this.contextTokens = contextTokens;
   }
 
   /** Returns the request for the engine, or throws the reason why the tenant may not send it. */
@@ -235,6 +239,10 @@ final class TenantRequest {
   }
 
   private void editOllamaOptions(JsonEditor json) throws IOException, MalformedException {
+    if (ollama == null) {
+      ollama = OllamaContext.of(contextTokens, request.body());
+    }
+    OllamaContext context = ollama;
     json.forEachMember(
         name ->
             LOAD_OPTIONS.contains(name) || (name.equals("num_ctx") && context.isDefaultEnough()),

@@ -4,6 +4,7 @@ package io.rhizome.node.ingress;
 import io.rhizome.node.access.Access.Permit;
 import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.PromptSize;
 import io.rhizome.node.engines.RequestBody;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InboundStream;
@@ -11,6 +12,7 @@ import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.StreamReply;
 import io.rhizome.node.serving.TokenCounters;
 import io.rhizome.node.serving.TrialRequest;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.util.EnumSet;
 import java.util.Map;
@@ -28,6 +30,9 @@ final class AccountedStream implements StreamReply {
   /** After these errors an engine may have worked on the prompt, although it sent nothing. */
   private static final Set<ErrorCode> ABANDONED =
       EnumSet.of(ErrorCode.CANCELLED, ErrorCode.DEADLINE_EXCEEDED);
+
+  /** Bounds the charge for a prompt that no engine has confirmed, and that may fit no context. */
+  private static final long MAX_ABANDONED_TOKENS = 32_768;
 
   private final Ingress.Dependencies parts;
   private final Request request;
@@ -54,7 +59,8 @@ final class AccountedStream implements StreamReply {
     this.reply = reply;
     EngineRequest message = inbound.message();
     // The size of a form's files says nothing about tokens.
-    int promptBytes = RequestBody.isForm(message.headers()) ? 0 : message.body().length;
+    int promptBytes =
+        RequestBody.isForm(message.headers()) ? 0 : PromptSize.textBytes(message.body());
     this.meter = usesTokens ? new AnswerMeter(promptBytes, System.nanoTime()) : null;
   }
 
@@ -86,7 +92,10 @@ final class AccountedStream implements StreamReply {
 
   @Override
   public void fail(ServingError error) {
-    close(ABANDONED.contains(error.code()));
+    // Batch requests time out while they wait behind others, and are then sent again.
+    boolean waitedOnly =
+        request.priority() == Priority.BATCH && error.code() == ErrorCode.DEADLINE_EXCEEDED;
+    close(ABANDONED.contains(error.code()) && !waitedOnly);
     reply.fail(error);
   }
 
@@ -97,14 +106,14 @@ final class AccountedStream implements StreamReply {
       return;
     }
     String tenant = request.client().tenant();
-    parts.access().countTokens(tenant, meter.input() + meter.output());
+    long input = meter.hasAnswer() ? meter.input() : Math.min(meter.input(), MAX_ABANDONED_TOKENS);
+    parts.access().countTokens(tenant, input + meter.output());
     TokenCounters counters = parts.serving().counters().tokens();
     TokenCounters.User user = new TokenCounters.User(request.model(), tenant, servedBy);
     if (meter.hasAnswer()) {
-      counters.add(
-          user, meter.input(), meter.output(), meter.firstTokenNanos(), meter.outputNanos());
+      counters.add(user, input, meter.output(), meter.firstTokenNanos(), meter.outputNanos());
     } else {
-      counters.addUnanswered(user, meter.input());
+      counters.addUnanswered(user, input);
     }
   }
 }

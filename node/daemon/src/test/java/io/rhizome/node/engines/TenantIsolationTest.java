@@ -258,6 +258,17 @@ class TenantIsolationTest {
   }
 
   @Test
+  void theContextHasRoomForTheAnswerButNotForTheBytesOfAnImage() throws Exception {
+    contextTokens = 4096;
+    String longAnswer = "{'prompt':'hi','options':{'num_ctx':32768,'num_predict':16000}}";
+    String image = "{'images':['" + "A".repeat(400_000) + "'],'options':{'num_ctx':262144}}";
+
+    assertThat(at(new Exchange(SHOP, "/api/generate", longAnswer).body(), "/options/num_ctx"))
+        .isEqualTo("16384");
+    assertThat(new Exchange(SHOP, "/api/generate", image).body()).endsWith("'options':{}}");
+  }
+
+  @Test
   void appliesTheListOfModelsToAdapters() {
     Requester listed = new FakeRequester("shop", Set.of("m", "shop-lora"), Set.of());
     String path = "/v1/completions";

@@ -77,9 +77,12 @@ class IngressGuardsTest {
   }
 
   @Test
-  void anAbandonedRequestCostsItsPrompt() throws Exception {
+  void anAbandonedRequestCostsItsTextButNotTheBytesOfItsImages() throws Exception {
     node.policy.put("Tenant", "acme", "{\"tokensPerMinute\":100}");
-    String chat = "{'model':'llama3.2-3b','messages':['%s']}".formatted("word".repeat(1_000));
+    String image = "A".repeat(100_000);
+    String chat =
+        "{'model':'llama3.2-3b','messages':['%s'],'images':['%s']}"
+            .formatted("word ".repeat(1_000), image);
     var answer = node.begin(request("/v1/chat/completions", chat));
     node.engines.next();
 
@@ -88,7 +91,8 @@ class IngressGuardsTest {
     await().until(() -> !node.tokens().uses().isEmpty());
     assertThat(node.tokens().uses().values())
         .singleElement()
-        .satisfies(use -> assertThat(use.input()).isEqualTo(chat.length() / 4));
+        .satisfies(
+            use -> assertThat(use.input()).isEqualTo((chat.length() - image.length() + 4096) / 4));
     assertRefused("/v1/chat/completions", chat, 429, "used up its 100 tokens");
   }
 
