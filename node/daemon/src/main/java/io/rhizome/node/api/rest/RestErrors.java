@@ -2,6 +2,7 @@
 package io.rhizome.node.api.rest;
 
 import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.CancellationException;
 import com.linecorp.armeria.common.ClosedSessionException;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
@@ -10,6 +11,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.stream.AbortedStreamException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import com.linecorp.armeria.common.util.CompositeException;
 import com.linecorp.armeria.server.HttpStatusException;
@@ -61,11 +63,16 @@ final class RestErrors implements ServerErrorHandler {
       return new ServingError(
           ErrorCode.DEADLINE_EXCEEDED, "the deadline passed before the whole request arrived");
     }
+    // The server ends a request's body in these ways once it has responded, as after a timeout.
+    if (cause instanceof CancellationException || cause instanceof AbortedStreamException) {
+      return new ServingError(ErrorCode.CANCELLED, "the request ended before its body was read");
+    }
     return ApiErrors.of(cause);
   }
 
   /** Converts a failure to receive or decompress a body. */
-  ServingError errorOfBody(Throwable failure) {
+  ServingError errorOfBody(Throwable wrapped) {
+    Throwable failure = ApiErrors.unwrap(wrapped);
     if (failure instanceof CompositeException several) {
       return errorOfBody(several.getExceptions().get(0));
     }
