@@ -37,6 +37,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
 
   private final InFlightBytes inFlight;
   private final ToIntFunction<String> maxBytes;
+  private final ToIntFunction<String> maxFirstBytes;
 
   /**
    * Creates a tracer factory that charges calls to {@code inFlight}.
@@ -44,8 +45,15 @@ public final class CallMemory extends ServerStreamTracer.Factory {
    * @param maxBytes the message size limit, by full method name
    */
   public CallMemory(InFlightBytes inFlight, ToIntFunction<String> maxBytes) {
+    this(inFlight, maxBytes, maxBytes);
+  }
+
+  /** Creates a factory with a lower limit, {@code maxFirstBytes}, for a call's first message. */
+  public CallMemory(
+      InFlightBytes inFlight, ToIntFunction<String> maxBytes, ToIntFunction<String> maxFirstBytes) {
     this.inFlight = inFlight;
     this.maxBytes = maxBytes;
+    this.maxFirstBytes = maxFirstBytes;
   }
 
   /** Installs the accounting on a server. */
@@ -77,6 +85,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
   final class Call extends ServerStreamTracer {
     private final String method;
     private final int limitBytes;
+    private final int firstLimitBytes;
     private final InFlightBytes.Hold hold = inFlight.receiving(this::onEvicted);
 
     /** The sizes of a stream's unconsumed messages; null if the client sends only one message. */
@@ -85,12 +94,14 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     private @Nullable EndableCall<?, ?> call;
     private boolean endedByGrpc;
     private volatile boolean compressed;
+    private volatile int lastRead = -1;
     private long message;
     private long decompressedBytes;
 
     private Call(String method, int limitBytes) {
       this.method = method;
       this.limitBytes = limitBytes;
+      this.firstLimitBytes = Math.min(limitBytes, maxFirstBytes.applyAsInt(method));
     }
 
     @Override
@@ -142,7 +153,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     @Override
     public void inboundWireSize(long bytes) {
       message += bytes;
-      String refusal = reserve(message, bytes);
+      String refusal = reserve(lastRead < 0, message, bytes);
       if (refusal != null) {
         throw refuseArriving(exhausted(refusal));
       }
@@ -152,6 +163,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     @Override
     public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
       compressed = plainBytes < 0;
+      lastRead = number;
       Queue<Long> sizes = unconsumed;
       if (sizes != null) {
         sizes.add(message);
@@ -164,7 +176,7 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     public void inboundUncompressedSize(long bytes) {
       if (compressed) {
         decompressedBytes += bytes;
-        String refusal = reserve(decompressedBytes, bytes);
+        String refusal = reserve(lastRead == 0, decompressedBytes, bytes);
         if (refusal != null) {
           // The handler decompresses the message, so gRPC would report an unknown error.
           Status status = exhausted(refusal);
@@ -175,7 +187,10 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     }
 
     /** Reserves more memory for a message. Returns the reason for a failure, or null on success. */
-    private @Nullable String reserve(long size, long more) {
+    private @Nullable String reserve(boolean first, long size, long more) {
+      if (first && size > firstLimitBytes && firstLimitBytes < limitBytes) {
+        return "the first message of " + method + " has " + firstLimitBytes + " bytes at most";
+      }
       if (size > limitBytes) {
         return "a message of " + method + " has " + limitBytes + " bytes at most";
       }

@@ -13,6 +13,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.SslContext;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.mesh.ConnectionLimit;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.runtime.BlockingCalls;
@@ -43,6 +44,9 @@ public final class ApiServer implements AutoCloseable {
   private static final long OPEN_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int QUERY_BYTES = 256 << 10;
   private static final int PREVIEW_BYTES = 1 << 20;
+
+  /** The largest manifest, with room for its signer and signature. */
+  private static final int SIGNED_MANIFEST_BYTES = ManifestJson.MAX_BYTES + (1 << 10);
 
   /**
    * Keeps gRPC's own size limit above that of {@link CallMemory}, because gRPC reports a message
@@ -113,7 +117,9 @@ public final class ApiServer implements AutoCloseable {
                 olderReflection().bindService())
             .map(service -> ServerInterceptors.intercept(BoundedMessages.of(service), limits))
             .toList();
-    this.memory = new CallMemory(inFlight, method -> maxBytes(method, requests.maxBytes()));
+    this.memory =
+        new CallMemory(
+            inFlight, method -> maxBytes(method, requests.maxBytes()), ApiServer::maxFirstBytes);
     this.jobs = jobs;
     this.loops = loops;
     this.blockingCalls = blockingCalls;
@@ -125,6 +131,13 @@ public final class ApiServer implements AutoCloseable {
   private static int maxBytes(String method, int most) {
     int usual = Math.min(most, LARGER_MESSAGES.getOrDefault(method, QUERY_BYTES));
     return OpenMethods.maxBytes(method).orElse(usual);
+  }
+
+  /** An operator's proof covers the first message, so that is read before its sender is known. */
+  private static int maxFirstBytes(String method) {
+    return method.equals(AdminServiceGrpc.getPushModelMethod().getFullMethodName())
+        ? SIGNED_MANIFEST_BYTES
+        : Integer.MAX_VALUE;
   }
 
   /** Many tools know only the first version of reflection. */
