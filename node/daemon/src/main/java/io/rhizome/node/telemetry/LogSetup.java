@@ -57,6 +57,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     encoder.setPattern(PATTERN);
     encoder.start();
     LIBRARIES.forEach((name, level) -> context.getLogger(name).setLevel(level));
+    context.addTurboFilter(new RefusedMessageFilter());
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(level());
     root.addAppender(LogFormat.appender(context, LogFormat.TEXT, encoder));
