@@ -24,11 +24,17 @@ public final class ByteStrings {
     ByteBuffer data = tensor.data().slice().order(ByteOrder.LITTLE_ENDIAN);
     List<ByteBuffer> elements = new ArrayList<>();
     while (data.hasRemaining()) {
-      int length = data.getInt();
-      elements.add(data.slice(data.position(), length));
-      data.position(data.position() + length);
+      elements.add(next(data));
     }
     return elements;
+  }
+
+  /** Returns a view of the element at a little-endian buffer's position, and moves past it. */
+  static ByteBuffer next(ByteBuffer data) {
+    int length = data.getInt();
+    ByteBuffer element = data.slice(data.position(), length);
+    data.position(data.position() + length);
+    return element;
   }
 
   /** As {@link #elements}; {@code INVALID_ARGUMENT} if one is not UTF-8. Copies no element. */

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor;
 
 import ai.onnxruntime.NodeInfo;
+import ai.onnxruntime.OnnxJavaType;
 import ai.onnxruntime.OnnxTensor;
 import ai.onnxruntime.OnnxValue;
 import ai.onnxruntime.OrtEnvironment;
@@ -103,11 +104,16 @@ final class OnnxModel implements LoadedModel {
     }
   }
 
-  private static void requireFitsInHeap(OrtSession.Result result) throws InferenceException {
+  private static void requireFitsInHeap(OrtSession.Result result)
+      throws OrtException, InferenceException {
     long bytes = 0;
     for (Map.Entry<String, OnnxValue> output : result) {
-      if (output.getValue().getInfo() instanceof TensorInfo tensor) {
-        bytes += tensor.getNumElements() * tensor.type.size;
+      if (output.getValue() instanceof OnnxTensor tensor) {
+        TensorInfo info = tensor.getInfo();
+        bytes +=
+            info.type == OnnxJavaType.STRING
+                ? OnnxStrings.heapBytes(tensor)
+                : info.getNumElements() * info.type.size;
       }
     }
     if (bytes > MAX_OUTPUT_BYTES) {

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,6 +37,12 @@ final class OnnxStrings {
   private static final int RELEASE_STATUS = 93;
   private static final int GET_RESIZED_STRING_TENSOR_ELEMENT_BUFFER = 252;
 
+  /** The heap that an element's {@code String} takes besides its text. */
+  private static final int STRING_BYTES = 64;
+
+  /** The strings of one input may take an eighth of the heap. */
+  static final long MAX_ELEMENTS = Runtime.getRuntime().maxMemory() / 8 / STRING_BYTES;
+
   /** Null if JNA cannot load, for example from a {@code noexec} temporary directory. */
   private static final @Nullable NativeApi API = NativeApi.find();
 
@@ -44,16 +51,25 @@ final class OnnxStrings {
   /** Creates a value for one call. The caller closes it. */
   static OnnxTensor create(OrtEnvironment environment, Tensor tensor, long[] shape)
       throws OrtException, InferenceException {
-    List<ByteBuffer> elements = ByteStrings.elements(tensor);
-    String[] strings = new String[elements.size()];
+    long count = Arrays.stream(shape).reduce(1, (a, b) -> a * b);
+    if (count > MAX_ELEMENTS) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "input '%s' has %d elements, at most %d are allowed: send fewer at once, or raise RHIZOME_HEAP"
+              .formatted(tensor.name(), count, MAX_ELEMENTS));
+    }
+    ByteBuffer data = tensor.data().slice().order(ByteOrder.LITTLE_ENDIAN);
+    String[] strings = new String[(int) count];
     for (int i = 0; i < strings.length; i++) {
-      strings[i] = decode(tensor.name(), i, elements.get(i));
+      strings[i] = decode(tensor.name(), i, ByteStrings.next(data));
     }
     OnnxTensor value = OnnxTensor.createTensor(environment, strings, shape);
     try {
+      data.rewind();
       for (int i = 0; i < strings.length; i++) {
+        ByteBuffer element = ByteStrings.next(data);
         if (!survivesJni(strings[i])) {
-          requireApi(tensor.name(), i).overwrite(value, i, elements.get(i));
+          requireApi(tensor.name(), i).overwrite(value, i, element);
         }
       }
       return value;
@@ -88,6 +104,14 @@ final class OnnxStrings {
               .formatted(input, index));
     }
     return API;
+  }
+
+  /** Returns the heap that {@link #read} takes. Without the C API, the text is not counted. */
+  static long heapBytes(OnnxTensor tensor) throws OrtException {
+    long count = tensor.getInfo().getNumElements();
+    return API == null
+        ? count * STRING_BYTES
+        : count * (Integer.BYTES + Long.BYTES) + API.textBytes(tensor);
   }
 
   /** Returns a result's elements in the protocol's raw form. */
@@ -134,22 +158,27 @@ final class OnnxStrings {
       new Pointer(address[0]).getByteBuffer(0, length).put(element.duplicate());
     }
 
-    ByteBuffer read(OnnxTensor tensor) throws OrtException {
-      int count = Math.toIntExact(tensor.getInfo().getNumElements());
+    long textBytes(OnnxTensor tensor) throws OrtException {
       long[] length = new long[1];
       call(GET_STRING_TENSOR_DATA_LENGTH, handle(tensor), length);
+      return length[0];
+    }
+
+    ByteBuffer read(OnnxTensor tensor) throws OrtException {
+      int count = Math.toIntExact(tensor.getInfo().getNumElements());
+      long length = textBytes(tensor);
       ByteBuffer data =
-          ByteBuffer.allocate(Math.toIntExact(length[0] + (long) count * Integer.BYTES))
+          ByteBuffer.allocate(Math.toIntExact(length + (long) count * Integer.BYTES))
               .order(ByteOrder.LITTLE_ENDIAN);
-      if (length[0] == 0) {
+      if (length == 0) {
         return data;
       }
       long[] starts = new long[count];
-      try (Memory content = new Memory(length[0])) {
-        call(GET_STRING_TENSOR_CONTENT, handle(tensor), content, length[0], starts, (long) count);
-        ByteBuffer all = content.getByteBuffer(0, length[0]);
+      try (Memory content = new Memory(length)) {
+        call(GET_STRING_TENSOR_CONTENT, handle(tensor), content, length, starts, (long) count);
+        ByteBuffer all = content.getByteBuffer(0, length);
         for (int i = 0; i < count; i++) {
-          int bytes = (int) ((i + 1 < count ? starts[i + 1] : length[0]) - starts[i]);
+          int bytes = (int) ((i + 1 < count ? starts[i + 1] : length) - starts[i]);
           data.putInt(bytes).put(all.slice((int) starts[i], bytes));
         }
       }

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
+import ai.onnxruntime.OnnxTensor;
+import ai.onnxruntime.OrtEnvironment;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.jna.Function;
@@ -197,6 +199,29 @@ class OnnxEngineTest {
       data.putInt(element.length).put(element);
     }
     return new Tensor(name, Datatype.BYTES, List.of((long) elements.length), data.flip());
+  }
+
+  @Test
+  void refusesMoreTextsThanFitInTheHeap() throws Exception {
+    load("text", "a:BYTES[-1] b:BYTES[-1]", "joined:BYTES[-1]");
+    long count = OnnxStrings.MAX_ELEMENTS + 1;
+    ByteBuffer empty =
+        ByteBuffer.allocate((int) count * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    Tensor many = new Tensor("a", Datatype.BYTES, List.of(count), empty);
+    Tensor more = new Tensor("b", Datatype.BYTES, List.of(count), empty);
+    InferenceException failure = infer(executor, request(id("text"), many, more)).failure();
+    assertThat(failure.code()).isEqualTo(Code.INVALID_ARGUMENT);
+    assertThat(failure).hasMessageContaining("input 'a' has " + count + " elements");
+  }
+
+  @Test
+  void countsTheTextOfAResultBeforeItIsCopied() throws Exception {
+    load("text", "a:BYTES[-1] b:BYTES[-1]", "joined:BYTES[-1]");
+    String[] texts = {"x".repeat(1000), "y"};
+    try (OnnxTensor result =
+        OnnxTensor.createTensor(OrtEnvironment.getEnvironment(), texts, new long[] {2})) {
+      assertThat(OnnxStrings.heapBytes(result)).isEqualTo(1001 + 2 * 12);
+    }
   }
 
   @Test
