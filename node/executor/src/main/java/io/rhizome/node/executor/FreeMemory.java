@@ -74,12 +74,25 @@ final class FreeMemory {
 
   /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
   long bytes() {
-    Long kib = values(proc.resolve("meminfo")).get("MemAvailable:");
+    return least("MemAvailable:", true);
+  }
+
+  /**
+   * Returns the bytes of the machine or the tightest cgroup, or {@link Long#MAX_VALUE} if unknown.
+   */
+  long totalBytes() {
+    return least("MemTotal:", false);
+  }
+
+  private long least(String machineKey, boolean lessUsed) {
+    Long kib = values(proc.resolve("meminfo")).get(machineKey);
     long least = kib == null ? UNLIMITED : kib << 10;
     for (String line : lines(proc.resolve("self/cgroup"))) {
       String[] parts = line.split(":", 3);
       if (parts.length == 3 && parts[1].isEmpty()) {
-        least = Math.min(least, left(groups, parts[2], "memory.max", "memory.current", "file"));
+        least =
+            Math.min(
+                least, left(groups, parts[2], "memory.max", "memory.current", "file", lessUsed));
       } else if (parts.length == 3 && List.of(parts[1].split(",")).contains("memory")) {
         least =
             Math.min(
@@ -89,14 +102,19 @@ final class FreeMemory {
                     parts[2],
                     "memory.limit_in_bytes",
                     "memory.usage_in_bytes",
-                    "cache"));
+                    "cache",
+                    lessUsed));
       }
     }
     return least;
   }
 
-  /** Returns the smallest headroom of a cgroup and its ancestors. The page cache counts as free. */
-  private static long left(Path root, String group, String limit, String usage, String files) {
+  /**
+   * Returns the smallest limit or headroom of a cgroup and its ancestors. The page cache counts as
+   * free.
+   */
+  private static long left(
+      Path root, String group, String limit, String usage, String files, boolean lessUsed) {
     long least = UNLIMITED;
     Path end = root.resolve(group.substring(1)).normalize();
     // In a container, the path may belong to another cgroup namespace. Use only the root then.
@@ -104,7 +122,9 @@ final class FreeMemory {
         at != null && at.startsWith(root);
         at = at.getParent()) {
       long most = number(at.resolve(limit));
-      if (most != UNLIMITED) {
+      if (!lessUsed) {
+        least = Math.min(least, most);
+      } else if (most != UNLIMITED) {
         SortedMap<String, Long> use = values(at.resolve("memory.stat"));
         long freeable = use.getOrDefault(files, 0L) - use.getOrDefault("shmem", 0L);
         least = Math.min(least, Math.max(0, most - number(at.resolve(usage)) + freeable));

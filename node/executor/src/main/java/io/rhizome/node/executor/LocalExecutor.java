@@ -115,13 +115,26 @@ public final class LocalExecutor implements Executor {
     this.config = config;
     this.gpus = gpus;
     this.memory = new DeviceMemory(gpus);
-    this.working = new WorkingMemory(() -> memory.free(Device.CPU));
+    this.working =
+        new WorkingMemory(
+            () -> memory.free(Device.CPU),
+            new FreeMemory()::totalBytes,
+            this::replaceWaitingWorkers);
     this.engines = List.copyOf(engines);
     this.workers = threads(config.workers(), "rhizome-executor-");
     this.loader = threads(1, "rhizome-loader-");
     // After close: an unload frees on the calling thread, and a load finds the executor closed.
     this.loader.setRejectedExecutionHandler((task, pool) -> task.run());
     this.loader.execute(this::unpack);
+  }
+
+  /** Adds a thread for each worker that waits for memory, so that other requests still run. */
+  private void replaceWaitingWorkers(int waiting) {
+    int size = config.workers() + waiting;
+    // The core size must never exceed the maximum.
+    workers.setMaximumPoolSize(Math.max(size, workers.getCorePoolSize()));
+    workers.setCorePoolSize(size);
+    workers.setMaximumPoolSize(size);
   }
 
   private void unpack() {

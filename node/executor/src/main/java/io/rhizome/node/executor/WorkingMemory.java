@@ -2,14 +2,15 @@
 package io.rhizome.node.executor;
 
 import io.rhizome.node.executor.InferenceException.Code;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 
 /**
  * Guards the machine's memory against model calls that are large even for one row, such as a text
- * of 8,192 tokens. They run one at a time, and only if they fit. Thread-safe.
+ * of 8,192 tokens. They run one at a time in their order of arrival, and only if they fit.
+ * Thread-safe.
  */
 final class WorkingMemory {
   /** Smaller calls are not guarded. A text of 512 tokens takes about 25 MiB. */
@@ -18,8 +19,15 @@ final class WorkingMemory {
   /** How often a waiting call looks whether it is still wanted. */
   private static final long POLL_MILLIS = 50;
 
-  private final Lock turn = new ReentrantLock(true);
+  /** Each waiting call holds a thread and its inputs. */
+  static final int MAX_WAITING = 8;
+
+  /** The thread whose turn it is, followed by those that wait. */
+  private final Queue<Thread> line = new ArrayDeque<>();
+
   private final LongSupplier freeBytes;
+  private final LongSupplier totalBytes;
+  private final IntConsumer onWaiting;
 
   /** A model call. */
   @FunctionalInterface
@@ -27,17 +35,36 @@ final class WorkingMemory {
     T run() throws InferenceException;
   }
 
-  WorkingMemory(LongSupplier freeBytes) {
+  /**
+   * Creates a guard.
+   *
+   * @param onWaiting gets the number of waiting threads after each change; must not block
+   */
+  WorkingMemory(LongSupplier freeBytes, LongSupplier totalBytes, IntConsumer onWaiting) {
     this.freeBytes = freeBytes;
+    this.totalBytes = totalBytes;
+    this.onWaiting = onWaiting;
   }
 
-  /** Runs a call that takes about that many bytes. Fails with {@code OUT_OF_MEMORY}. Blocks. */
+  /**
+   * Runs a call that takes about that many bytes. Blocks.
+   *
+   * @throws InferenceException {@code INVALID_ARGUMENT} if it can never fit, {@code OUT_OF_MEMORY}
+   *     if it does not fit now, {@code OVERLOADED} if too many calls wait
+   */
   <T> T run(long bytes, StopSignal stop, Call<T> call) throws InferenceException {
     if (bytes < LARGE_BYTES) {
       return call.run();
     }
-    awaitTurn(stop);
+    long total = totalBytes.getAsLong();
+    if (bytes > total) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
+              .formatted(bytes >> 20, total >> 20));
+    }
     try {
+      awaitTurn(stop);
       long free = freeBytes.getAsLong();
       if (bytes > free) {
         throw new InferenceException(
@@ -47,14 +74,28 @@ final class WorkingMemory {
       }
       return call.run();
     } finally {
-      turn.unlock();
+      leaveLine();
     }
   }
 
-  private void awaitTurn(StopSignal stop) throws InferenceException {
+  private synchronized void leaveLine() {
+    if (line.remove(Thread.currentThread())) {
+      onWaiting.accept(Math.max(0, line.size() - 1));
+      notifyAll();
+    }
+  }
+
+  private synchronized void awaitTurn(StopSignal stop) throws InferenceException {
+    if (line.size() > MAX_WAITING) {
+      throw new InferenceException(
+          Code.OVERLOADED, MAX_WAITING + " long inputs already wait for memory; try again later");
+    }
+    line.add(Thread.currentThread());
+    onWaiting.accept(line.size() - 1);
     try {
-      while (!turn.tryLock(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+      while (!Thread.currentThread().equals(line.peek())) {
         stop.check();
+        wait(POLL_MILLIS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -35,6 +35,15 @@ class FreeMemoryTest {
   }
 
   @Test
+  void theTotalIsThatOfTheMachineOrItsCgroup() throws IOException {
+    assertThat(memory.totalBytes()).isEqualTo(4096 * MIB);
+    write("proc/self/cgroup", "0::/\n");
+    write("cgroup/memory.max", 800 * MIB + "\n");
+    write("cgroup/memory.current", 600 * MIB + "\n");
+    assertThat(memory.totalBytes()).isEqualTo(800 * MIB);
+  }
+
+  @Test
   void reportsAvailableMemoryWithoutACgroup() throws IOException {
     assertThat(memory.bytes()).isEqualTo(1024 * MIB);
     write("proc/self/cgroup", "0::/\n");

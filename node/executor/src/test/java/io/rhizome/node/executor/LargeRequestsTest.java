@@ -29,6 +29,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class LargeRequestsTest {
 
   private volatile Runnable afterCall = () -> {};
   private volatile UnaryOperator<List<Tensor>> mediaModel = inputs -> inputs;
-  private final LocalExecutor executor =
+  private LocalExecutor executor =
       new LocalExecutor(new ExecutorConfig(1, 10), List.of(new WatchedEngine()));
 
   @TempDir Path folder;
@@ -151,9 +152,42 @@ class LargeRequestsTest {
     InferenceException failure =
         infer(executor, request(id("m"), texts("text", List.of("cat ".repeat(9_000))))).failure();
 
-    assertThat(failure.code()).isEqualTo(Code.OUT_OF_MEMORY);
+    assertThat(failure.code()).isEqualTo(Code.INVALID_ARGUMENT);
     assertThat(failure).hasMessageContaining("send a shorter one");
     assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void aShortTextRunsWhileLongOnesWaitForTheirTurn() throws Exception {
+    executor.close();
+    executor = new LocalExecutor(new ExecutorConfig(2, 10), List.of(new WatchedEngine()));
+    copy("embedding");
+    write("sentence_bert_config.json", "{\"max_seq_length\":8192}");
+    write("config.json", "{\"architectures\":[\"BertModel\"],\"num_attention_heads\":1}");
+    load(TOKENS, HIDDEN);
+    Tensor longText = texts("text", List.of("cat ".repeat(9_000)));
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    afterCall = gate::join;
+    try {
+      for (int i = 0; i < 2; i++) {
+        new Thread(
+                () -> {
+                  var unused = infer(executor, request(id("m"), longText));
+                })
+            .start();
+      }
+      Awaitility.await().until(() -> executor.inFlight() == 2 && calls.size() == 1);
+      new Thread(
+              () -> {
+                var unused = infer(executor, request(id("m"), texts("text", List.of("cat"))));
+              })
+          .start();
+
+      Awaitility.await().until(() -> calls.size() == 2);
+      assertThat(calls).containsExactly(List.of(1L, 8_192L), List.of(1L, 3L));
+    } finally {
+      gate.complete(null);
+    }
   }
 
   @Test
@@ -269,7 +303,8 @@ class LargeRequestsTest {
 
   @Test
   void aLargeCallWaitsForTheOneBeforeItUntilItIsUnwanted() throws Exception {
-    WorkingMemory memory = new WorkingMemory(() -> Long.MAX_VALUE);
+    WorkingMemory memory =
+        new WorkingMemory(() -> Long.MAX_VALUE, () -> Long.MAX_VALUE, waiting -> {});
     StopSignal raised = new StopSignal(() -> true);
     LongFunction<String> other =
         bytes -> {
