@@ -56,6 +56,16 @@ public final class DurableFiles {
     return FileChannel.open(file, EnumSet.of(CREATE_NEW, WRITE), attributes);
   }
 
+  /** Forces a complete file to disk and gives it its final name. */
+  public static void forceAndRename(Path written, Path target) throws IOException {
+    try (FileChannel channel = FileChannel.open(written, WRITE)) {
+      channel.force(true);
+    } catch (IOException e) {
+      throw cannot("write", written, e);
+    }
+    publish(written, target);
+  }
+
   /** Gives a complete, forced file its final name. */
   static void publish(Path forced, Path target) throws IOException {
     try {

@@ -10,6 +10,7 @@ import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.jobs.SliceState;
+import io.rhizome.store.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -18,7 +19,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +36,7 @@ final class ResultMigration {
 
   private ResultMigration() {}
 
-  /** Exports a store. The file appears atomically. */
+  /** Exports a store. The file appears atomically, and is on disk on return. */
   static void write(JobStore from, Path file) throws IOException, JobException {
     Path temporary = file.resolveSibling(file.getFileName() + ".part");
     try (DataOutputStream out =
@@ -62,7 +62,7 @@ final class ResultMigration {
         out.writeInt(END_OF_JOB);
       }
     }
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.forceAndRename(temporary, file);
   }
 
   /**
