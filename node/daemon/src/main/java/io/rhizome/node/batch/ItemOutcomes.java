@@ -10,6 +10,12 @@ import io.rhizome.node.serving.ServingError;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {
+  /** Part of the error for a stream's idle time-out. */
+  private static final String SILENT_ENGINE = "the engine sent nothing for ";
+
+  /** Part of the error for an input whose working memory is not free. */
+  private static final String LACK_OF_MEMORY = "an input of this length takes about ";
+
   private ItemOutcomes() {}
 
   /** Returns the outcome of an item whose request ended with this error. */
@@ -18,7 +24,12 @@ final class ItemOutcomes {
     return switch (error.code()) {
       case INVALID, UNSUITABLE, TOO_LARGE, MODEL_FAILED, INTERNAL -> new Failed(why);
       case UNAVAILABLE, MAY_HAVE_RUN ->
-          EngineErrors.reportsFault(why) ? new Faulted(why) : new Later(why);
+          EngineErrors.reportsFault(why)
+              ? new Faulted(why, EngineErrors.reportsBreakdown(why))
+              : new Later(why);
+      case DEADLINE_EXCEEDED ->
+          why.contains(SILENT_ENGINE) ? new Faulted(why, true) : new Later(why);
+      case OVERLOADED -> why.contains(LACK_OF_MEMORY) ? new Faulted(why, true) : new Later(why);
       default -> new Later(why);
     };
   }

@@ -35,7 +35,15 @@ public final class EngineErrors {
   private static final Pattern FAULT =
       Pattern.compile(" answered (?!429|503)[45]\\d\\d |" + CLOSED_EARLY);
 
+  /** Matches the failures that may pass, unlike those for a wrong path or key. */
+  private static final Pattern BREAKDOWN = Pattern.compile(" answered 50[024] |" + CLOSED_EARLY);
+
   private EngineErrors() {}
+
+  /** Returns whether a request's error reports a fault from which the engine may recover. */
+  public static boolean reportsBreakdown(String message) {
+    return BREAKDOWN.matcher(message).find();
+  }
 
   /**
    * Returns whether a request's error says that an engine got the request and failed on it. The

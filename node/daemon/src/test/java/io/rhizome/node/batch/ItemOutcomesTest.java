@@ -21,16 +21,19 @@ class ItemOutcomesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "UNAVAILABLE, http://gpu answered 500 Internal Server Error: invalid UTF-8",
-    "UNAVAILABLE, http://gpu answered 404 Not Found: {}",
-    "MAY_HAVE_RUN, http://gpu closed the connection before the end of its answer"
+    "UNAVAILABLE, http://gpu answered 500 Internal Server Error: invalid UTF-8, true",
+    "UNAVAILABLE, http://gpu answered 404 Not Found: {}, false",
+    "MAY_HAVE_RUN, http://gpu closed the connection before the end of its answer, true",
+    "DEADLINE_EXCEEDED, the engine sent nothing for 600 s, true",
+    "OVERLOADED, node-2: an input of this length takes about 6144 MiB of memory, true"
   })
-  void anEnginesFailureCountsAgainstTheItem(ErrorCode code, String why) {
-    assertThat(ItemOutcomes.of(new ServingError(code, why))).isEqualTo(new Faulted(why));
+  void anEnginesFailureCountsAgainstTheItem(ErrorCode code, String why, boolean mayPass) {
+    assertThat(ItemOutcomes.of(new ServingError(code, why))).isEqualTo(new Faulted(why, mayPass));
   }
 
   @ParameterizedTest
   @CsvSource({
+    "DEADLINE_EXCEEDED, the deadline passed in the queue",
     "UNKNOWN_MODEL, no usable node holds it",
     "UNAVAILABLE, http://gpu cannot be reached: nothing listens there",
     "UNAVAILABLE, http://gpu does not answer",

@@ -18,8 +18,12 @@ public interface ItemRunner {
   /** A temporary failure, for example because all holders are unreachable or overloaded. */
   record Later(String why) implements Outcome {}
 
-  /** An engine got the item and failed on it. The item fails if that happens a few times. */
-  record Faulted(String why) implements Outcome {}
+  /**
+   * An engine got the item and failed on it. The item fails if that happens a few times.
+   *
+   * @param mayPass whether a passing fault of the engine may be the cause, as for status 500
+   */
+  record Faulted(String why, boolean mayPass) implements Outcome {}
 
   /**
    * Runs an item.

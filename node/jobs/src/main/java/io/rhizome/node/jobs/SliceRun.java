@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If nodes crashed repeatedly while running the slice, its items run one by one, and the item
  * that causes the crashes fails. An item also fails after an engine has failed on it {@value
- * #MAX_FAULTS} times. Its last attempt runs alone, so that an item that crashes the engine does not
- * fail the items beside it. Not thread-safe.
+ * #MAX_FAULTS} times, unless the engine seems to fail on everything (see {@link ItemFaults}). Its
+ * last attempt runs alone, so that an item that crashes the engine does not fail the items beside
+ * it. Not thread-safe.
  */
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -161,7 +162,7 @@ final class SliceRun {
 
   private void startItem(int item, byte[] request, int tries)
       throws JobException, IOException, InterruptedException {
-    boolean alone = faults.count(entry.job(), item) == MAX_FAULTS - 1;
+    boolean alone = faults.count(entry.job(), item) >= MAX_FAULTS - 1;
     int share = alone ? ItemMemory.MAX_KIB : memory.share(slice.job(), request.length);
     while ((oneByOne && inFlight > 0)
         || !memory.acquire(share, inFlight > 0 ? 0 : untilRenewal())) {
@@ -227,17 +228,20 @@ final class SliceRun {
       return;
     }
     if (outcome instanceof Faulted fault) {
-      if (faults.add(entry.job(), end.item()) < MAX_FAULTS) {
+      long nowNanos = System.nanoTime();
+      int count = faults.add(entry.job(), end.item(), nowNanos);
+      if (count < MAX_FAULTS
+          || (fault.mayPass() && !faults.blamesItem(entry.job(), end.item(), nowNanos))) {
         retryReason = fault.why();
         pauseNanos = FAULT_PAUSE_NANOS;
         return;
       }
-      outcome =
-          new Failed("an engine failed on this item " + MAX_FAULTS + " times: " + fault.why());
+      outcome = new Failed("an engine failed on this item " + count + " times: " + fault.why());
     }
     faults.forget(entry.job(), end.item());
     ItemResult result;
     if (outcome instanceof Answered answered) {
+      faults.onAnswer(entry.job());
       memory.onAnswer(slice.job(), answered.answer().length);
       result = context.answers().toResult(store, entry.job(), end.item(), answered.answer());
     } else {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -130,7 +131,7 @@ final class SliceRunTest {
 
   @Test
   void failsAnItemAfterThreeFaultsAndDoesNotCountItsWaits() throws Exception {
-    Outcome crash = new Faulted("the engine crashed");
+    Outcome crash = new Faulted("the engine crashed", true);
     Outcome away = new Later("no engine");
     var script = new ConcurrentLinkedQueue<>(List.of(crash, away, away, away, crash, away, crash));
     TestNode one =
@@ -151,6 +152,39 @@ final class SliceRunTest {
   }
 
   @Test
+  void aJobOutlastsAnEngineThatFailsOnEverythingForAWhile() throws Exception {
+    AtomicInteger calls = new AtomicInteger();
+    TestNode one =
+        node(
+            "a",
+            new MemoryJobStore("a"),
+            (job, item, tries) ->
+                calls.incrementAndGet() <= 2 * SliceRun.MAX_FAULTS
+                    ? CompletableFuture.completedFuture(new Faulted("502", true))
+                    : echo(job, item, tries));
+    submit(one, 2);
+    one.runner.start();
+
+    assertThat(awaitDone(one).failed()).isZero();
+  }
+
+  @Test
+  void blamesTheLastItemOfAnAnsweredJobSoonButManyItemsOnlyAfterMinutes() throws Exception {
+    Job job = submit(node("a", new MemoryJobStore("a"), SliceRunTest::echo), 1);
+    ItemFaults faults = new ItemFaults();
+    faults.onAnswer(job);
+    faults.add(job, 0, 0);
+    assertThat(faults.blamesItem(job, 0, ItemFaults.LEFTOVER_NANOS - 1)).isFalse();
+    assertThat(faults.blamesItem(job, 0, ItemFaults.LEFTOVER_NANOS)).isTrue();
+
+    for (int item = 1; item <= 10; item++) {
+      faults.add(job, item, ItemFaults.OUTAGE_NANOS / 10 * item);
+    }
+    assertThat(faults.blamesItem(job, 0, ItemFaults.OUTAGE_NANOS - 1)).isFalse();
+    assertThat(faults.blamesItem(job, 10, ItemFaults.OUTAGE_NANOS)).isTrue();
+  }
+
+  @Test
   void anItemThatCrashesItsEngineDoesNotFailTheItemsBesideIt() throws Exception {
     var running = new ConcurrentLinkedQueue<CompletableFuture<Outcome>>();
     TestNode one =
@@ -161,7 +195,7 @@ final class SliceRunTest {
               CompletableFuture<Outcome> outcome = new CompletableFuture<>();
               running.add(outcome);
               if (item[0] == 1) {
-                running.forEach(each -> each.complete(new Faulted("the engine crashed")));
+                running.forEach(each -> each.complete(new Faulted("the engine crashed", true)));
               }
               return outcome.completeOnTimeout(new Answered(item), 200, TimeUnit.MILLISECONDS);
             });
