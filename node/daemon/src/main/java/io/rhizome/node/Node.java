@@ -10,29 +10,33 @@ import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.batch.JobsModule;
 import io.rhizome.node.cluster.PortCertificates;
 import io.rhizome.node.cluster.RevocationNotice;
+import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.node.identity.admission.JoinHandler;
-import io.rhizome.node.mesh.EpochExchangeService;
 import io.rhizome.node.mesh.GossipStreams;
-import io.rhizome.node.mesh.JoinService;
 import io.rhizome.node.mesh.MeshServer;
-import io.rhizome.node.mesh.PolicyFeedService;
-import io.rhizome.node.mesh.RaftService;
-import io.rhizome.node.mesh.VotingEpoch;
+import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.models.transfer.ModelService;
 import io.rhizome.node.placement.PlacementPeerService;
+import io.rhizome.node.quorum.peers.EpochExchangeService;
+import io.rhizome.node.quorum.peers.PolicyFeedService;
+import io.rhizome.node.quorum.peers.RaftService;
+import io.rhizome.node.quorum.peers.VotingEpoch;
 import io.rhizome.node.rollout.RolloutPeerService;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.serving.forward.ForwardService;
 import io.rhizome.node.telemetry.LogFormat;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -132,27 +136,32 @@ public final class Node implements AutoCloseable {
         MeshServer.start(
             address(config.mesh()),
             cluster.tls,
-            cluster.id,
             cluster.admitted,
             cluster.traffic,
-            requests.serving,
-            requests.local.models().exports(),
-            List.of(
-                new PolicyFeedService(
-                    cluster.id,
-                    policy.store(),
-                    new VotingEpoch(policy.epochs, policy.quorum::voterEpoch),
-                    policy.quorum.thread()),
-                new EpochExchangeService(policy.epochs, policy.store()::status),
-                new RaftService(policy.voters, policy.quorum::acceptInvitation),
-                new PlacementPeerService(placement.driver),
-                new RolloutPeerService(placement.rollouts),
-                requests.sites.exchange(),
-                jobs.service(),
-                jobs.exchange(),
-                ports.activity(),
-                ports.relayedAdmin(),
-                streams),
+            requests.inFlight,
+            Stream.concat(
+                    Stream.of(
+                        new ForwardService(cluster.id, requests.serving, cluster.loops)
+                            .asPeerService(config.request().maxBytes())),
+                    Stream.of(
+                            new ModelService(requests.local.models().exports()),
+                            new PolicyFeedService(
+                                cluster.id,
+                                policy.store(),
+                                new VotingEpoch(policy.epochs, policy.quorum::voterEpoch),
+                                policy.quorum.thread()),
+                            new EpochExchangeService(policy.epochs, policy.store()::status),
+                            new RaftService(policy.voters, policy.quorum::acceptInvitation),
+                            new PlacementPeerService(placement.driver),
+                            new RolloutPeerService(placement.rollouts),
+                            requests.sites.exchange(),
+                            jobs.service(),
+                            jobs.exchange(),
+                            ports.activity(),
+                            ports.relayedAdmin(),
+                            streams)
+                        .map(PeerService::of))
+                .toList(),
             new JoinService(
                 new JoinHandler(cluster.id, policy.store(), System::nanoTime),
                 cluster.admitted,

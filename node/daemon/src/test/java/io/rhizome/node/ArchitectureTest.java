@@ -2,6 +2,8 @@
 package io.rhizome.node;
 
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
@@ -71,6 +73,22 @@ class ArchitectureTest {
               target(owner(type(Serving.class))).and(target(nameMatching("serve|stream"))));
 
   @ArchTest
+  static final ArchRule keepsFeaturesOutOfTheMeshTransport =
+      classes()
+          .that()
+          .resideInAPackage("io.rhizome.node.mesh")
+          .should()
+          .onlyDependOnClassesThat(
+              resideOutsideOfPackage("io.rhizome.node..")
+                  .or(
+                      resideInAnyPackage(
+                          "io.rhizome.node.mesh",
+                          "io.rhizome.node.identity",
+                          "io.rhizome.node.memory",
+                          "io.rhizome.node.runtime",
+                          "io.rhizome.node.client..")));
+
+  @ArchTest
   static final ArchRule keepsOnlyWiringInTheRootPackage =
       classes()
           .that()
@@ -128,49 +146,31 @@ class ArchitectureTest {
           .mayOnlyBeAccessedByLayers("wiring", "batch", "ingress")
           .whereLayer("ingress")
           .mayOnlyBeAccessedByLayers("wiring", "batch", "api")
-          .whereLayer("mesh")
-          .mayOnlyBeAccessedByLayers("wiring", "rollout", "placement", "batch", "api")
           .whereLayer("placement")
           .mayOnlyBeAccessedByLayers("wiring", "api")
           .whereLayer("rollout")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("quorum")
-          .mayOnlyBeAccessedByLayers("wiring", "mesh")
+          .mayOnlyBeAccessedByLayers("wiring", "api", "cluster")
           .whereLayer("cluster")
           .mayOnlyBeAccessedByLayers("wiring", "api")
           .whereLayer("sites")
-          .mayOnlyBeAccessedByLayers("wiring", "placement", "mesh")
+          .mayOnlyBeAccessedByLayers("wiring", "placement")
           .whereLayer("routing")
           .mayOnlyBeAccessedByLayers("wiring", "sites")
           .whereLayer("serving")
           .mayOnlyBeAccessedByLayers(
-              "wiring",
-              "ingress",
-              "rollout",
-              "placement",
-              "batch",
-              "api",
-              "mesh",
-              "telemetry",
-              "routing")
+              "wiring", "ingress", "rollout", "placement", "batch", "api", "telemetry", "routing")
           .whereLayer("telemetry")
           .mayOnlyBeAccessedByLayers("wiring")
           .whereLayer("models")
           .mayOnlyBeAccessedByLayers(
-              "wiring", "ingress", "rollout", "placement", "api", "mesh", "serving", "telemetry")
+              "wiring", "ingress", "rollout", "placement", "api", "serving", "telemetry")
           .whereLayer("access")
-          .mayOnlyBeAccessedByLayers("wiring", "ingress", "api", "mesh", "serving")
+          .mayOnlyBeAccessedByLayers("wiring", "ingress", "api", "serving")
           .whereLayer("engines")
           .mayOnlyBeAccessedByLayers(
-              "wiring",
-              "ingress",
-              "placement",
-              "batch",
-              "api",
-              "mesh",
-              "serving",
-              "models",
-              "telemetry")
+              "wiring", "ingress", "placement", "batch", "api", "serving", "models", "telemetry")
           .whereLayer("identity")
           .mayOnlyBeAccessedByLayers(
               "wiring", "sites", "batch", "api", "mesh", "quorum", "cluster", "engines");

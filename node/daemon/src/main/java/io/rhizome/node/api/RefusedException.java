@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api;
 
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.ServingError;
 
 /** A rejected request. The message is sent to the client. */

@@ -11,7 +11,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.DataType;
 import io.rhizome.node.protocol.inference.InferStatistics;
-import io.rhizome.node.protocol.inference.ModelConfig;
+import io.rhizome.node.executor.tasks.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelInput;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelOutput;

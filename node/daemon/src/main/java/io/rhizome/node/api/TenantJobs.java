@@ -14,7 +14,7 @@ import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
-import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.serving.ModelNames;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

@@ -2,10 +2,10 @@
 package io.rhizome.node.ingress;
 
 import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.node.serving.InferMessage;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.ModelNames.Target;

@@ -14,7 +14,7 @@ import io.rhizome.node.identity.AdmittedMembers;
  * Accepts calls only from admitted nodes. If the caller is revoked during a call, the call is
  * closed at the next outbound message.
  */
-final class AdmittedPeerInterceptor implements ServerInterceptor {
+public final class AdmittedPeerInterceptor implements ServerInterceptor {
   private final AdmittedMembers admitted;
 
   AdmittedPeerInterceptor(AdmittedMembers admitted) {
@@ -61,7 +61,7 @@ final class AdmittedPeerInterceptor implements ServerInterceptor {
     }
   }
 
-  static Status refusal(NodeId caller) {
+  public static Status refusal(NodeId caller) {
     return Status.PERMISSION_DENIED.withDescription(
         "node %s is not admitted to this mesh; it may join with a token"
             .formatted(caller.shortName()));

@@ -14,7 +14,7 @@ import javax.net.ssl.SSLSession;
 /** Puts the caller's TLS identity into the gRPC context, for generated services. */
 public final class CallingPeer implements ServerInterceptor {
   public static final Context.Key<NodeId> KEY = Context.key("rhizome-caller");
-  static final Context.Key<SSLSession> SESSION = Context.key("rhizome-caller-session");
+  public static final Context.Key<SSLSession> SESSION = Context.key("rhizome-caller-session");
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(

@@ -13,7 +13,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.node.sites.LinkTraffic;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -60,7 +59,7 @@ final class LinkMeter extends ChannelDuplexHandler {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, io.grpc.Channel next) {
-      if (ForwardService.carriesRequest(method.getFullMethodName())) {
+      if (options.getOption(MeshChannels.FORWARDS_REQUEST)) {
         requests.increment();
       }
       return next.newCall(method, options);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.mesh;
 
+import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -13,7 +14,6 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.node.sites.LinkTraffic;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  * minutes.
  */
 public final class MeshChannels implements AutoCloseable {
+  /** Marks a call that counts as a request in the {@link LinkTraffic}. */
+  public static final CallOptions.Key<Boolean> FORWARDS_REQUEST =
+      CallOptions.Key.createWithDefault("rhizome-forwards-request", false);
+
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
   private static final long KEEPALIVE_SECONDS = 10;
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;

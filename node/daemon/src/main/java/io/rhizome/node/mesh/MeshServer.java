@@ -5,19 +5,17 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
-import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.models.ModelExports;
+import io.rhizome.node.memory.CallMemory;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.node.serving.CallMemory;
-import io.rhizome.node.serving.Serving;
-import io.rhizome.node.sites.LinkTraffic;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,7 +24,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class MeshServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
-  private static final long MAX_BUDGET_NANOS = TimeUnit.HOURS.toNanos(1);
   private static final long MIN_KEEPALIVE_SECONDS = 5;
   private static final long KEEPALIVE_SECONDS = 10;
   private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
@@ -47,7 +44,7 @@ public final class MeshServer implements AutoCloseable {
    * Starts the server.
    *
    * @param admitted the nodes that may call services other than {@code join}
-   * @param services further services for admitted peers, such as policy and gossip
+   * @param inFlight the memory budget for forwarded requests and joins
    * @param join open to any caller that completes the TLS handshake
    * @param blocking runs the calls that block
    * @throws IOException if the port cannot be bound
@@ -55,13 +52,11 @@ public final class MeshServer implements AutoCloseable {
   public static MeshServer start(
       InetSocketAddress address,
       MeshTls tls,
-      NodeId self,
       AdmittedMembers admitted,
       LinkTraffic traffic,
-      Serving serving,
-      ModelExports models,
-      List<? extends BindableService> services,
-      JoinService join,
+      InFlightBytes inFlight,
+      List<PeerService> services,
+      BindableService join,
       EventLoops loops,
       BlockingCalls blocking,
       int maxMessageBytes)
@@ -83,28 +78,19 @@ public final class MeshServer implements AutoCloseable {
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .addService(
-                ServerInterceptors.intercept(
-                    new ForwardService(self, serving, loops, MAX_BUDGET_NANOS).definition(),
-                    admittedOnly))
-            .addService(ServerInterceptors.intercept(new ModelService(models), admittedOnly))
             .addService(ServerInterceptors.intercept(join, new CallingPeer()));
-    new CallMemory(serving.inFlightBytes(), method -> largestMessage(method, maxMessageBytes))
+    Map<String, Integer> countedBytes = new HashMap<>();
+    join.bindService()
+        .getServiceDescriptor()
+        .getMethods()
+        .forEach(method -> countedBytes.put(method.getFullMethodName(), JOIN_BYTES));
+    for (PeerService service : services) {
+      builder.addService(ServerInterceptors.intercept(service.definition(), admittedOnly));
+      countedBytes.putAll(service.countedBytes());
+    }
+    new CallMemory(inFlight, method -> countedBytes.getOrDefault(method, CallMemory.UNCOUNTED))
         .countCallsOf(builder);
-    for (BindableService service : services) {
-      builder.addService(ServerInterceptors.intercept(service, new CallingPeer(), admittedOnly));
-    }
     return new MeshServer(builder.build().start(), connections);
-  }
-
-  /** Forwarded requests and joins count against the memory budget. Control traffic is exempt. */
-  private static int largestMessage(String method, int requestBytes) {
-    if (ForwardService.carriesRequest(method)) {
-      return requestBytes;
-    }
-    return method.startsWith(JoinServiceGrpc.SERVICE_NAME + "/")
-        ? JOIN_BYTES
-        : CallMemory.UNCOUNTED;
   }
 
   /** Closes the connections of nodes that are not admitted any more. Thread-safe. */

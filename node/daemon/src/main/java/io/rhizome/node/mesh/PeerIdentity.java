@@ -13,7 +13,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /** Reads the peer's id from the TLS session, once per connection. */
-final class PeerIdentity extends ServerTransportFilter {
+public final class PeerIdentity extends ServerTransportFilter {
   private static final Attributes.Key<NodeId> PEER = Attributes.Key.create("rhizome-peer");
 
   private final MeshConnections connections;
@@ -23,7 +23,7 @@ final class PeerIdentity extends ServerTransportFilter {
   }
 
   /** Returns the caller's node id. */
-  static NodeId of(ServerCall<?, ?> call) {
+  public static NodeId of(ServerCall<?, ?> call) {
     NodeId peer = call.getAttributes().get(PEER);
     if (peer == null) {
       throw new IllegalStateException("a call on the mesh port without a TLS peer");

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Node-to-node gRPC on the mesh port. Mutual TLS identifies each caller by its key.
+ * Node-to-node gRPC on the mesh port. Mutual TLS identifies each caller by its key. Knows no
+ * feature: each brings its own {@link io.rhizome.node.mesh.PeerService}.
  *
  * <p>Start reading at {@link io.rhizome.node.mesh.MeshServer} for inbound calls and at {@link
- * io.rhizome.node.mesh.MeshChannels} for outbound calls.
+ * io.rhizome.node.mesh.PeerCalls} for outbound calls. Streams use {@link
+ * io.rhizome.node.mesh.MeshChannels} directly.
  */
 @NullMarked
 package io.rhizome.node.mesh;

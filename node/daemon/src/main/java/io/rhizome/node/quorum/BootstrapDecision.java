@@ -2,6 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.quorum.peers.PeerPolicy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -3,6 +3,7 @@ package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.quorum.peers.PeerPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;

@@ -7,6 +7,7 @@ import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.VotingPolicyStore;
+import io.rhizome.node.quorum.peers.PeerPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SortedSet;

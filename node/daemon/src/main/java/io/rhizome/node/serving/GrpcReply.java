@@ -4,6 +4,8 @@ package io.rhizome.node.serving;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.rhizome.node.memory.CallMemory;
+import io.rhizome.node.memory.InFlightBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

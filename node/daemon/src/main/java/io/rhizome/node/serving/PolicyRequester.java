@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.engines.Requester;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;

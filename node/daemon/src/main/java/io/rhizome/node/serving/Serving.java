@@ -10,6 +10,7 @@ import io.rhizome.node.engines.AttachedEngines;
 import io.rhizome.node.engines.EngineCall;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.runtime.Timers;

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.DatagramObserver;
+import io.rhizome.node.mesh.LinkTraffic;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;

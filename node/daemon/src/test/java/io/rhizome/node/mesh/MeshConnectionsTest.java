@@ -9,7 +9,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.sites.LinkTraffic;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -4,7 +4,6 @@ package io.rhizome.node.mesh;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.rhizome.node.identity.AdmittedMembers;
-import io.rhizome.node.sites.LinkTraffic;
 
 /** The checks of the mesh port, for test servers in other packages. */
 public final class PeerAuthentication {

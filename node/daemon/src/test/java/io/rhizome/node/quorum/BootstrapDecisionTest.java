@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.quorum.BootstrapDecision.Verdict;
+import io.rhizome.node.quorum.peers.PeerPolicy;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;

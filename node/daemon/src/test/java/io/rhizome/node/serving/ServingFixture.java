@@ -16,6 +16,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;

@@ -8,6 +8,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.v1.SiteLink;

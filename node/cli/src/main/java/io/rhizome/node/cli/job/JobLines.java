@@ -9,7 +9,7 @@ import io.rhizome.node.api.json.JsonLines;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.serving.CallMemory;
+import io.rhizome.node.memory.CallMemory;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;

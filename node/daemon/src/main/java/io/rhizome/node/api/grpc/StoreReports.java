@@ -2,9 +2,9 @@
 package io.rhizome.node.api.grpc;
 
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.mesh.ManifestMessages;
 import io.rhizome.node.models.FileVerification;
 import io.rhizome.node.models.Models;
+import io.rhizome.node.models.transfer.ManifestMessages;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.UnreferencedFile;

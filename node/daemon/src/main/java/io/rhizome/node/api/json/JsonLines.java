@@ -2,8 +2,8 @@
 package io.rhizome.node.api.json;
 
 import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.InFlightBytes;
 import io.rhizome.text.TextEncoding;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

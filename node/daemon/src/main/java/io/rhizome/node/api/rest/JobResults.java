@@ -7,7 +7,7 @@ import io.rhizome.node.api.json.JobResultWriter;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.ResultPages;
-import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.memory.InFlightBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Collections;

@@ -7,7 +7,7 @@ import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.memory.InFlightBytes;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -13,7 +13,7 @@ import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.serving.InFlightBytes;
+import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.serving.ServingError;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cluster.join;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.netty.handler.ssl.SslContext;
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.mesh.v1.GetMeshKeyRequest;
+import io.rhizome.mesh.v1.GetMeshKeyResponse;
+import io.rhizome.mesh.v1.JoinServiceGrpc;
+import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.runtime.EventLoops;
+import java.util.Collection;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Requests the mesh key from any admitted node at given addresses. A node that missed a key
+ * rotation cannot read gossip, so it does not know which node has which address. Thread-safe; does
+ * not block.
+ */
+public final class MeshKeySeeker {
+  private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
+  private static final long CALL_SECONDS = 3;
+  private static final int MAX_ADDRESSES = 16;
+
+  /** Marks a rejection as a revocation. The status description gives the reason. */
+  private static final Metadata.Key<String> REVOKED =
+      Metadata.Key.of("rhizome-revoked", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final EventLoops loops;
+  private final SslContext tls;
+  private final BiConsumer<Long, Bytes> onKey;
+  private final Consumer<String> revoked;
+
+  /**
+   * Creates the client.
+   *
+   * @param onKey receives each returned key with its policy version
+   * @param revoked receives the reason if a peer rejects this node as revoked
+   */
+  public MeshKeySeeker(
+      EventLoops loops, MeshTls tls, BiConsumer<Long, Bytes> onKey, Consumer<String> revoked)
+      throws SSLException {
+    this.loops = loops;
+    this.tls = tls.clientOfAny();
+    this.onKey = onKey;
+    this.revoked = revoked;
+  }
+
+  /** Builds the error for a revoked caller. */
+  static StatusRuntimeException revoked(String why) {
+    Metadata trailers = new Metadata();
+    trailers.put(REVOKED, "true");
+    return Status.PERMISSION_DENIED.withDescription(why).asRuntimeException(trailers);
+  }
+
+  /** Requests the key from at most {@value #MAX_ADDRESSES} of the addresses. */
+  public void ask(Collection<Endpoint> addresses) {
+    addresses.stream().limit(MAX_ADDRESSES).forEach(this::ask);
+  }
+
+  private void ask(Endpoint address) {
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress(address.host(), address.port())
+            .channelType(loops.clientChannel())
+            .eventLoopGroup(loops.current())
+            .sslContext(tls)
+            .directExecutor()
+            .disableRetry()
+            .build();
+    JoinServiceGrpc.newStub(channel)
+        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+        .getMeshKey(
+            GetMeshKeyRequest.getDefaultInstance(),
+            new StreamObserver<>() {
+              @Override
+              public void onNext(GetMeshKeyResponse answer) {
+                onKey.accept(answer.getVersion(), Bytes.of(answer.getKey().toByteArray()));
+              }
+
+              @Override
+              public void onError(Throwable error) {
+                log.debug("no mesh key from {}: {}", address, error.getMessage());
+                Metadata trailers = Status.trailersFromThrowable(error);
+                String why = Status.fromThrowable(error).getDescription();
+                if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
+                  revoked.accept(why);
+                }
+                channel.shutdownNow();
+              }
+
+              @Override
+              public void onCompleted() {
+                channel.shutdownNow();
+              }
+            });
+  }
+}

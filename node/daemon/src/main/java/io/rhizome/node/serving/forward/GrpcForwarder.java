@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving.forward;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.ForwardServiceGrpc;
+import io.rhizome.mesh.v1.GetLoadRequest;
+import io.rhizome.mesh.v1.GetLoadResponse;
+import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.serving.Forwarder;
+import io.rhizome.node.serving.TraceContext;
+import io.rhizome.scheduler.Load;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Forwards requests over {@link MeshChannels}. The caller enforces the deadline, so that a request
+ * needs only one timer.
+ */
+public final class GrpcForwarder implements Forwarder {
+  private static final Logger log = LoggerFactory.getLogger(GrpcForwarder.class);
+
+  /** The timeout of a load probe. A slower peer counts as failing. */
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
+
+  private static final CallOptions FORWARDING =
+      CallOptions.DEFAULT.withOption(MeshChannels.FORWARDS_REQUEST, true);
+
+  private final MeshChannels channels;
+  private final PeerCalls calls;
+  private final InFlightBytes inFlight;
+
+  /** Creates a forwarder that charges responses to {@code inFlight}. */
+  public GrpcForwarder(MeshChannels channels, InFlightBytes inFlight) {
+    this.channels = channels;
+    this.calls = new PeerCalls(channels::to);
+    this.inFlight = inFlight;
+  }
+
+  @Override
+  public Cancellable forward(
+      NodeId to, HopMetadata hop, byte[] message, @Nullable TraceContext trace, Result result) {
+    ManagedChannel channel = channels.to(to);
+    if (channel == null) {
+      result.onBroken("left the mesh", false);
+      return () -> {};
+    }
+    // Detach from the client's gRPC context: its deadline and cancellation would end the call
+    // without the request execution's knowledge.
+    Context previous = Context.ROOT.attach();
+    try {
+      ResponseTracker tracker = new ResponseTracker(inFlight.hold());
+      ClientCall<byte[], InputStream> call =
+          channel.newCall(RawMessages.FORWARD_INFER, FORWARDING.withStreamTracerFactory(tracker));
+      call.start(new Attempt(result, tracker), headers(hop, trace));
+      call.request(2);
+      call.sendMessage(message);
+      call.halfClose();
+      return () -> call.cancel("cancelled by the caller", null);
+    } finally {
+      Context.ROOT.detach(previous);
+    }
+  }
+
+  private static Metadata headers(HopMetadata hop, @Nullable TraceContext trace) {
+    Metadata headers = new Metadata();
+    headers.put(HopMetadata.KEY, hop.encode());
+    if (trace != null) {
+      trace.putInto(headers);
+    }
+    return headers;
+  }
+
+  @Override
+  public EngineCall stream(
+      NodeId to,
+      HopMetadata hop,
+      EngineRequest request,
+      @Nullable TraceContext trace,
+      StreamResult result) {
+    ManagedChannel channel = channels.to(to);
+    if (channel == null) {
+      result.onBroken("left the mesh", false);
+      return EngineCall.NONE;
+    }
+    Context previous = Context.ROOT.attach();
+    try {
+      PeerFailures failures = new PeerFailures();
+      StreamCaller caller =
+          new StreamCaller(
+              channel.newCall(
+                  ForwardServiceGrpc.getStreamMethod(),
+                  FORWARDING.withStreamTracerFactory(failures)),
+              result,
+              failures);
+      caller.start(headers(hop, trace), request);
+      return caller;
+    } finally {
+      Context.ROOT.detach(previous);
+    }
+  }
+
+  @Override
+  public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
+    GetLoadRequest probe = GetLoadRequest.newBuilder().setModel(model).setRouter(router).build();
+    var unused =
+        calls
+            .call(
+                peer, ForwardServiceGrpc.getGetLoadMethod(), probe, PeerCalls.within(PROBE_TIMEOUT))
+            .whenComplete(
+                (load, error) -> {
+                  if (error == null) {
+                    report(load, router, answer);
+                  } else {
+                    answer.onNoResponse(
+                        error instanceof IOException
+                            ? "left the mesh"
+                            : String.valueOf(error.getMessage()));
+                  }
+                });
+  }
+
+  private static void report(GetLoadResponse load, String router, LoadAnswer answer) {
+    answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
+    answer.onEngineNames(load.getEngineNamesList());
+    answer.onLoad(
+        new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),
+        HopReport.Payload.of(router, load.getWord()));
+  }
+
+  /** Charges a response to the memory budget while it arrives. */
+  private static final class ResponseTracker extends PeerFailures {
+    private final InFlightBytes.Hold hold;
+
+    ResponseTracker(InFlightBytes.Hold hold) {
+      this.hold = hold;
+    }
+
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new Tracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (!hold.grow(bytes)) {
+            throw Status.RESOURCE_EXHAUSTED.withDescription(hold.refusal()).asRuntimeException();
+          }
+        }
+
+        @Override
+        public void streamClosed(Status status) {
+          hold.release();
+        }
+      };
+    }
+  }
+
+  private static final class Attempt extends ClientCall.Listener<InputStream> {
+    private final Result result;
+    private final ResponseTracker tracker;
+    private @Nullable InputStream response;
+
+    Attempt(Result result, ResponseTracker tracker) {
+      this.result = result;
+      this.tracker = tracker;
+    }
+
+    @Override
+    public void onMessage(InputStream message) {
+      if (response == null) {
+        response = message;
+      } else {
+        close(message);
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      InputStream answer = response;
+      if (status.isOk() && answer != null) {
+        result.onAnswer(answer, PeerFailures.report(trailers));
+        return;
+      }
+      if (answer != null) {
+        close(answer);
+      }
+      tracker.reportFailure(status, trailers, result);
+    }
+
+    private static void close(InputStream unwanted) {
+      try {
+        unwanted.close();
+      } catch (IOException e) {
+        log.debug("could not close an unwanted response", e);
+      }
+    }
+  }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.serving.forward;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.rhizome.mesh.v1.HttpHead;
+import io.rhizome.mesh.v1.StreamResponse;
+import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.StreamReply;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams a response to the peer that forwarded the request.
+ *
+ * @param trailers builds the trailers from the error, which is null on success
+ */
+record GrpcStreamReply(
+    ServerCall<?, StreamResponse> call, Function<@Nullable ServingError, Metadata> trailers)
+    implements StreamReply {
+  @Override
+  public void onHead(int status, Map<String, String> headers) {
+    call.sendHeaders(new Metadata());
+    HttpHead head = HttpHead.newBuilder().setStatus(status).putAllHeaders(headers).build();
+    call.sendMessage(StreamResponse.newBuilder().setHead(head).build());
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    call.sendMessage(
+        StreamResponse.newBuilder().setChunk(UnsafeByteOperations.unsafeWrap(bytes)).build());
+  }
+
+  @Override
+  public void onCompleted() {
+    call.close(Status.OK, trailers.apply(null));
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    call.close(
+        Status.fromCode(error.code().grpc()).withDescription(error.message()),
+        trailers.apply(error));
+  }
+}
