@@ -2,46 +2,23 @@
 package io.rhizome.node;
 
 import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.api.AdminChannels;
-import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.NamedModels;
-import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TenantJobs;
-import io.rhizome.node.api.grpc.AccessGuard;
-import io.rhizome.node.api.grpc.AdminService;
+import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.grpc.ApiServer;
-import io.rhizome.node.api.grpc.EngineService;
 import io.rhizome.node.api.grpc.InferenceService;
-import io.rhizome.node.api.grpc.JobService;
-import io.rhizome.node.api.grpc.PlacementService;
-import io.rhizome.node.api.grpc.PolicyRecoveryPort;
-import io.rhizome.node.api.grpc.PolicyService;
-import io.rhizome.node.api.grpc.RelayedAdminService;
-import io.rhizome.node.api.grpc.RolloutService;
-import io.rhizome.node.api.grpc.RouteExplainer;
-import io.rhizome.node.api.overview.ActivityClient;
-import io.rhizome.node.api.overview.ActivityMeter;
-import io.rhizome.node.api.overview.ActivitySampler;
-import io.rhizome.node.api.overview.ActivityService;
-import io.rhizome.node.api.overview.ActivitySurvey;
-import io.rhizome.node.api.overview.NodeStatus;
-import io.rhizome.node.api.rest.AdminBackend;
+import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.api.rest.RestServer;
-import io.rhizome.node.batch.JobsModule;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.AdminGuard;
+import io.rhizome.node.feature.Feature;
 import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.mesh.PeerCalls;
-import io.rhizome.node.placement.PlacementControl;
-import io.rhizome.node.rollout.RolloutDriver;
-import io.rhizome.node.runtime.BlockingCalls;
-import io.rhizome.node.serving.LoadSurvey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Wires the public gRPC and HTTP ports. */
 final class ApiWiring {
@@ -50,116 +27,53 @@ final class ApiWiring {
   private final PolicyWiring policy;
   private final ServingWiring requests;
   private final BooleanSupplier ready;
-  private final OperatorProofs proofs;
-  private final ServedModels served;
-  private final NamedModels named;
+  private final List<Feature> features;
+  private final List<PublicService> services;
   private final ModelControl control;
-  private final TenantJobs jobs;
   private final AdminChannels adminChannels;
-  private final ActivityService activity;
-  private final AdminService admin;
-  private final PolicyService policyService;
 
   ApiWiring(
       ClusterWiring cluster,
       PolicyWiring policy,
       ServingWiring requests,
-      JobsModule site,
-      NodeStatus status,
+      List<Feature> features,
       BooleanSupplier ready)
       throws IOException {
     this.config = cluster.config;
     this.cluster = cluster;
     this.policy = policy;
     this.requests = requests;
+    this.features = features;
     this.ready = ready;
-    proofs = new OperatorProofs(cluster.id, cluster.admitted, System::nanoTime);
-    served = requests.served;
-    named = new NamedModels(requests.local.models(), requests.names);
+    NamedModels named = new NamedModels(requests.local.models(), requests.names);
     control =
         new ModelControl(
             config.allowModelControl(),
             name -> named.load(name, 0, null, progress -> {}).thenAccept(loaded -> {}),
             name -> named.unload(name, 0).thenAccept(count -> {}));
-    LanguageModels languageModels =
-        new LanguageModels(served, policy.access, requests.serving.engineNames());
-    jobs = new TenantJobs(site.jobs(), policy.access, requests.names, languageModels::meshName);
+    services = features.stream().flatMap(feature -> feature.publicServices().stream()).toList();
     adminChannels = cluster.shutdown.add(new AdminChannels(cluster.id, cluster.channels::to));
-    activity = activityService(status);
-    admin = adminService(status);
-    policyService =
-        new PolicyService(
-            cluster.meshId,
-            policy.store(),
-            new PolicyRecoveryPort(policy.epochs::current, policy.quorum::recover));
-    adminChannels.serve(
-        List.of(activity, admin, policyService), new AdminGuard(proofs), cluster.blocking);
+    adminChannels.serve(services, cluster.proofs, cluster.blocking);
   }
 
-  /** The service that reports this node's activity on the mesh port. */
-  ActivityService activity() {
-    return activity;
-  }
-
-  /** The service that accepts relayed operator calls on the mesh port. */
-  RelayedAdminService relayedAdmin() {
-    return new RelayedAdminService(admin, new AdminGuard(proofs));
-  }
-
-  private ActivityService activityService(NodeStatus status) {
-    ActivitySampler sampler =
-        new ActivitySampler(
-            status::now,
-            requests.sites.inventory(),
-            requests.serving.counters(),
-            requests.local.models(),
-            cluster.membership);
-    return new ActivityService(new ActivityMeter(sampler, System::nanoTime));
-  }
-
-  ApiServer startGrpc(PlacementControl placement, RolloutDriver rollouts) throws IOException {
+  ApiServer startGrpc() throws IOException {
     InferenceService inference =
         new InferenceService(
-            policy.access, requests.serving, served, requests.ingress, control, ready);
+            policy.access, requests.serving, requests.served, requests.ingress, control, ready);
+    List<PublicService> all = new ArrayList<>(services);
+    all.add(PublicService.of(inference::definition, InferenceService.PERMISSIONS));
     ApiServer api =
         cluster.shutdown.add(
             new ApiServer(
-                inference.definition(),
-                admin,
-                new EngineService(requests.engines),
-                new PlacementService(placement, named),
-                new RolloutService(rollouts::status),
-                policyService,
-                new JobService(jobs, cluster.loops::timers, cluster.jobThreads),
-                new AccessGuard(
-                    new PortAuthenticator(policy.access, !config.api().onLoopback()),
-                    new AdminGuard(proofs)),
+                all,
+                new PortAuthenticator(policy.access, !config.api().onLoopback()),
+                cluster.proofs,
                 cluster.loops,
-                new BlockingCalls(cluster.blocking, cluster.jobThreads, cluster.jobThreads),
                 requests.inFlight,
                 new ApiServer.Requests(
                     config.request().maxBytes(), config.request().defaultTimeout().toNanos())));
     listen(api);
     return api;
-  }
-
-  private AdminService adminService(NodeStatus status) {
-    return new AdminService(
-        proofs,
-        requests.local.models(),
-        named,
-        cluster.membership,
-        status::now,
-        new RouteExplainer(requests.serving, served.names(), cluster.id, cluster.region()),
-        new LoadSurvey(requests.forwarder),
-        new ActivitySurvey(
-            new ActivityClient(new PeerCalls(adminChannels::to), cluster.loops.current())::request,
-            System::nanoTime),
-        requests.serving::nodeLoad,
-        paused -> {
-          requests.serving.pause(paused);
-          cluster.advertisement.pause(paused);
-        });
   }
 
   /** Opens the gRPC port, and the second one for TLS if there is one. */
@@ -192,14 +106,14 @@ final class ApiWiring {
             new PortAuthenticator(policy.access, !config.http().onLoopback()),
             requests.ingress,
             requests.serving,
-            served,
+            requests.served,
             control,
-            jobs,
-            new AdminBackend(adminChannels, proofs, cluster.meshId, policy.store()::image),
+            adminChannels,
+            cluster.proofs,
+            features.stream().<Consumer<RestRoutes>>map(feature -> feature::addRoutes).toList(),
             ready,
             requests.metrics::scrape,
             cluster.loops,
-            cluster.blocking,
-            cluster.jobThreads));
+            cluster.blocking));
   }
 }

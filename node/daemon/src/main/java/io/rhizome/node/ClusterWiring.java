@@ -15,6 +15,7 @@ import io.rhizome.node.discovery.OwnAddress;
 import io.rhizome.node.discovery.SystemInterfaces;
 import io.rhizome.node.identity.BootEpoch;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Signing;
 import io.rhizome.node.identity.admission.AdmissionFile;
 import io.rhizome.node.identity.admission.InitialAdmissions;
@@ -60,7 +61,7 @@ final class ClusterWiring {
   final MeshTls tls;
   final EventLoops loops;
   final ExecutorService blocking;
-  final ExecutorService jobThreads;
+  final OperatorProofs proofs;
   final Membership membership;
   final LinkTraffic traffic;
   final MeshChannels channels;
@@ -94,7 +95,7 @@ final class ClusterWiring {
     tls = new MeshTls(identity, admitted);
     loops = shutdown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));
     blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
-    jobThreads = BlockingThreads.start(shutdown, "jobs-calls");
+    proofs = new OperatorProofs(id, admitted, System::nanoTime);
     membership = new Membership(id, admitted);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
     channels =
@@ -107,6 +108,11 @@ final class ClusterWiring {
   /** The node's name, or the start of its id if it has none. */
   String name() {
     return advertisement.labels().getOrDefault("name", id.shortName());
+  }
+
+  /** The address at which peers reach the other ports that are bound like the mesh port. */
+  String peerHost() {
+    return config.mesh().onAny() ? address.host() : config.mesh().bind();
   }
 
   /** The node's region, or an empty string. */

@@ -4,41 +4,38 @@ package io.rhizome.node;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.admin.AdminFeature;
 import io.rhizome.node.api.grpc.ApiServer;
-import io.rhizome.node.api.overview.NodeStatus;
 import io.rhizome.node.api.rest.RestServer;
-import io.rhizome.node.batch.JobsModule;
+import io.rhizome.node.batch.JobsFeature;
 import io.rhizome.node.cluster.PortCertificates;
 import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.identity.admission.JoinHandler;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PeerService;
-import io.rhizome.node.models.transfer.ModelService;
-import io.rhizome.node.placement.PlacementPeerService;
-import io.rhizome.node.quorum.peers.EpochExchangeService;
-import io.rhizome.node.quorum.peers.PolicyFeedService;
-import io.rhizome.node.quorum.peers.RaftService;
-import io.rhizome.node.quorum.peers.VotingEpoch;
-import io.rhizome.node.rollout.RolloutPeerService;
-import io.rhizome.node.runtime.BlockingCalls;
-import io.rhizome.node.runtime.BlockingThreads;
+import io.rhizome.node.models.transfer.ModelsFeature;
+import io.rhizome.node.overview.NodeStatus;
+import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.placement.PlacementFeature;
+import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
 import io.rhizome.node.serving.forward.ForwardService;
+import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.node.telemetry.LogFormat;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A running node. Starts its subsystems in order and stops them in reverse order.
@@ -47,7 +44,6 @@ import org.slf4j.LoggerFactory;
  * once. All other methods are thread-safe.
  */
 public final class Node implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(Node.class);
 
   private final NodeConfig config;
   private final ShutdownSequence shutdown;
@@ -56,7 +52,7 @@ public final class Node implements AutoCloseable {
   private final GossipStreams streams;
   private final GossipLoop gossip;
   private final ServingWiring requests;
-  private final PlacementWiring placement;
+  private final List<Feature> features = new ArrayList<>();
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
@@ -95,43 +91,89 @@ public final class Node implements AutoCloseable {
     streams =
         shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.admitted));
     gossip = cluster.startGossip(streams);
-    requests = new ServingWiring(cluster, policy, models, gossip);
-    placement = new PlacementWiring(cluster, policy, requests);
-    JobsModule jobs = openJobs();
-    ApiWiring ports = new ApiWiring(cluster, policy, requests, jobs, status(jobs), this::isReady);
-    mesh = startMeshServer(jobs, ports);
-    api = ports.startGrpc(placement.control, placement.rollouts);
+    requests = new ServingWiring(cluster, policy, models, gossip, features);
+    addFeatures(context());
+    ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
+    mesh = startMeshServer();
+    api = ports.startGrpc();
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followAdmissions(gossip, mesh, revocation);
-    policy.start();
-    reloadModels();
+    for (Feature feature : features) {
+      feature.start();
+    }
     ready = true;
     publishReadiness();
-    jobs.start();
-    placement.driver.start();
   }
 
-  private JobsModule openJobs() throws IOException {
-    return shutdown.add(
-        new JobsModule(
-            config,
-            new JobsModule.Ports(
-                cluster.id,
-                config.mesh().onAny() ? cluster.address.host() : config.mesh().bind(),
-                cluster.advertisement.labels(),
-                cluster.tls,
-                cluster.channels,
-                cluster.membership,
-                requests.ingress,
-                requests.inFlight,
-                () -> requests.serving.view().current(System.nanoTime()),
-                requests.names,
-                cluster.loops,
-                BlockingThreads.start(shutdown, "jobs-copies"))));
+  /**
+   * Creates the features in the order of their start. Policy and models come before their users.
+   */
+  private void addFeatures(FeatureContext node) throws IOException {
+    add(policy.feature());
+    add(new ModelsFeature(node));
+    add(new EnginesFeature(node, requests.engines));
+    add(new JobsFeature(node, cluster.peerHost()));
+    SitesFeature sites = add(new SitesFeature(node));
+    PlacementFeature placement = add(new PlacementFeature(node, sites));
+    add(new RolloutFeature(node, placement));
+    OverviewFeature overview = add(new OverviewFeature(node, sites));
+    add(new AdminFeature(node, overview));
   }
 
-  private MeshServer startMeshServer(JobsModule jobs, ApiWiring ports) throws IOException {
+  private <T extends Feature> T add(T feature) {
+    features.add(feature);
+    return feature;
+  }
+
+  private FeatureContext context() {
+    NodeStatus status =
+        new NodeStatus(
+            cluster.id,
+            cluster.advertisement,
+            cluster.membership,
+            requests.serving,
+            requests.local.executor(),
+            this::warnings);
+    return new FeatureContext(
+        config,
+        shutdown,
+        cluster.loops,
+        cluster.blocking,
+        cluster.id,
+        cluster.advertisement,
+        cluster.membership,
+        cluster.admitted,
+        cluster.tls,
+        cluster.channels,
+        cluster.peers,
+        cluster.traffic,
+        policy.store(),
+        policy.access,
+        cluster.proofs,
+        requests.routing,
+        requests.local.executor(),
+        ServingWiring.executorConfig(config).workers(),
+        requests.local.models(),
+        requests.serving,
+        requests.forwarder,
+        requests.served,
+        requests.ingress,
+        status::now);
+  }
+
+  private MeshServer startMeshServer() throws IOException {
+    int maxBytes = config.request().maxBytes();
+    List<PeerService> services = new ArrayList<>();
+    services.add(
+        new ForwardService(cluster.id, requests.serving, cluster.loops).asPeerService(maxBytes));
+    services.add(PeerService.of(streams));
+    features.forEach(feature -> services.addAll(feature.peerServices()));
+    JoinService join =
+        new JoinService(
+            new JoinHandler(cluster.id, policy.store(), System::nanoTime),
+            cluster.admitted,
+            policy.store());
     return shutdown.add(
         MeshServer.start(
             address(config.mesh()),
@@ -139,60 +181,17 @@ public final class Node implements AutoCloseable {
             cluster.admitted,
             cluster.traffic,
             requests.inFlight,
-            Stream.concat(
-                    Stream.of(
-                        new ForwardService(cluster.id, requests.serving, cluster.loops)
-                            .asPeerService(config.request().maxBytes())),
-                    Stream.of(
-                            new ModelService(requests.local.models().exports()),
-                            new PolicyFeedService(
-                                cluster.id,
-                                policy.store(),
-                                new VotingEpoch(policy.epochs, policy.quorum::voterEpoch),
-                                policy.quorum.thread()),
-                            new EpochExchangeService(policy.epochs, policy.store()::status),
-                            new RaftService(policy.voters, policy.quorum::acceptInvitation),
-                            new PlacementPeerService(placement.driver),
-                            new RolloutPeerService(placement.rollouts),
-                            requests.sites.exchange(),
-                            jobs.service(),
-                            jobs.exchange(),
-                            ports.activity(),
-                            ports.relayedAdmin(),
-                            streams)
-                        .map(PeerService::of))
-                .toList(),
-            new JoinService(
-                new JoinHandler(cluster.id, policy.store(), System::nanoTime),
-                cluster.admitted,
-                policy.store()),
+            services,
+            join,
             cluster.loops,
-            new BlockingCalls(
-                cluster.blocking,
-                cluster.jobThreads,
-                BlockingThreads.start(shutdown, "jobs-peers")),
-            config.request().maxBytes()));
+            maxBytes));
   }
 
-  private NodeStatus status(JobsModule jobs) {
-    return new NodeStatus(
-        cluster.id,
-        cluster.advertisement,
-        cluster.membership,
-        requests.serving,
-        requests.local.executor(),
-        List.of(
-            revocation::warnings,
-            jobs::warnings,
-            requests.sites.inventory()::warnings,
-            cluster.certificates::warnings,
-            this::pauseWarnings));
-  }
-
-  private List<String> pauseWarnings() {
-    return requests.serving.isPaused()
-        ? List.of("paused: other nodes serve its requests until `rhizome resume`")
-        : List.of();
+  private List<String> warnings() {
+    List<String> warnings = new ArrayList<>(revocation.warnings());
+    warnings.addAll(cluster.certificates.warnings());
+    features.forEach(feature -> warnings.addAll(feature.warnings()));
+    return warnings;
   }
 
   /** True if clients should use this node. */
@@ -202,14 +201,6 @@ public final class Node implements AutoCloseable {
 
   private synchronized void publishReadiness() {
     api.setReady(isReady());
-  }
-
-  private void reloadModels() throws InterruptedException {
-    try {
-      requests.local.models().start().get();
-    } catch (ExecutionException e) {
-      log.error("the models of the last run could not be loaded", e.getCause());
-    }
   }
 
   private static InetSocketAddress address(NodeConfig.Listen listen) {
@@ -253,8 +244,7 @@ public final class Node implements AutoCloseable {
   public void drain(Duration limit) throws InterruptedException {
     ready = false;
     api.setReady(false);
-    placement.driver.close();
-    placement.rollouts.close();
+    features.forEach(Feature::drain);
     ClusterWiring.leave(gossip);
     streams.close();
     long end = System.nanoTime() + limit.toNanos();

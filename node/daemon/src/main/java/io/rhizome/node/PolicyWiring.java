@@ -7,6 +7,8 @@ import io.rhizome.node.cluster.AdmissionsWriter;
 import io.rhizome.node.cluster.MeshKeys;
 import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.MeshKeySeeker;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.identity.admission.Founding;
 import io.rhizome.node.identity.admission.MeshRules;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.policy.ElapsedTime;
@@ -18,6 +20,7 @@ import io.rhizome.node.policy.raft.VoterConfig;
 import io.rhizome.node.quorum.BootstrapDecision;
 import io.rhizome.node.quorum.BootstrapProposer;
 import io.rhizome.node.quorum.PolicyCopyFile;
+import io.rhizome.node.quorum.PolicyFeature;
 import io.rhizome.node.quorum.QuorumConfig;
 import io.rhizome.node.quorum.QuorumMember;
 import io.rhizome.node.quorum.QuorumPorts;
@@ -34,10 +37,10 @@ import javax.net.ssl.SSLException;
 final class PolicyWiring {
   private static final long RECONCILE_MILLIS = 2_000;
 
-  final GrpcVoterTransport voters;
-  final Epochs epochs;
-  final QuorumMember quorum;
   final Access access;
+  private final GrpcVoterTransport voters;
+  private final Epochs epochs;
+  private final QuorumMember quorum;
   private final ClusterWiring cluster;
   private final ExecutorService blocking;
 
@@ -129,17 +132,13 @@ final class PolicyWiring {
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }
 
-  /** Starts to follow or vote. The first nodes of a mesh also propose its first policy. */
-  void start() {
-    quorum.start();
-    if (cluster.admissions.founding() != null) {
-      new BootstrapProposer(
-              cluster.admissions.founding(),
-              cluster.identity,
-              quorum.store(),
-              cluster.admitted,
-              quorum.thread())
-          .start();
-    }
+  Feature feature() {
+    Founding founding = cluster.admissions.founding();
+    BootstrapProposer founder =
+        founding == null
+            ? null
+            : new BootstrapProposer(
+                founding, cluster.identity, store(), cluster.admitted, quorum.thread());
+    return new PolicyFeature(cluster.id, cluster.meshId, quorum, epochs, voters, founder);
   }
 }

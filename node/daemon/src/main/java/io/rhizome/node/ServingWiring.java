@@ -8,6 +8,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.LocalEngines;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.feature.Feature;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ManifestResolver;
@@ -17,7 +18,6 @@ import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
 import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
-import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
@@ -26,22 +26,17 @@ import io.rhizome.node.serving.ModelNames;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.Tracing;
 import io.rhizome.node.serving.forward.GrpcForwarder;
-import io.rhizome.node.sites.LinkUsageExchange;
-import io.rhizome.node.sites.LocalInventory;
-import io.rhizome.node.sites.SiteAccounts;
-import io.rhizome.node.sites.SiteMonitor;
 import io.rhizome.node.telemetry.Metrics;
 import io.rhizome.node.telemetry.OtlpTracing;
-import io.rhizome.node.telemetry.SiteMetrics;
 import io.rhizome.node.telemetry.SlowRequestLog;
 import io.rhizome.node.telemetry.TraceIds;
 import io.rhizome.scheduler.admission.AdmissionConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,15 +58,12 @@ final class ServingWiring {
     }
   }
 
-  /** The node's inventory and the accounts of its site's links. */
-  record LocalSite(SiteAccounts accounts, LocalInventory inventory, LinkUsageExchange exchange) {}
-
   final LocalModels local;
   final LocalEngines engines;
   final InFlightBytes inFlight;
   final GrpcForwarder forwarder;
   final PolicyRouting routing;
-  final LocalSite sites;
+
   final Serving serving;
   final ModelNames names;
   final ManifestResolver manifests;
@@ -79,7 +71,12 @@ final class ServingWiring {
   final Ingress ingress;
   final Metrics metrics;
 
-  ServingWiring(ClusterWiring cluster, PolicyWiring policy, LocalModels local, GossipLoop gossip)
+  ServingWiring(
+      ClusterWiring cluster,
+      PolicyWiring policy,
+      LocalModels local,
+      GossipLoop gossip,
+      List<Feature> features)
       throws IOException {
     this.local = local;
     inFlight =
@@ -91,7 +88,7 @@ final class ServingWiring {
         PolicyRouting.watching(
             policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
     engines = openEngines(cluster, local, routing);
-    sites = openSite(cluster, policy, local.executor(), routing);
+
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -143,15 +140,11 @@ final class ServingWiring {
             new Metrics.Sources(
                 serving.counters(),
                 serving::load,
-                local.models(),
-                local.models().transfers(),
                 cluster.membership,
                 gossip::stats,
-                policy.store()::status,
                 ProcessMemory::rssBytes,
                 local.executor()::gpus,
-                engines::list,
-                new SiteMetrics(cluster.traffic.site(), sites.inventory()),
+                registry -> features.forEach(feature -> feature.addMetrics(registry)),
                 tracing));
   }
 
@@ -226,30 +219,5 @@ final class ServingWiring {
         ? tracing
         : new SlowRequestLog(
             threshold, tracing == null ? new TraceIds() : tracing, System::nanoTime, log::info);
-  }
-
-  private static LocalSite openSite(
-      ClusterWiring cluster, PolicyWiring policy, LocalExecutor executor, PolicyRouting routing) {
-    SiteAccounts accounts =
-        new SiteAccounts(
-            cluster.id,
-            cluster.traffic,
-            policy.store(),
-            cluster.config.data().resolve("links"),
-            InstantSource.system());
-    LocalInventory inventory =
-        new LocalInventory(cluster.config, executor, accounts, cluster.membership);
-    LinkUsageExchange exchange = new LinkUsageExchange(cluster.peers, accounts);
-    SiteMonitor monitor =
-        cluster.shutdown.add(
-            new SiteMonitor(
-                accounts,
-                inventory,
-                cluster.membership,
-                exchange::startWith,
-                routing::setAvoidedLinks));
-    cluster.loops.every(
-        SiteMonitor.TICK, new BackgroundTask(cluster.blocking, monitor::tick)::start);
-    return new LocalSite(accounts, inventory, exchange);
   }
 }

@@ -9,16 +9,28 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.rhizome.node.feature.Feature;
 import io.rhizome.node.serving.Serving;
+import java.util.stream.Stream;
 
 @AnalyzeClasses(packages = "io.rhizome.node", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
+  /** The packages that hold a {@link Feature}. They may use each other, but no shared part may. */
+  private static final DescribedPredicate<JavaClass> IN_A_FEATURE =
+      DescribedPredicate.describe(
+          "are in the package of a feature",
+          type ->
+              type.getPackage().getClasses().stream()
+                  .anyMatch(other -> !other.isInterface() && other.isAssignableTo(Feature.class)));
+
   @ArchTest
   static final ArchRule seesTheEngineThroughItsPortOnly =
       noClasses()
@@ -86,7 +98,7 @@ class ArchitectureTest {
                           "io.rhizome.node.identity",
                           "io.rhizome.node.memory",
                           "io.rhizome.node.runtime",
-                          "io.rhizome.node.client..")));
+                          "io.rhizome.node.keys")));
 
   @ArchTest
   static final ArchRule keepsOnlyWiringInTheRootPackage =
@@ -99,79 +111,75 @@ class ArchitectureTest {
           .haveNameMatching(".*[.](Node|[A-Za-z]+Wiring|package-info)");
 
   @ArchTest
-  static final ArchRule pointsOneWay =
-      layeredArchitecture()
-          .consideringOnlyDependenciesInAnyPackage("io.rhizome.node..")
-          .layer("wiring")
-          .definedBy("io.rhizome.node")
-          .layer("api")
-          .definedBy("io.rhizome.node.api..")
-          .layer("ingress")
-          .definedBy("io.rhizome.node.ingress..")
-          .layer("batch")
-          .definedBy("io.rhizome.node.batch..")
-          .layer("placement")
-          .definedBy("io.rhizome.node.placement..")
-          .layer("rollout")
-          .definedBy("io.rhizome.node.rollout..")
-          .layer("runtime")
-          .definedBy("io.rhizome.node.runtime..")
-          .layer("mesh")
-          .definedBy("io.rhizome.node.mesh..")
-          .layer("quorum")
-          .definedBy("io.rhizome.node.quorum..")
-          .layer("cluster")
-          .definedBy("io.rhizome.node.cluster..")
-          .layer("sites")
-          .definedBy("io.rhizome.node.sites..")
-          .layer("routing")
-          .definedBy("io.rhizome.node.routing..")
-          .layer("serving")
-          .definedBy("io.rhizome.node.serving..")
-          .layer("telemetry")
-          .definedBy("io.rhizome.node.telemetry..")
-          .layer("models")
-          .definedBy("io.rhizome.node.models..")
-          .layer("access")
-          .definedBy("io.rhizome.node.access..")
-          .layer("engines")
-          .definedBy("io.rhizome.node.engines..")
-          .layer("identity")
-          .definedBy("io.rhizome.node.identity..", "io.rhizome.node.config..")
-          .whereLayer("wiring")
-          .mayNotBeAccessedByAnyLayer()
-          .whereLayer("batch")
-          .mayOnlyBeAccessedByLayers("wiring")
-          .whereLayer("api")
-          .mayOnlyBeAccessedByLayers("wiring", "batch", "ingress")
-          .whereLayer("ingress")
-          .mayOnlyBeAccessedByLayers("wiring", "batch", "api")
-          .whereLayer("placement")
-          .mayOnlyBeAccessedByLayers("wiring", "api")
-          .whereLayer("rollout")
-          .mayOnlyBeAccessedByLayers("wiring")
-          .whereLayer("quorum")
-          .mayOnlyBeAccessedByLayers("wiring", "api", "cluster")
-          .whereLayer("cluster")
-          .mayOnlyBeAccessedByLayers("wiring", "api")
-          .whereLayer("sites")
-          .mayOnlyBeAccessedByLayers("wiring", "placement")
-          .whereLayer("routing")
-          .mayOnlyBeAccessedByLayers("wiring", "sites")
-          .whereLayer("serving")
-          .mayOnlyBeAccessedByLayers(
-              "wiring", "ingress", "rollout", "placement", "batch", "api", "telemetry", "routing")
-          .whereLayer("telemetry")
-          .mayOnlyBeAccessedByLayers("wiring")
-          .whereLayer("models")
-          .mayOnlyBeAccessedByLayers(
-              "wiring", "ingress", "rollout", "placement", "api", "serving", "telemetry")
-          .whereLayer("access")
-          .mayOnlyBeAccessedByLayers("wiring", "ingress", "api", "serving")
-          .whereLayer("engines")
-          .mayOnlyBeAccessedByLayers(
-              "wiring", "ingress", "placement", "batch", "api", "serving", "models", "telemetry")
-          .whereLayer("identity")
-          .mayOnlyBeAccessedByLayers(
-              "wiring", "sites", "batch", "api", "mesh", "quorum", "cluster", "engines");
+  static final ArchRule hasNoCyclesBetweenPackages =
+      slices().matching("io.rhizome.(**)").should().beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule keepsFeaturesOutOfTheSharedParts =
+      noClasses()
+          .that(DescribedPredicate.not(IN_A_FEATURE))
+          .and()
+          .resideOutsideOfPackage("io.rhizome.node")
+          .should()
+          .dependOnClassesThat(resideInAnyPackage("io.rhizome.node..").and(IN_A_FEATURE));
+
+  @ArchTest
+  static final ArchRule usesRolloutsThroughNodeOnly =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.rhizome.node.rollout")
+          .and()
+          .doNotHaveSimpleName("Node")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.rhizome.node.rollout");
+
+  @ArchTest
+  static final ArchRule leavesTelemetryToTheWiring =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("io.rhizome.node", "io.rhizome.node.telemetry")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.rhizome.node.telemetry");
+
+  @ArchTest
+  static final ArchRule keepsThePublicPortsOutOfTheRequestPath =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              below(
+                  "serving..",
+                  "routing",
+                  "models",
+                  "engines.*",
+                  "access",
+                  "cluster..",
+                  "identity..",
+                  "telemetry"))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(below("api..", "ingress", "feature"));
+
+  @ArchTest
+  static final ArchRule keepsTheRequestPathOutOfWhatItUses =
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              below(
+                  "models",
+                  "engines.*",
+                  "access",
+                  "cluster..",
+                  "identity..",
+                  "config",
+                  "memory",
+                  "runtime"))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(below("serving..", "routing"));
+
+  private static String[] below(String... packages) {
+    return Stream.of(packages).map(name -> "io.rhizome.node." + name).toArray(String[]::new);
+  }
 }

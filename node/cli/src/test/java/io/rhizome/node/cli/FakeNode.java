@@ -5,20 +5,22 @@ import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.PortAuthenticator;
+import io.rhizome.node.admin.AdminService;
 import io.rhizome.node.api.FakeJobs;
-import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.grpc.AccessGuard;
-import io.rhizome.node.api.grpc.JobService;
-import io.rhizome.node.api.grpc.PolicyRecoveryPort;
-import io.rhizome.node.api.grpc.PolicyService;
+import io.rhizome.node.api.grpc.InferenceService;
+import io.rhizome.node.api.grpc.MethodPermissions;
+import io.rhizome.node.batch.JobService;
+import io.rhizome.node.batch.TenantJobs;
+import io.rhizome.node.engines.EngineService;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.AdmittedMembers;
 import io.rhizome.node.identity.OperatorProofs;
@@ -26,6 +28,7 @@ import io.rhizome.node.identity.Signing;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.node.placement.PlacementService;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyException;
@@ -39,6 +42,9 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.quorum.PolicyRecoveryPort;
+import io.rhizome.node.quorum.PolicyService;
+import io.rhizome.node.rollout.RolloutService;
 import io.rhizome.node.serving.ModelNames;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.store.Digest;
@@ -139,7 +145,22 @@ public final class FakeNode {
                     ForkJoinPool.commonPool()))
             .addService(health.getHealthService())
             .intercept(
-                new AccessGuard(new PortAuthenticator(access, false), new AdminGuard(proofs)))
+                new AccessGuard(
+                    new PortAuthenticator(access, false),
+                    proofs,
+                    InferenceService.PERMISSIONS
+                        .and(AdminService.PERMISSIONS)
+                        .and(PolicyService.PERMISSIONS)
+                        .and(JobService.PERMISSIONS)
+                        .and(EngineService.PERMISSIONS)
+                        .and(PlacementService.PERMISSIONS)
+                        .and(RolloutService.PERMISSIONS)
+                        .and(
+                            MethodPermissions.forClients()
+                                .open(
+                                    MethodPermissions.OPEN_QUERY_BYTES,
+                                    HealthGrpc.getCheckMethod(),
+                                    HealthGrpc.getWatchMethod()))))
             .build()
             .start();
     address = "127.0.0.1:" + server.getPort();

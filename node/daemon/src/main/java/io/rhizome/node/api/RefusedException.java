@@ -27,6 +27,11 @@ public final class RefusedException extends Exception {
     return new RefusedException(ErrorCode.TOO_LARGE, message);
   }
 
+  /** Creates the rejection of a call for which no thread is free. */
+  public static RefusedException tooManyCalls() {
+    return new RefusedException(ErrorCode.OVERLOADED, "too many calls wait for a thread");
+  }
+
   /** Reserves memory for a request, or rejects the request as overloaded. */
   public static void reserveOrThrow(InFlightBytes.Hold hold, long bytes) throws RefusedException {
     if (!hold.grow(bytes)) {

@@ -3,7 +3,7 @@ package io.rhizome.node.api;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ReadyModels;
@@ -11,7 +11,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.DataType;
 import io.rhizome.node.protocol.inference.InferStatistics;
-import io.rhizome.node.executor.tasks.ModelConfig;
+import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelInput;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelOutput;
@@ -288,7 +288,7 @@ public final class ServedModels {
   }
 
   /** All models that usable nodes hold, those of engines included; once for each holder. */
-  Stream<Residency> held() {
+  public Stream<Residency> held() {
     return membership.get().models();
   }
 

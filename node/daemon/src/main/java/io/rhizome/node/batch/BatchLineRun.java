@@ -2,7 +2,7 @@
 package io.rhizome.node.batch;
 
 import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.jobs.ItemRunner.Answered;
 import io.rhizome.node.jobs.ItemRunner.Failed;
 import io.rhizome.node.jobs.ItemRunner.Outcome;

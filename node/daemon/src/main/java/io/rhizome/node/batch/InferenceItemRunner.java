@@ -4,7 +4,7 @@ package io.rhizome.node.batch;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.ingress.IngressBody;
 import io.rhizome.node.ingress.Sender;

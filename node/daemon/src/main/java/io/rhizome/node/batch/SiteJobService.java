@@ -26,10 +26,12 @@ import io.rhizome.node.jobs.JournalEntry;
 import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.node.mesh.BlockingFlowControl;
 import io.rhizome.node.mesh.CallingPeer;
+import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -97,6 +99,12 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
       return Status.UNAVAILABLE.withDescription(error.getMessage());
     }
     return Status.fromThrowable(error);
+  }
+
+  /** Runs the calls on {@code threads}. The liveness check must not queue behind a slow disk. */
+  public static BlockingCalls blockingOn(Executor threads) {
+    return BlockingCalls.of(SiteServiceGrpc.getServiceDescriptor(), threads)
+        .except(SiteServiceGrpc.getGetPartMethod());
   }
 
   @Override

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Adapters between the module {@code node/jobs} and the daemon: peers of the site, other sites, and
- * running items as requests. May depend on {@code serving}, {@code mesh} and {@code api}; only the
- * wiring uses it. Start reading at {@code JobsModule}.
+ * Batch jobs: their gRPC service and routes, and the adapters between the module {@code node/jobs}
+ * and the daemon, which reach the peers of the site and other sites, and run items as requests.
+ * Start reading at {@link io.rhizome.node.batch.JobsFeature}.
  */
 @NullMarked
 package io.rhizome.node.batch;

@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineModel;
+import io.rhizome.node.engines.call.EnginePaths;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
 import java.util.Collections;

@@ -2,8 +2,13 @@
 package io.rhizome.node.engines;
 
 import io.grpc.SynchronizationContext;
-import io.rhizome.node.engines.EngineFailure.Kind;
 import io.rhizome.node.engines.LocalEngines.Offer;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineFailure.Kind;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.ParserThreads;
 import java.util.Iterator;

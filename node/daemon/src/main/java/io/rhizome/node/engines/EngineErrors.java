@@ -3,7 +3,8 @@ package io.rhizome.node.engines;
 
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.ResponseHeaders;
-import io.rhizome.node.engines.EngineFailure.Kind;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineFailure.Kind;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;

@@ -2,7 +2,13 @@
 package io.rhizome.node.engines;
 
 import io.grpc.SynchronizationContext;
-import io.rhizome.node.engines.EngineFailure.Kind;
+import io.rhizome.node.engines.call.DeferredCall;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineFailure.Kind;
+import io.rhizome.node.engines.call.EngineModel;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.EngineSlots;

@@ -2,6 +2,7 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.config.EngineEntry;
+import io.rhizome.node.engines.call.ModelNaming;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;

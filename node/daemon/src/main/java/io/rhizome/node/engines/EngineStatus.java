@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.engines.call.EngineModel;
 import java.util.List;
 
 /**

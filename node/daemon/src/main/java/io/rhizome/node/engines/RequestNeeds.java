@@ -3,6 +3,8 @@ package io.rhizome.node.engines;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.rhizome.node.engines.call.EngineModel;
+import io.rhizome.node.engines.call.JsonRequestBody;
 import java.io.IOException;
 import java.util.Set;
 import java.util.regex.Pattern;

@@ -2,6 +2,7 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.engines.LocalEngines.Offer;
+import io.rhizome.node.engines.call.EngineModel;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;
 import java.util.Map;

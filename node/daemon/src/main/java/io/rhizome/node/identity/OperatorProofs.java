@@ -45,7 +45,7 @@ public final class OperatorProofs {
   }
 
   /** True if an operator of this mesh has the key of that id. */
-  boolean isOperator(byte[] id) {
+  public boolean isOperator(byte[] id) {
     return id.length == NodeId.BYTES && admitted.isOperator(NodeId.of(id));
   }
 

@@ -5,7 +5,7 @@
  * <p>Start reading at {@link io.rhizome.node.identity.AdmittedMembers}, the membership port. {@code
  * identity.admission} implements that port from policy, which is bootstrapped from the {@link
  * io.rhizome.node.keys.Roster}. {@link io.rhizome.node.identity.MeshTls} authenticates nodes, and
- * {@link io.rhizome.node.identity.AdminGuard} operators.
+ * {@link io.rhizome.node.api.grpc.AdminGuard} operators.
  */
 @NullMarked
 package io.rhizome.node.identity;

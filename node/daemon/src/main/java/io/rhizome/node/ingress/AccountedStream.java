@@ -6,6 +6,8 @@ import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.engines.EngineRequest;
 import io.rhizome.node.engines.PromptSize;
 import io.rhizome.node.engines.RequestBody;
+import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.RequestBody;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.ServingError;

@@ -3,7 +3,7 @@ package io.rhizome.node.ingress;
 
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferResponse;

@@ -2,7 +2,7 @@
 package io.rhizome.node.ingress;
 
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.protocol.MalformedException;
 
 /** A request in an engine's own protocol, whose answer comes back as a stream of bytes. */

@@ -46,7 +46,6 @@ public final class MeshServer implements AutoCloseable {
    * @param admitted the nodes that may call services other than {@code join}
    * @param inFlight the memory budget for forwarded requests and joins
    * @param join open to any caller that completes the TLS handshake
-   * @param blocking runs the calls that block
    * @throws IOException if the port cannot be bound
    */
   public static MeshServer start(
@@ -58,7 +57,6 @@ public final class MeshServer implements AutoCloseable {
       List<PeerService> services,
       BindableService join,
       EventLoops loops,
-      BlockingCalls blocking,
       int maxMessageBytes)
       throws IOException {
     MeshConnections connections = new MeshConnections(admitted, traffic);
@@ -71,7 +69,10 @@ public final class MeshServer implements AutoCloseable {
             .sslContext(tls.server())
             .addTransportFilter(new PeerIdentity(connections))
             .directExecutor()
-            .callExecutor(blocking)
+            .callExecutor(
+                services.stream()
+                    .map(PeerService::blocking)
+                    .reduce(BlockingCalls.NONE, BlockingCalls::and))
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(maxMessageBytes)

@@ -5,7 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.Digest;

@@ -3,7 +3,7 @@ package io.rhizome.node.models;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;

@@ -6,7 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.RttEstimate;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.executor.LocalExecutor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;

@@ -4,8 +4,8 @@
  *
  * <p>Start with {@link io.rhizome.node.placement.PlacementDriver}, which owns the thread. {@link
  * io.rhizome.node.placement.PlacementDocuments} turns policy into rules, and {@link
- * io.rhizome.node.placement.PlacementFacts} supplies measurements. May depend on models, serving
- * and the mesh transport; only wiring and the API depend on it.
+ * io.rhizome.node.placement.PlacementFacts} supplies measurements. Depends on sites, models and
+ * serving. {@link io.rhizome.node.placement.PlacementFeature} plugs it into the node.
  */
 @NullMarked
 package io.rhizome.node.placement;

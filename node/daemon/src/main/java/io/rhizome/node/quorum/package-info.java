@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Voter membership: which nodes vote on policy. Covers bootstrap, promotion, replacement and
- * recovery.
+ * Policy on this node: its public service and routes, and which nodes vote on it. Covers bootstrap,
+ * promotion, replacement and recovery.
  *
- * <p>Start reading at {@link io.rhizome.node.quorum.QuorumMember}. This package may depend on
- * {@code identity} and on the module {@code node/policy}, and reaches other nodes through {@link
- * io.rhizome.node.quorum.QuorumPorts} only.
+ * <p>Start reading at {@link io.rhizome.node.quorum.QuorumMember}, which reaches other nodes
+ * through {@link io.rhizome.node.quorum.QuorumPorts} only. {@link
+ * io.rhizome.node.quorum.PolicyFeature} offers it to peers and operators.
  */
 @NullMarked
 package io.rhizome.node.quorum;

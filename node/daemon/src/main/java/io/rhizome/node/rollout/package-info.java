@@ -2,8 +2,8 @@
 /**
  * Runs {@link io.rhizome.scheduler.rollout} on a real node.
  *
- * <p>Start with {@link io.rhizome.node.rollout.RolloutDriver}, which owns the thread. May depend on
- * models, serving and the mesh transport; only wiring depends on it.
+ * <p>Start reading at {@link io.rhizome.node.rollout.RolloutFeature}, and then {@code
+ * RolloutDriver}. Depends on placement, models and serving; only {@code Node} depends on it.
  */
 @NullMarked
 package io.rhizome.node.rollout;

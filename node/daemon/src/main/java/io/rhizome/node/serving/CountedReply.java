@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.EngineFailure;
-import io.rhizome.node.engines.EngineReply;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineReply;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopMetadata;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.runtime.Timers;
 import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;

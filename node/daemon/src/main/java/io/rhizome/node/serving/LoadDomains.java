@@ -4,7 +4,7 @@ package io.rhizome.node.serving;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

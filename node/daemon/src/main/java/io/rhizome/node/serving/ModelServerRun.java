@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.AttachedEngines;
-import io.rhizome.node.engines.DeferredCall;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineFailure;
-import io.rhizome.node.engines.EngineFailure.Kind;
-import io.rhizome.node.engines.EngineReply;
-import io.rhizome.node.engines.Requester;
+import io.rhizome.node.engines.call.AttachedEngines;
+import io.rhizome.node.engines.call.DeferredCall;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineFailure.Kind;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.ModelUse;

@@ -4,7 +4,7 @@ package io.rhizome.node.serving;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.access.AccessException;
-import io.rhizome.node.engines.Requester;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Priority;

@@ -2,7 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.engines.AttachedEngines;
+import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.models.ReadyModels;
 import java.util.function.LongSupplier;

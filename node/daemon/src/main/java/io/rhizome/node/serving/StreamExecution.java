@@ -2,10 +2,10 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineFailure;
-import io.rhizome.node.engines.EngineReply;
-import io.rhizome.node.engines.Requester;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;

@@ -25,7 +25,7 @@ public interface StreamReply {
 
   /**
    * The next bytes of the body. Comes only as often as {@link
-   * io.rhizome.node.engines.EngineCall#request} allowed.
+   * io.rhizome.node.engines.call.EngineCall#request} allowed.
    */
   void onChunk(byte[] bytes);
 

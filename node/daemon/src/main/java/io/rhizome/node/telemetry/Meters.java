@@ -10,12 +10,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.Member;
-import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.transport.GossipStats;
-import io.rhizome.node.engines.EngineState;
-import io.rhizome.node.engines.EngineStatus;
-import io.rhizome.node.models.TransferCounters;
-import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ModelCounters;
 import io.rhizome.node.serving.RequestCounters;
@@ -30,7 +25,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
-/** Registers all metrics except Triton's with Micrometer. */
+/**
+ * Registers the metrics of the request path, gossip and the process, and then those of features.
+ */
 final class Meters {
   private static final double NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -43,14 +40,13 @@ final class Meters {
     bindRequests();
     bindRejections();
     bindLoad();
-    bindModels();
-    bindEngines();
+
     bindMembership();
     bindGossip();
     bindSpans();
-    bindPolicy();
+
     bindProcess();
-    registry.getPrometheusRegistry().register(sources.sites());
+    sources.features().accept(registry);
   }
 
   PrometheusMeterRegistry registry() {
@@ -104,44 +100,6 @@ final class Meters {
 
   private long waiting() {
     return sources.counters().models().values().stream().mapToLong(ModelCounters::pending).sum();
-  }
-
-  private void bindModels() {
-    for (Residency.State state : Residency.State.values()) {
-      Gauge.builder("rhizome.models", () -> models(state))
-          .description("Versions of models on this node, by state")
-          .tags("state", lower(state))
-          .register(registry);
-    }
-    String transferred = "rhizome.transfer.bytes";
-    String help = "Bytes of models that went from node to node";
-    TransferCounters transfers = sources.transfers();
-    count(transferred, help, transfers, TransferCounters::fetchedBytes, "direction", "in");
-    count(transferred, help, transfers, TransferCounters::servedBytes, "direction", "out");
-  }
-
-  private long models(Residency.State state) {
-    return sources.models().resident().stream().filter(held -> held.state() == state).count();
-  }
-
-  private void bindEngines() {
-    for (EngineState state : EngineState.values()) {
-      Gauge.builder("rhizome.engines", () -> engines(state))
-          .description("Engines attached to this node, by state")
-          .tags("state", lower(state))
-          .register(registry);
-    }
-    Gauge.builder("rhizome.engine.requests", this::engineRequests)
-        .description("Requests in flight from this node to its engines")
-        .register(registry);
-  }
-
-  private long engines(EngineState state) {
-    return sources.engines().get().stream().filter(engine -> engine.state() == state).count();
-  }
-
-  private long engineRequests() {
-    return sources.engines().get().stream().mapToLong(EngineStatus::running).sum();
   }
 
   private void bindMembership() {
@@ -198,25 +156,6 @@ final class Meters {
       count("rhizome.spans", help, tracing, OtlpTracing::failed, "outcome", "failed");
       count("rhizome.spans", help, tracing, OtlpTracing::dropped, "outcome", "dropped");
     }
-  }
-
-  private void bindPolicy() {
-    Supplier<PolicyStatus> policy = sources.policy();
-    gauge("rhizome.policy.version", "Policy version here", () -> policy.get().version());
-    gauge(
-        "rhizome.policy.age.seconds",
-        "Time since this node's policy was last confirmed as current; +Inf for never",
-        () -> age(policy.get()));
-    for (PolicyStatus.Role role : PolicyStatus.Role.values()) {
-      Gauge.builder("rhizome.policy.role", () -> policy.get().role() == role ? 1 : 0)
-          .description("1 for the role that this node has in policy")
-          .tags("role", lower(role))
-          .register(registry);
-    }
-  }
-
-  private static double age(PolicyStatus status) {
-    return status.ageNanos() == Long.MAX_VALUE ? Double.POSITIVE_INFINITY : status.ageNanos() / 1e9;
   }
 
   private void bindProcess() {

@@ -4,14 +4,11 @@ package io.rhizome.node.telemetry;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.transport.GossipStats;
-import io.rhizome.node.engines.EngineStatus;
 import io.rhizome.node.executor.devices.Gpu;
-import io.rhizome.node.models.ReadyModels;
-import io.rhizome.node.models.TransferCounters;
-import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.serving.RequestCounters;
 import io.rhizome.scheduler.Load;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,29 +27,21 @@ public final class Metrics {
    *
    * @param counters request outcomes
    * @param load this node's load
-   * @param models stored and loaded models
-   * @param transfers model bytes exchanged with peers
    * @param membership the membership view
    * @param gossip gossip transport statistics
-   * @param policy the policy replication status
    * @param rssBytes resident memory of the process
    * @param gpus this machine's GPUs
-   * @param engines the attached engines
-   * @param sites power draw and traffic between sites
+   * @param features registers the metrics of features, before the first scrape
    * @param tracing null if tracing is off
    */
   public record Sources(
       RequestCounters counters,
       Supplier<Load> load,
-      ReadyModels models,
-      TransferCounters transfers,
       Supplier<MembershipView> membership,
       Supplier<GossipStats> gossip,
-      Supplier<PolicyStatus> policy,
       LongSupplier rssBytes,
       Supplier<List<Gpu>> gpus,
-      Supplier<List<EngineStatus>> engines,
-      SiteMetrics sites,
+      Consumer<PrometheusMeterRegistry> features,
       @Nullable OtlpTracing tracing) {}
 
   public Metrics(Sources sources) {

@@ -4,8 +4,8 @@
  *
  * <p>Start reading at {@link io.rhizome.node.telemetry.Metrics}, which reads other packages'
  * counters on each scrape. Only {@link io.rhizome.node.telemetry.OtlpTracing} and the slow request
- * log run on the request path, and only if configured. No other package uses Micrometer,
- * OpenTelemetry or Logback.
+ * log run on the request path, and only if configured. Features register their own metrics. No
+ * other package uses OpenTelemetry or Logback.
  */
 @NullMarked
 package io.rhizome.node.telemetry;

@@ -4,7 +4,7 @@ package io.rhizome.node.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.jobs.ItemRunner.Answered;
 import io.rhizome.node.jobs.ItemRunner.Failed;
 import java.nio.charset.StandardCharsets;

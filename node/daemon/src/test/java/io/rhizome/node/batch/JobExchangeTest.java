@@ -13,6 +13,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.mesh.v1.JobExchangeGrpc;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.identity.MeshTls;
@@ -106,7 +107,7 @@ class JobExchangeTest {
             .sslContext(tls.server())
             .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
             .directExecutor()
-            .callExecutor(new BlockingCalls(blocking))
+            .callExecutor(BlockingCalls.of(JobExchangeGrpc.getServiceDescriptor(), blocking))
             .addService(
                 ServerInterceptors.intercept(
                     new JobExchangeService(known, () -> members),

@@ -20,7 +20,6 @@ import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerAuthentication;
-import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.store.Digest;
 import java.io.IOException;
@@ -76,7 +75,7 @@ class SiteJobServiceTest {
             .sslContext(new MeshTls(nodes.identity(1), nodes.admitted()).server())
             .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
             .directExecutor()
-            .callExecutor(new BlockingCalls(blocking, blocking, siteThreads))
+            .callExecutor(SiteJobService.blockingOn(siteThreads))
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(journal, () -> part, () -> 7, node -> true),

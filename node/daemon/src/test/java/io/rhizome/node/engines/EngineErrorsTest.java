@@ -4,6 +4,7 @@ package io.rhizome.node.engines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.common.ResponseHeaders;
+import io.rhizome.node.engines.call.EngineFailure;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -3,6 +3,7 @@ package io.rhizome.node.engines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.engines.call.EngineModel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -6,6 +6,11 @@ import static io.rhizome.scheduler.Priority.INTERACTIVE;
 import static io.rhizome.scheduler.Priority.STANDARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineModel;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Priority;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Priority;
 import java.util.Optional;
 import java.util.Set;
@@ -11,16 +12,16 @@ import java.util.Set;
  * @param models the models that it may use; empty for all
  * @param sites the sites at which its requests may run; empty for all
  */
-record FakeRequester(
+public record FakeRequester(
     String tenant, Set<String> models, Set<String> sites, Priority priority, long deadlineNanos)
     implements Requester {
-  FakeRequester(String tenant, Set<String> models, Set<String> sites) {
+  public FakeRequester(String tenant, Set<String> models, Set<String> sites) {
     this(tenant, models, sites, Priority.STANDARD, Long.MAX_VALUE);
   }
 
-  static final FakeRequester ANONYMOUS = of("");
+  public static final FakeRequester ANONYMOUS = of("");
 
-  static FakeRequester of(String tenant) {
+  public static FakeRequester of(String tenant) {
     return new FakeRequester(tenant, Set.of(), Set.of());
   }
 

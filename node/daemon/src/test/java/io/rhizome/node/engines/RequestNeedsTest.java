@@ -3,6 +3,7 @@ package io.rhizome.node.engines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.engines.call.EngineModel;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 

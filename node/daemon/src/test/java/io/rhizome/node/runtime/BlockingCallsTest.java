@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.rhizome.mesh.v1.JobExchangeGrpc;
 import io.rhizome.mesh.v1.SiteServiceGrpc;
+import io.rhizome.node.batch.SiteJobService;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.JobServiceGrpc;
 import java.util.concurrent.Executor;
@@ -19,7 +20,11 @@ class BlockingCallsTest {
   private final Executor threads = Runnable::run;
   private final Executor jobThreads = task -> task.run();
   private final Executor siteThreads = task -> new Thread(task).start();
-  private final BlockingCalls calls = new BlockingCalls(threads, jobThreads, siteThreads);
+  private final BlockingCalls calls =
+      BlockingCalls.of(AdminServiceGrpc.getServiceDescriptor(), threads)
+          .and(BlockingCalls.of(JobServiceGrpc.getServiceDescriptor(), jobThreads))
+          .and(BlockingCalls.of(JobExchangeGrpc.getServiceDescriptor(), jobThreads))
+          .and(SiteJobService.blockingOn(siteThreads));
 
   /** A stub call that only has a method descriptor. */
   private record Call<Q, R>(MethodDescriptor<Q, R> method) {

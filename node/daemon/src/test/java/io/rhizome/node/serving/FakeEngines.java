@@ -2,11 +2,11 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.AttachedEngines;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineReply;
-import io.rhizome.node.engines.EngineRequest;
-import io.rhizome.node.engines.Requester;
+import io.rhizome.node.engines.call.AttachedEngines;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Load;
 import java.util.ArrayList;
 import java.util.List;

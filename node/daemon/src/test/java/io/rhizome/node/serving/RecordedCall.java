@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.call.EngineCall;
 
 /** Records what a client asks of its stream. */
 abstract class RecordedCall implements EngineCall {

@@ -7,13 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.swim.SwimCounters;
 import io.rhizome.gossip.transport.GossipStats;
+import io.rhizome.node.engines.EngineMetrics;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.TransferCounters;
+import io.rhizome.node.models.transfer.ModelMetrics;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.quorum.PolicyMetrics;
+import io.rhizome.node.sites.SiteMetrics;
 import io.rhizome.node.telemetry.Metrics;
-import io.rhizome.node.telemetry.SiteMetrics;
 import io.rhizome.scheduler.Load;
 import io.rhizome.v1.NodeInventory;
 import java.time.Duration;
@@ -91,21 +94,32 @@ class ScrapeTest {
   }
 
   private String scrape() {
+    TransferCounters transfers = new TransferCounters();
     Metrics.Sources sources =
         new Metrics.Sources(
             mesh.serving.counters(),
             () -> new Load(2, 8, 0, 1_000),
-            mesh.models,
-            new TransferCounters(),
             mesh::membership,
             () -> new GossipStats(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, new SwimCounters(1, 2, 3, 4, 5)),
-            () ->
-                new PolicyStatus(
-                    PolicyStatus.Role.VOTER, List.of(), Optional.empty(), 3, 7, 2_500_000_000L),
             () -> 1L << 40,
             () -> List.of(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 30, 37)),
-            List::of,
-            new SiteMetrics("", NodeInventory::getDefaultInstance),
+            registry -> {
+              new ModelMetrics(mesh.models, transfers).bindTo(registry);
+              new PolicyMetrics(
+                      () ->
+                          new PolicyStatus(
+                              PolicyStatus.Role.VOTER,
+                              List.of(),
+                              Optional.empty(),
+                              3,
+                              7,
+                              2_500_000_000L))
+                  .bindTo(registry);
+              new EngineMetrics(List::of).bindTo(registry);
+              registry
+                  .getPrometheusRegistry()
+                  .register(new SiteMetrics("", NodeInventory::getDefaultInstance));
+            },
             null);
     return new Metrics(sources).scrape();
   }

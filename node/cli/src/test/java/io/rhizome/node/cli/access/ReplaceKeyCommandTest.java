@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
-import io.rhizome.node.api.grpc.PolicyRecoveryPort;
-import io.rhizome.node.api.grpc.PolicyService;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.identity.admission.AdmissionFile;
@@ -18,6 +16,8 @@ import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.quorum.PolicyRecoveryPort;
+import io.rhizome.node.quorum.PolicyService;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

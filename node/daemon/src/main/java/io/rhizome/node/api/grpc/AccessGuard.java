@@ -17,8 +17,8 @@ import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.serving.ServingError;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
@@ -31,20 +31,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AccessGuard implements ServerInterceptor {
   /** The caller of an authorized call. */
-  static final Context.Key<Caller> CALLER = Context.key("rhizome-caller");
+  public static final Context.Key<Caller> CALLER = Context.key("rhizome-caller");
 
   /** The credentials of an authorized call. */
-  static final Context.Key<ClientCredentials> CREDENTIALS = Context.key("rhizome-credentials");
+  public static final Context.Key<ClientCredentials> CREDENTIALS =
+      Context.key("rhizome-credentials");
 
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> API_KEY = key("x-api-key");
 
   private final PortAuthenticator authenticator;
+  private final MethodPermissions permissions;
   private final AdminGuard operators;
 
-  public AccessGuard(PortAuthenticator authenticator, AdminGuard operators) {
+  public AccessGuard(
+      PortAuthenticator authenticator, OperatorProofs proofs, MethodPermissions permissions) {
     this.authenticator = authenticator;
-    this.operators = operators;
+    this.permissions = permissions;
+    this.operators = new AdminGuard(proofs, permissions);
   }
 
   private static Metadata.Key<String> key(String name) {
@@ -54,7 +58,8 @@ public final class AccessGuard implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Optional<Permission> permission = MethodPermissions.of(call.getMethodDescriptor());
+    Optional<Permission> permission =
+        permissions.of(call.getMethodDescriptor().getFullMethodName());
     if (permission.isEmpty() || operators.isByOperator(call.getMethodDescriptor(), headers)) {
       return operators.interceptCall(call, headers, next);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
+import io.rhizome.v1.AdminServiceGrpc;
+
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
@@ -14,23 +16,20 @@ import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.node.access.PortAuthenticator;
+import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.memory.CallLimits;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.mesh.ConnectionLimit;
-import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
-import io.rhizome.v1.AdminServiceGrpc;
-import io.rhizome.v1.JobServiceGrpc;
-import io.rhizome.v1.PlacementServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** The public gRPC server, with a plaintext port, a TLS port or both. Set up by one thread. */
 public final class ApiServer implements AutoCloseable {
@@ -42,8 +41,6 @@ public final class ApiServer implements AutoCloseable {
   private static final int RESET_WINDOW_SECONDS = 10;
   private static final long IDLE_MINUTES = 5;
   private static final long OPEN_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final int QUERY_BYTES = 256 << 10;
-  private static final int PREVIEW_BYTES = 1 << 20;
 
   /** The largest manifest, with room for its signer and signature. */
   private static final int SIGNED_MANIFEST_BYTES = ManifestJson.MAX_BYTES + (1 << 10);
@@ -54,18 +51,9 @@ public final class ApiServer implements AutoCloseable {
    */
   private static final long MARGIN_BYTES = 64 << 10;
 
-  /** The size limits of the methods whose messages may exceed {@link #QUERY_BYTES}. */
-  private static final Map<String, Integer> LARGER_MESSAGES =
-      Map.of(
-          RawMessages.MODEL_INFER.getFullMethodName(), Integer.MAX_VALUE,
-          RawMessages.MODEL_STREAM_INFER.getFullMethodName(), Integer.MAX_VALUE,
-          JobServiceGrpc.getSubmitJobMethod().getFullMethodName(), Integer.MAX_VALUE,
-          AdminServiceGrpc.getPushModelMethod().getFullMethodName(), Integer.MAX_VALUE,
-          PlacementServiceGrpc.getPreviewPlacementMethod().getFullMethodName(), PREVIEW_BYTES);
-
   private final HealthStatusManager health = new HealthStatusManager();
   private final List<ServerServiceDefinition> services;
-  private final JobService jobs;
+  private final MethodPermissions permissions;
   private final EventLoops loops;
   private final BlockingCalls blockingCalls;
   private final int maxMessageBytes;
@@ -77,60 +65,56 @@ public final class ApiServer implements AutoCloseable {
    * Request limits.
    *
    * @param maxBytes the maximum message size
-   * @param arrivalNanos the time limit for receiving a message; {@link OpenMethods} have their own
+   * @param arrivalNanos the time limit for receiving a message; open methods have their own
    */
   public record Requests(int maxBytes, long arrivalNanos) {}
 
   /**
    * Creates a server that does not listen yet.
    *
-   * @param blockingCalls runs calls that may block; inference runs on the event loops
+   * @param offered the services besides health and reflection
    * @param inFlight the memory budget for calls
    * @param requests the size and time limits
    */
   public ApiServer(
-      ServerServiceDefinition inference,
-      AdminService admin,
-      EngineService engines,
-      PlacementService placement,
-      RolloutService rollouts,
-      PolicyService policy,
-      JobService jobs,
-      AccessGuard guard,
+      List<PublicService> offered,
+      PortAuthenticator authenticator,
+      OperatorProofs proofs,
       EventLoops loops,
-      BlockingCalls blockingCalls,
       InFlightBytes inFlight,
       Requests requests) {
+    List<PublicService> all = new ArrayList<>(offered);
+    all.add(open(health.getHealthService()));
+    all.add(open(ProtoReflectionServiceV1.newInstance()));
+    all.add(open(olderReflection()));
+    this.permissions =
+        all.stream().map(PublicService::permissions).reduce(MethodPermissions::and).orElseThrow();
+    AccessGuard guard = new AccessGuard(authenticator, proofs, permissions);
     CallLimits limits =
         new CallLimits(loops::timers, method -> arrivalNanos(method, requests.arrivalNanos()));
     this.services =
-        Stream.of(
-                ServerInterceptors.intercept(inference, guard),
-                ServerInterceptors.intercept(admin, guard),
-                ServerInterceptors.intercept(engines, guard),
-                ServerInterceptors.intercept(placement, guard),
-                ServerInterceptors.intercept(rollouts, guard),
-                ServerInterceptors.intercept(policy, guard),
-                ServerInterceptors.intercept(jobs.definition(), guard),
-                health.getHealthService().bindService(),
-                ProtoReflectionServiceV1.newInstance().bindService(),
-                olderReflection().bindService())
+        all.stream()
+            .map(service -> ServerInterceptors.intercept(service.definition(), guard))
             .map(service -> ServerInterceptors.intercept(BoundedMessages.of(service), limits))
             .toList();
     this.memory =
-        new CallMemory(
-            inFlight, method -> maxBytes(method, requests.maxBytes()), ApiServer::maxFirstBytes);
-    this.jobs = jobs;
+        new CallMemory(inFlight, method -> permissions.maxBytes(method, requests.maxBytes()), ApiServer::maxFirstBytes);
     this.loops = loops;
-    this.blockingCalls = blockingCalls;
+    this.blockingCalls =
+        all.stream().map(PublicService::blocking).reduce(BlockingCalls.NONE, BlockingCalls::and);
     this.maxMessageBytes = (int) Math.min(Integer.MAX_VALUE, requests.maxBytes() + MARGIN_BYTES);
     setReady(false);
   }
 
-  /** Only messages that carry a model or its inputs may be as large as {@code most}. */
-  private static int maxBytes(String method, int most) {
-    int usual = Math.min(most, LARGER_MESSAGES.getOrDefault(method, QUERY_BYTES));
-    return OpenMethods.maxBytes(method).orElse(usual);
+  private static PublicService open(BindableService service) {
+    MethodDescriptor<?, ?>[] methods =
+        service
+            .bindService()
+            .getServiceDescriptor()
+            .getMethods()
+            .toArray(MethodDescriptor<?, ?>[]::new);
+    return PublicService.of(
+        service, MethodPermissions.forClients().open(MethodPermissions.OPEN_QUERY_BYTES, methods));
   }
 
   /** An operator's proof covers the first message, so that is read before its sender is known. */
@@ -147,8 +131,8 @@ public final class ApiServer implements AutoCloseable {
   }
 
   /** Returns the receive time limit; 0 (none) for uploads and calls with their own deadline. */
-  private static long arrivalNanos(MethodDescriptor<?, ?> method, long usual) {
-    if (OpenMethods.maxBytes(method.getFullMethodName()).isPresent()) {
+  private long arrivalNanos(MethodDescriptor<?, ?> method, long usual) {
+    if (permissions.isOpen(method.getFullMethodName())) {
       return OPEN_ARRIVAL_NANOS;
     }
     boolean bounded = Context.current().getDeadline() != null;
@@ -194,10 +178,10 @@ public final class ApiServer implements AutoCloseable {
     services.forEach(service -> health.setStatus(service.getServiceDescriptor().getName(), status));
   }
 
-  /** Stops accepting calls and ends job watches. Other running calls continue. */
+  /** Stops accepting calls. Running calls continue. */
   public void shutdown() {
     health.enterTerminalState();
-    jobs.endWatches();
+
     servers.forEach(Server::shutdown);
   }
 

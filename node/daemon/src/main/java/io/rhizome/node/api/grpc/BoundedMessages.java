@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
  * hundred, so a request's fields are counted before it is parsed. Methods that take encoded
  * requests are left as they are, and must set their own bounds.
  */
-final class BoundedMessages {
+public final class BoundedMessages {
   /** Enough for a preview of the most placements that policy holds; a few megabytes if parsed. */
   static final int MAX_FIELDS = 32_768;
 
@@ -45,7 +45,7 @@ final class BoundedMessages {
   }
 
   /** Returns a service with the same name and schema, whose methods may have other types. */
-  static ServerServiceDefinition replaceMethods(
+  public static ServerServiceDefinition replaceMethods(
       ServerServiceDefinition service, UnaryOperator<ServerMethodDefinition<?, ?>> replacement) {
     List<ServerMethodDefinition<?, ?>> methods =
         service.getMethods().stream().map(replacement).toList();
@@ -59,7 +59,7 @@ final class BoundedMessages {
   }
 
   /** Returns a method's descriptor for a handler that takes encoded requests. */
-  static <R> MethodDescriptor<byte[], R> withEncodedRequests(MethodDescriptor<?, R> method) {
+  public static <R> MethodDescriptor<byte[], R> withEncodedRequests(MethodDescriptor<?, R> method) {
     return method.toBuilder(
             RawMessages.MODEL_INFER.getRequestMarshaller(), method.getResponseMarshaller())
         .build();

@@ -12,6 +12,7 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
@@ -65,6 +66,34 @@ import org.jspecify.annotations.Nullable;
  * described, by every node.
  */
 public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferenceServiceImplBase {
+  /** Who may call this service. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forClients()
+          .open(
+              MethodPermissions.OPEN_QUERY_BYTES,
+              GRPCInferenceServiceGrpc.getServerLiveMethod(),
+              GRPCInferenceServiceGrpc.getServerReadyMethod())
+          .allow(
+              Permission.MODELS,
+              GRPCInferenceServiceGrpc.getServerMetadataMethod(),
+              GRPCInferenceServiceGrpc.getModelReadyMethod(),
+              GRPCInferenceServiceGrpc.getModelMetadataMethod(),
+              GRPCInferenceServiceGrpc.getModelConfigMethod(),
+              GRPCInferenceServiceGrpc.getModelStatisticsMethod(),
+              GRPCInferenceServiceGrpc.getRepositoryIndexMethod())
+          .allow(
+              Permission.CONTROL,
+              GRPCInferenceServiceGrpc.getRepositoryModelLoadMethod(),
+              GRPCInferenceServiceGrpc.getRepositoryModelUnloadMethod())
+          .allow(
+              Permission.INFER,
+              GRPCInferenceServiceGrpc.getModelInferMethod(),
+              GRPCInferenceServiceGrpc.getModelStreamInferMethod())
+          .largeRequests(
+              Integer.MAX_VALUE,
+              GRPCInferenceServiceGrpc.getModelInferMethod(),
+              GRPCInferenceServiceGrpc.getModelStreamInferMethod());
+
   private static final Metadata.Key<String> POLICY_AGE =
       Metadata.Key.of("rhizome-policy-age-seconds", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> CLASS =

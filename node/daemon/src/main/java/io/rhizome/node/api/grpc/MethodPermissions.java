@@ -3,59 +3,108 @@ package io.rhizome.node.api.grpc;
 
 import io.grpc.MethodDescriptor;
 import io.rhizome.node.access.Permission;
-import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
-import io.rhizome.v1.AdminServiceGrpc;
-import io.rhizome.v1.EngineServiceGrpc;
-import io.rhizome.v1.JobServiceGrpc;
-import io.rhizome.v1.PlacementServiceGrpc;
-import io.rhizome.v1.PolicyServiceGrpc;
-import io.rhizome.v1.RolloutServiceGrpc;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Maps the methods of the public gRPC port to permissions. */
-final class MethodPermissions {
-  private MethodPermissions() {}
+/**
+ * Declares who may call the methods of a public service, and how large their requests may be. A
+ * method that is not declared needs an operator's proof. Immutable.
+ */
+public final class MethodPermissions {
+  /** The size limit of a request, unless its method declares another. */
+  private static final int QUERY_BYTES = 256 << 10;
 
-  /** Returns the required permission; empty for open and operator-only methods. */
-  static Optional<Permission> of(MethodDescriptor<?, ?> method) {
-    String name = String.valueOf(method.getBareMethodName());
-    return switch (String.valueOf(method.getServiceName())) {
-      case GRPCInferenceServiceGrpc.SERVICE_NAME -> ofInference(name);
-      case AdminServiceGrpc.SERVICE_NAME ->
-          switch (name) {
-            case "Status", "ListNodes", "GetOverview", "ListModels", "ShowModel", "Explain" ->
-                Optional.of(Permission.OBSERVE);
-            default -> Optional.empty();
-          };
-      case EngineServiceGrpc.SERVICE_NAME ->
-          name.equals("ListEngines") ? Optional.of(Permission.OBSERVE) : Optional.empty();
-      case PlacementServiceGrpc.SERVICE_NAME ->
-          name.equals("GetPlacement") ? Optional.of(Permission.OBSERVE) : Optional.empty();
-      case RolloutServiceGrpc.SERVICE_NAME ->
-          name.equals("ListRollouts") ? Optional.of(Permission.OBSERVE) : Optional.empty();
-      case JobServiceGrpc.SERVICE_NAME -> Optional.of(Permission.INFER);
-      case PolicyServiceGrpc.SERVICE_NAME ->
-          switch (name) {
-            case "PolicyStatus" -> Optional.of(Permission.OBSERVE);
-            case "GetPolicy" -> Optional.of(Permission.READ_POLICY);
-            default -> Optional.empty();
-          };
-      default -> Optional.empty();
-    };
+  /** Enough for an open method that takes a name at most. */
+  public static final int OPEN_QUERY_BYTES = 4 << 10;
+
+  private final boolean takesProofs;
+  private final Map<String, Rule> rules;
+  private final Map<String, Integer> maxBytes;
+
+  /** Who may call a method without a proof: a key with the permission, or anyone if it is null. */
+  private record Rule(@Nullable Permission permission, boolean takesProofs) {}
+
+  private MethodPermissions(
+      boolean takesProofs, Map<String, Rule> rules, Map<String, Integer> maxBytes) {
+    this.takesProofs = takesProofs;
+    this.rules = rules;
+    this.maxBytes = maxBytes;
   }
 
-  private static Optional<Permission> ofInference(String name) {
-    return switch (name) {
-      case "ServerLive", "ServerReady" -> Optional.empty();
-      case "ServerMetadata",
-          "ModelReady",
-          "ModelMetadata",
-          "ModelConfig",
-          "ModelStatistics",
-          "RepositoryIndex" ->
-          Optional.of(Permission.MODELS);
-      case "RepositoryModelLoad", "RepositoryModelUnload" -> Optional.of(Permission.CONTROL);
-      default -> Optional.of(Permission.INFER);
-    };
+  /** Begins the declaration of a service in which an operator's proof replaces any key. */
+  public static MethodPermissions forOperators() {
+    return new MethodPermissions(true, Map.of(), Map.of());
+  }
+
+  /**
+   * Begins the declaration of a service that acts for a tenant. Its declared methods ignore proofs,
+   * so that their handlers always find {@link AccessGuard#CALLER}.
+   */
+  public static MethodPermissions forClients() {
+    return new MethodPermissions(false, Map.of(), Map.of());
+  }
+
+  /** Lets callers with a permission call these methods. */
+  public MethodPermissions allow(Permission permission, MethodDescriptor<?, ?>... methods) {
+    return new MethodPermissions(
+        takesProofs, with(rules, new Rule(permission, takesProofs), methods), maxBytes);
+  }
+
+  /** Lets anyone call these methods. Keep {@code requestBytes} small for that reason. */
+  public MethodPermissions open(int requestBytes, MethodDescriptor<?, ?>... methods) {
+    return new MethodPermissions(
+        takesProofs,
+        with(rules, new Rule(null, takesProofs), methods),
+        with(maxBytes, requestBytes, methods));
+  }
+
+  /** Raises the size limit of these methods. The node's {@code request.maxBytes} still applies. */
+  public MethodPermissions largeRequests(int requestBytes, MethodDescriptor<?, ?>... methods) {
+    return new MethodPermissions(takesProofs, rules, with(maxBytes, requestBytes, methods));
+  }
+
+  /** Adds the finished declaration of another service. */
+  public MethodPermissions and(MethodPermissions other) {
+    Map<String, Rule> allRules = new HashMap<>(rules);
+    allRules.putAll(other.rules);
+    Map<String, Integer> allLimits = new HashMap<>(maxBytes);
+    allLimits.putAll(other.maxBytes);
+    return new MethodPermissions(takesProofs, allRules, allLimits);
+  }
+
+  private static <T> Map<String, T> with(
+      Map<String, T> known, T value, MethodDescriptor<?, ?>[] methods) {
+    Map<String, T> all = new HashMap<>(known);
+    for (MethodDescriptor<?, ?> method : methods) {
+      all.put(method.getFullMethodName(), value);
+    }
+    return all;
+  }
+
+  /** Returns the required permission; empty for open and operator-only methods. */
+  Optional<Permission> of(String method) {
+    return Optional.ofNullable(rules.get(method)).map(Rule::permission);
+  }
+
+  boolean isOpen(String method) {
+    return !needsProof(method) && of(method).isEmpty();
+  }
+
+  boolean needsProof(String method) {
+    return !rules.containsKey(method);
+  }
+
+  /** True if a proof that comes with a call of this method is verified. */
+  boolean takesProof(String method) {
+    Rule rule = rules.get(method);
+    return rule == null || rule.takesProofs();
+  }
+
+  /** Returns the size limit of a method's requests, on a node that accepts {@code nodeBytes}. */
+  int maxBytes(String method, int nodeBytes) {
+    int declared = maxBytes.getOrDefault(method, QUERY_BYTES);
+    return isOpen(method) ? declared : Math.min(nodeBytes, declared);
   }
 }

@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Converts the results of model operations to gRPC responses. */
-final class ModelResponses {
+public final class ModelResponses {
   private static final Logger log = LoggerFactory.getLogger(ModelResponses.class);
 
   private ModelResponses() {}
 
   /** Completes a unary call with an operation's result. */
-  static <T, M> void answer(
+  public static <T, M> void answer(
       CompletableFuture<T> operation, Function<T, M> message, StreamObserver<M> observer) {
     onCompletion(
         operation,
@@ -32,7 +32,7 @@ final class ModelResponses {
   }
 
   /** Invokes one of the two callbacks when the operation completes. */
-  static <T> void onCompletion(
+  public static <T> void onCompletion(
       CompletableFuture<T> operation, Consumer<T> onDone, Consumer<StatusException> onFailed) {
     var unused =
         operation.whenComplete(
@@ -49,7 +49,7 @@ final class ModelResponses {
             });
   }
 
-  static StatusException toStatus(Throwable error) {
+  public static StatusException toStatus(Throwable error) {
     Throwable cause = ApiErrors.unwrap(error);
     if (cause instanceof RefusedException refused) {
       return refused

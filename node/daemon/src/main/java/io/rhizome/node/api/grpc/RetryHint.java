@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Tells gRPC clients when to try again. */
-final class RetryHint {
+public final class RetryHint {
   private static final long PUSHBACK_MILLIS = 100;
 
   /** gRPC's own name for a retry hint (proposal A6, client retries). */
@@ -17,7 +17,7 @@ final class RetryHint {
   private RetryHint() {}
 
   /** Returns the trailers for an error; null stands for success. */
-  static Metadata trailers(@Nullable ServingError error) {
+  public static Metadata trailers(@Nullable ServingError error) {
     Metadata trailers = new Metadata();
     if (error != null && error.code().retryLater()) {
       long millis = TimeUnit.NANOSECONDS.toMillis(error.retryNanos());

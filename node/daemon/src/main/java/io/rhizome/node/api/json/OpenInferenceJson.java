@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;

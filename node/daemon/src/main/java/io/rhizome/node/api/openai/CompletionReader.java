@@ -4,7 +4,7 @@ package io.rhizome.node.api.openai;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.engines.JsonRequestBody;
+import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.engines.JsonRequestBody;
+import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

@@ -3,7 +3,7 @@ package io.rhizome.node.api.openai;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.engines.JsonRequestBody;
+import io.rhizome.node.engines.call.JsonRequestBody;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

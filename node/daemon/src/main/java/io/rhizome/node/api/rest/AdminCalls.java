@@ -36,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
 /** Authorization, input and error handling for the routes below {@code /admin/v1}. */
-final class AdminCalls {
+public final class AdminCalls {
   private static final String OPERATOR = "Rhizome-Operator";
   private static final String NONCE = "Rhizome-Nonce";
   private static final String SIGNATURE = "Rhizome-Signature";
@@ -58,7 +58,7 @@ final class AdminCalls {
 
   /** Handles a call on the event loop. An {@link IllegalArgumentException} rejects the input. */
   @FunctionalInterface
-  interface Handler {
+  public interface Handler {
     /** Answers the query of a GET, or the body of a POST. */
     CompletableFuture<? extends JsonNode> handle(ServiceRequestContext ctx, JsonNode input);
   }
@@ -74,7 +74,7 @@ final class AdminCalls {
   }
 
   /** Serves callers that have a permission, or an operator's proof for the method and path. */
-  HttpService guarded(Permission permission, Handler handler) {
+  public HttpService guarded(Permission permission, Handler handler) {
     HttpService service = serve(handler, new Memory(inFlight, PARSED_BYTES_PER_BYTE));
     HttpService withKey = guard.of(permission, service);
     return (ctx, request) -> {
@@ -91,7 +91,7 @@ final class AdminCalls {
   }
 
   /** Serves any caller. The handler must not keep the parsed body after it returns. */
-  HttpService open(Handler handler) {
+  public HttpService open(Handler handler) {
     return serve(handler, new Memory(guard.unknownCallers(), 0));
   }
 
@@ -137,12 +137,12 @@ final class AdminCalls {
   }
 
   /** Returns whether the request carries a proof, which {@link #guarded} verifies. */
-  static boolean hasProof(ServiceRequestContext ctx) {
+  public static boolean hasProof(ServiceRequestContext ctx) {
     return ctx.request().headers().contains(OPERATOR);
   }
 
   /** Reads the operator's proof from the request's headers. */
-  static ReceivedProof proof(ServiceRequestContext ctx) {
+  public static ReceivedProof proof(ServiceRequestContext ctx) {
     ObjectNode headers = JsonNodeFactory.instance.objectNode();
     for (String name : List.of(OPERATOR, NONCE, SIGNATURE)) {
       String value = ctx.request().headers().get(name);
@@ -162,7 +162,7 @@ final class AdminCalls {
         fields.hex(SIGNATURE, PlainSignatures.BYTES));
   }
 
-  static void requireOk(Status status) {
+  public static void requireOk(Status status) {
     if (!status.isOk()) {
       throw status.asRuntimeException();
     }
@@ -179,7 +179,7 @@ final class AdminCalls {
     }
     return RestErrors.respond(
         errors.errorOfBody(
-            cause instanceof RejectedExecutionException ? JobEndpoints.tooManyCalls() : cause));
+            cause instanceof RejectedExecutionException ? RefusedException.tooManyCalls() : cause));
   }
 
   private static ServingError errorOf(Status status) {

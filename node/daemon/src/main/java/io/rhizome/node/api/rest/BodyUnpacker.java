@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Decompresses a body of any length in small steps. A kilobyte may expand to a megabyte, so each
  * step's output is consumed before the next step. Not thread-safe.
  */
-final class BodyUnpacker implements AutoCloseable {
+public final class BodyUnpacker implements AutoCloseable {
   private static final String PLAIN = "identity";
   private static final List<StreamDecoderFactory> DECODERS =
       List.of(StreamDecoderFactory.gzip(), StreamDecoderFactory.deflate());
@@ -29,12 +29,12 @@ final class BodyUnpacker implements AutoCloseable {
   private boolean ended;
 
   /** Consumes decompressed data. */
-  interface Sink {
+  public interface Sink {
     void accept(byte[] part) throws MalformedException, RefusedException, JobException;
   }
 
   /** Selects the decoder by {@code Content-Encoding}. */
-  BodyUnpacker(RequestHeaders headers, ByteBufAllocator buffers) {
+  public BodyUnpacker(RequestHeaders headers, ByteBufAllocator buffers) {
     String encoding = encoding(headers);
     this.decoder =
         DECODERS.stream()
@@ -49,7 +49,7 @@ final class BodyUnpacker implements AutoCloseable {
   }
 
   /** Rejects an unsupported {@code Content-Encoding}. */
-  static void requireKnown(RequestHeaders headers) throws MalformedException {
+  public static void requireKnown(RequestHeaders headers) throws MalformedException {
     String encoding = encoding(headers);
     if (!encoding.equals(PLAIN)
         && DECODERS.stream().noneMatch(known -> known.encodingHeaderValue().equals(encoding))) {
@@ -58,7 +58,8 @@ final class BodyUnpacker implements AutoCloseable {
     }
   }
 
-  void unpack(byte[] packed, Sink sink) throws MalformedException, RefusedException, JobException {
+  public void unpack(byte[] packed, Sink sink)
+      throws MalformedException, RefusedException, JobException {
     if (decoder == null) {
       sink.accept(packed);
       return;
@@ -70,7 +71,7 @@ final class BodyUnpacker implements AutoCloseable {
   }
 
   /** Flushes the decoder at the end of the body. */
-  void end(Sink sink) throws MalformedException, RefusedException, JobException {
+  public void end(Sink sink) throws MalformedException, RefusedException, JobException {
     if (decoder != null && !ended) {
       ended = true;
       writePart(decoder.finish(), sink);

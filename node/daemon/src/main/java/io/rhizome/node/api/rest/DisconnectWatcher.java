@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.rhizome.node.engines.EngineCall;
+import io.rhizome.node.engines.call.EngineCall;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -5,7 +5,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.api.LanguageModels;
+import io.rhizome.node.api.openai.LanguageModels;
 
 /**
  * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that

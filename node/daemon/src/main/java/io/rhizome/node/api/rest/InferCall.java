@@ -15,7 +15,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.InferResponseWriter;
 import io.rhizome.node.api.json.OutputForms;
-import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.runtime.ParserThreads;

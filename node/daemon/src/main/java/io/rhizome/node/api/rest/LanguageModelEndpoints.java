@@ -13,7 +13,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Permission;
-import io.rhizome.node.api.LanguageModels;
+import io.rhizome.node.api.openai.LanguageModels;
 import io.rhizome.node.serving.ErrorCode;
 import io.rhizome.node.serving.ServingError;
 import java.util.SortedMap;

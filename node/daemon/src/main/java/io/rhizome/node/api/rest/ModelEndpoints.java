@@ -20,7 +20,7 @@ import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.engines.JsonRequestBody;
+import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ModelException;

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Streams a large body in pieces with backpressure. Aborts the response if a piece fails. */
-final class PieceSender {
+public final class PieceSender {
   private static final Logger log = LoggerFactory.getLogger(PieceSender.class);
   private static final long WAIT_MILLIS = 20;
 
@@ -27,13 +27,13 @@ final class PieceSender {
   private final InFlightBytes.Hold hold;
 
   /** Makes a body's pieces. Blocks. */
-  interface Pieces {
+  public interface Pieces {
     /** Returns the next piece: empty at the end, null if no memory is available yet. */
     byte @Nullable [] next() throws IOException, JobException;
   }
 
   /** Creates a sender that produces pieces on {@code threads}. */
-  PieceSender(ServiceRequestContext ctx, Executor threads, InFlightBytes inFlight) {
+  public PieceSender(ServiceRequestContext ctx, Executor threads, InFlightBytes inFlight) {
     this.ctx = ctx;
     this.threads = threads;
     this.hold = inFlight.sending(() -> out.close(new IOException("the client reads too slowly")));
@@ -41,12 +41,12 @@ final class PieceSender {
   }
 
   /** Returns the body's memory reservation, released when the response ends. */
-  InFlightBytes.Hold hold() {
+  public InFlightBytes.Hold hold() {
     return hold;
   }
 
   /** Starts sending and disables the request timeout. */
-  HttpResponse send(ResponseHeaders headers, Pieces pieces) {
+  public HttpResponse send(ResponseHeaders headers, Pieces pieces) {
     ctx.clearRequestTimeout();
     out.write(headers);
     schedule(pieces);

@@ -30,7 +30,7 @@ import io.rhizome.text.Excerpt;
 import org.jspecify.annotations.Nullable;
 
 /** Renders application and server errors in the format of the API that a request uses. */
-final class RestErrors implements ServerErrorHandler {
+public final class RestErrors implements ServerErrorHandler {
 
   private final SizeLimit limit;
 
@@ -39,7 +39,7 @@ final class RestErrors implements ServerErrorHandler {
   }
 
   /** Renders an error in the format of Rhizome's own paths. */
-  static HttpResponse respond(ServingError error) {
+  public static HttpResponse respond(ServingError error) {
     return response(ApiStyle.OLLAMA, error.code().http(), error).toHttpResponse();
   }
 
@@ -53,7 +53,7 @@ final class RestErrors implements ServerErrorHandler {
   }
 
   /** Converts a failure, and logs it if it is unexpected. */
-  ServingError errorOf(Throwable failure) {
+  public ServingError errorOf(Throwable failure) {
     Throwable cause = ApiErrors.unwrap(failure);
     if (cause instanceof ContentTooLargeException) {
       return limit.exceeded().error();
@@ -71,7 +71,7 @@ final class RestErrors implements ServerErrorHandler {
   }
 
   /** Converts a failure to receive or decompress a body. */
-  ServingError errorOfBody(Throwable wrapped) {
+  public ServingError errorOfBody(Throwable wrapped) {
     Throwable failure = ApiErrors.unwrap(wrapped);
     if (failure instanceof CompositeException several) {
       return errorOfBody(several.getExceptions().get(0));

@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Authorizes HTTP requests before their bodies are read. */
-final class RestGuard {
+public final class RestGuard {
   /** The alternative to the {@code authorization} header. */
   static final AsciiString API_KEY = AsciiString.cached("x-api-key");
 
@@ -46,7 +46,7 @@ final class RestGuard {
   }
 
   /** Wraps a service so that it requires a permission. */
-  HttpService of(Permission permission, HttpService service) {
+  public HttpService of(Permission permission, HttpService service) {
     return (ctx, request) -> {
       try {
         ClientCredentials credentials = credentials(ctx, request.headers());
@@ -71,12 +71,12 @@ final class RestGuard {
   }
 
   /** Returns the credentials of an authorized request. */
-  static ClientCredentials credentials(ServiceRequestContext ctx) {
+  public static ClientCredentials credentials(ServiceRequestContext ctx) {
     return Objects.requireNonNull(ctx.attr(CREDENTIALS), "a guard comes first");
   }
 
   /** Returns the caller of an authorized request. */
-  static Caller caller(ServiceRequestContext ctx) {
+  public static Caller caller(ServiceRequestContext ctx) {
     return Objects.requireNonNull(ctx.attr(CALLER), "a guard comes first");
   }
 }

@@ -15,13 +15,15 @@ import com.linecorp.armeria.server.encoding.EncodingService;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TenantJobs;
 import io.rhizome.node.api.VisibleModels;
+import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.engines.EnginePaths;
+import io.rhizome.node.api.openai.LanguageModels;
+import io.rhizome.node.api.rest.connection.RestConnections;
+import io.rhizome.node.engines.call.EnginePaths;
+import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
@@ -41,6 +43,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -85,10 +88,10 @@ public final class RestServer implements AutoCloseable {
   /**
    * Starts a server and blocks until it listens.
    *
+   * @param features each adds its routes
    * @param ready whether this node is serving
    * @param metrics renders the Prometheus metrics
    * @param blocking parses large JSON bodies and renders metrics
-   * @param jobThreads runs job calls; everything else runs on the event loops
    * @throws IOException if the address cannot be bound
    */
   public static RestServer start(
@@ -99,13 +102,13 @@ public final class RestServer implements AutoCloseable {
       Serving serving,
       ServedModels served,
       ModelControl control,
-      TenantJobs jobs,
-      AdminBackend admin,
+      AdminChannels channels,
+      OperatorProofs proofs,
+      List<Consumer<RestRoutes>> features,
       BooleanSupplier ready,
       Supplier<String> metrics,
       EventLoops loops,
-      Executor blocking,
-      Executor jobThreads)
+      Executor blocking)
       throws IOException {
     SizeLimit limit = new SizeLimit(settings.maxBytes(), "request.maxBytes");
     RestErrors errors = new RestErrors(limit);
@@ -154,17 +157,11 @@ public final class RestServer implements AutoCloseable {
             serving.inFlightBytes(),
             errors)
         .addTo(builder);
-    new JobEndpoints(
-            guard,
-            new JobEndpoints.Dependencies(jobs, serving.inFlightBytes(), limit, errors, jobThreads))
-        .addTo(builder);
-    new AdminEndpoints(
-            new AdminCalls(guard, admin.proofs(), serving.inFlightBytes(), errors),
-            admin,
-            jobs,
-            blocking,
-            jobThreads)
-        .addTo(builder);
+    AdminCalls admin = new AdminCalls(guard, proofs, serving.inFlightBytes(), errors);
+    RestRoutes routes =
+        new RestRoutes(
+            builder, guard, admin, channels, errors, limit, serving.inFlightBytes(), blocking);
+    features.forEach(feature -> feature.accept(routes));
     at(builder, "/metrics", HttpMethod.GET, HttpMethod.HEAD)
         .build(compressing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
     OriginGuard.addTo(
@@ -199,7 +196,7 @@ public final class RestServer implements AutoCloseable {
   }
 
   /** Starts a route that also matches with a trailing slash, which proxies and users add. */
-  static ServiceBindingBuilder at(ServerBuilder server, String path, HttpMethod... methods) {
+  public static ServiceBindingBuilder at(ServerBuilder server, String path, HttpMethod... methods) {
     return server.route().path(path).path(path + "/").methods(methods);
   }
 
@@ -207,7 +204,7 @@ public final class RestServer implements AutoCloseable {
    * Compresses long answers for clients that accept it. Only for services whose answers may be
    * large: Triton's asynchronous client accepts compressed metadata, but cannot read it.
    */
-  static HttpService compressing(HttpService service) {
+  public static HttpService compressing(HttpService service) {
     return EncodingService.builder()
         .encoderFactories(StreamEncoderFactories.GZIP, StreamEncoderFactories.DEFLATE)
         .encodableContentTypes(type -> true)

@@ -12,7 +12,7 @@ import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.engines.DeferredCall;
+import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.ingress.IngressBody;
 import io.rhizome.node.ingress.TensorBody;
 import io.rhizome.node.protocol.MalformedException;

@@ -14,8 +14,8 @@ import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.PeerIdentity;
 import io.rhizome.node.mesh.PeerService;
@@ -25,6 +25,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.GrpcReply;
 import io.rhizome.node.serving.InboundRequest;
@@ -61,6 +62,7 @@ public final class ForwardService {
   public PeerService asPeerService(int maxBytes) {
     return new PeerService(
         definition(),
+        BlockingCalls.NONE,
         Map.of(
             RawMessages.FORWARD_INFER.getFullMethodName(),
             maxBytes,

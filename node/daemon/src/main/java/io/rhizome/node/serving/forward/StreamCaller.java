@@ -9,8 +9,8 @@ import io.rhizome.mesh.v1.HttpHead;
 import io.rhizome.mesh.v1.HttpRequest;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.serving.Forwarder.StreamResult;
 
 /**

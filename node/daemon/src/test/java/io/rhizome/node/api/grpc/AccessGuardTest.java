@@ -20,8 +20,8 @@ import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.admin.AdminService;
 import io.rhizome.node.api.LastResponse;
-import io.rhizome.node.identity.AdminGuard;
 import io.rhizome.node.identity.AdmissionFixtures;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.keys.Identity;
@@ -35,6 +35,8 @@ import io.rhizome.node.protocol.inference.ServerLiveRequest;
 import io.rhizome.node.protocol.inference.ServerLiveResponse;
 import io.rhizome.node.protocol.inference.ServerMetadataRequest;
 import io.rhizome.node.protocol.inference.ServerMetadataResponse;
+import io.rhizome.node.quorum.PolicyRecoveryPort;
+import io.rhizome.node.quorum.PolicyService;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.LoadModelRequest;
@@ -92,7 +94,13 @@ class AccessGuardTest {
                         epoch ->
                             CompletableFuture.failedFuture(
                                 new UnsupportedOperationException("nobody recovers here")))))
-            .intercept(new AccessGuard(new PortAuthenticator(access, true), new AdminGuard(proofs)))
+            .intercept(
+                new AccessGuard(
+                    new PortAuthenticator(access, true),
+                    proofs,
+                    InferenceService.PERMISSIONS
+                        .and(AdminService.PERMISSIONS)
+                        .and(PolicyService.PERMISSIONS)))
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();

@@ -9,7 +9,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.api.json.InferRequestReader;
 import io.rhizome.node.api.json.OpenInferenceJson;
 import io.rhizome.node.api.rest.ScriptedEngines.Call;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.ingress.Sender;
 import io.rhizome.node.protocol.RequestHead;

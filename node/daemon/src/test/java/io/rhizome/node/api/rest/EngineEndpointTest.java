@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Role;
-import io.rhizome.node.engines.EngineFailure;
-import io.rhizome.node.engines.EngineResidency;
+import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.serving.TokenCounters;
 import java.io.BufferedReader;
 import java.io.InputStream;

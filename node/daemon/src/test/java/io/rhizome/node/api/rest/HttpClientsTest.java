@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.rhizome.node.api.rest.connection.PlainTextRefusal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

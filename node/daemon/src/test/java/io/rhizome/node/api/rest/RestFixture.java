@@ -13,14 +13,16 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.TestPolicy;
-import io.rhizome.node.api.AdminChannels;
+import io.rhizome.node.admin.AdminEndpoints;
 import io.rhizome.node.api.FakeJobs;
-import io.rhizome.node.api.LanguageModels;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
-import io.rhizome.node.api.TenantJobs;
-import io.rhizome.node.engines.EngineCall;
-import io.rhizome.node.engines.EngineRequest;
+import io.rhizome.node.api.grpc.AdminChannels;
+import io.rhizome.node.api.openai.LanguageModels;
+import io.rhizome.node.batch.JobEndpoints;
+import io.rhizome.node.batch.TenantJobs;
+import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
@@ -38,6 +40,7 @@ import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.quorum.PolicyEndpoints;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.AdmissionDriver;
@@ -178,6 +181,13 @@ final class RestFixture implements AutoCloseable {
                 Duration.ofSeconds(5).toNanos(),
                 LIMIT.toNanos(),
                 MAX_BYTES));
+    TenantJobs tenantJobs =
+        new TenantJobs(
+            jobs,
+            access,
+            served.names(),
+            new LanguageModels(served, access, serving.engineNames())::meshName);
+    OperatorProofs proofs = new OperatorProofs(SELF, Admissions.NONE, System::nanoTime);
     try {
       server =
           RestServer.start(
@@ -189,20 +199,15 @@ final class RestFixture implements AutoCloseable {
               serving,
               served,
               new ModelControl(true, this::changed, this::changed),
-              new TenantJobs(
-                  jobs,
-                  access,
-                  served.names(),
-                  new LanguageModels(served, access, serving.engineNames())::meshName),
-              new AdminBackend(
-                  channels,
-                  new OperatorProofs(SELF, Admissions.NONE, System::nanoTime),
-                  "mesh",
-                  policy.store()::image),
+              channels,
+              proofs,
+              List.of(
+                  routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
+                  routes -> new AdminEndpoints(routes, proofs).add(),
+                  routes -> new PolicyEndpoints(routes, "mesh", policy.store()::image).add()),
               () -> ready,
               () -> METRICS,
               loops,
-              blocking,
               blocking);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

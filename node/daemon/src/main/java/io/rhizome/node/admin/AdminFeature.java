@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.admin;
+
+import io.rhizome.node.api.NamedModels;
+import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.serving.LoadSurvey;
+import java.util.List;
+
+/** Offers the operator's commands for this node over gRPC and REST, and through its peers. */
+public final class AdminFeature implements Feature {
+  private final FeatureContext node;
+  private final AdminService service;
+
+  public AdminFeature(FeatureContext node, OverviewFeature overview) {
+    this.node = node;
+    String region = node.advertisement().labels().getOrDefault("region", "");
+    service =
+        new AdminService(
+            node.proofs(),
+            node.models(),
+            new NamedModels(node.models(), node.names()),
+            node.membership(),
+            node.status(),
+            new RouteExplainer(node.serving(), node.names(), node.id(), region),
+            new LoadSurvey(node.forwarder()),
+            overview.survey(),
+            node.serving()::nodeLoad,
+            this::pause);
+  }
+
+  private void pause(boolean paused) {
+    node.serving().pause(paused);
+    node.advertisement().pause(paused);
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(
+        PeerService.of(new RelayedAdminService(service, node.proofs()))
+            .blockingOn(node.blocking()));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(service, AdminService.PERMISSIONS).blockingOn(node.blocking()));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new AdminEndpoints(routes, node.proofs()).add();
+  }
+
+  @Override
+  public List<String> warnings() {
+    return node.serving().isPaused()
+        ? List.of("paused: other nodes serve its requests until `rhizome resume`")
+        : List.of();
+  }
+}

@@ -1,0 +1,390 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.admin;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.api.NamedModels;
+import io.rhizome.node.api.grpc.AccessGuard;
+import io.rhizome.node.api.grpc.MethodPermissions;
+import io.rhizome.node.api.grpc.ModelResponses;
+import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.models.LoadProgress;
+import io.rhizome.node.models.ModelException;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.overview.ActivitySurvey;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.serving.LoadSurvey;
+import io.rhizome.node.serving.NodeLoad;
+import io.rhizome.node.serving.forward.GpuMessages;
+import io.rhizome.scheduler.Load;
+import io.rhizome.store.SignedManifest;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.ChallengeResponse;
+import io.rhizome.v1.CollectGarbageRequest;
+import io.rhizome.v1.CollectGarbageResponse;
+import io.rhizome.v1.ExplainRequest;
+import io.rhizome.v1.ExplainResponse;
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.ListModelsRequest;
+import io.rhizome.v1.ListModelsResponse;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListNodesResponse;
+import io.rhizome.v1.LoadModelProgress;
+import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.ModelHeld;
+import io.rhizome.v1.ModelInfo;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.PauseNodeResponse;
+import io.rhizome.v1.PushModelRequest;
+import io.rhizome.v1.PushModelResponse;
+import io.rhizome.v1.RemoveModelRequest;
+import io.rhizome.v1.RemoveModelResponse;
+import io.rhizome.v1.ShowModelRequest;
+import io.rhizome.v1.ShowModelResponse;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
+import io.rhizome.v1.UnloadModelRequest;
+import io.rhizome.v1.UnloadModelResponse;
+import io.rhizome.v1.VerifyModelsRequest;
+import io.rhizome.v1.VerifyModelsResponse;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
+public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
+  /** Who may call this service. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          .open(MethodPermissions.OPEN_QUERY_BYTES, AdminServiceGrpc.getChallengeMethod())
+          .allow(
+              Permission.OBSERVE,
+              AdminServiceGrpc.getStatusMethod(),
+              AdminServiceGrpc.getListNodesMethod(),
+              AdminServiceGrpc.getGetOverviewMethod(),
+              AdminServiceGrpc.getListModelsMethod(),
+              AdminServiceGrpc.getShowModelMethod(),
+              AdminServiceGrpc.getExplainMethod())
+          .largeRequests(Integer.MAX_VALUE, AdminServiceGrpc.getPushModelMethod());
+
+  private static final long OVERVIEW_WAIT_MILLIS = 300;
+
+  private final OperatorProofs proofs;
+  private final Models models;
+  private final NamedModels named;
+  private final Supplier<MembershipView> membership;
+  private final Supplier<StatusResponse> status;
+  private final RouteExplainer explainer;
+  private final LoadSurvey loads;
+  private final ActivitySurvey activity;
+  private final Supplier<NodeLoad> ownLoad;
+  private final Consumer<Boolean> pause;
+
+  public AdminService(
+      OperatorProofs proofs,
+      Models models,
+      NamedModels named,
+      Supplier<MembershipView> membership,
+      Supplier<StatusResponse> status,
+      RouteExplainer explainer,
+      LoadSurvey loads,
+      ActivitySurvey activity,
+      Supplier<NodeLoad> ownLoad,
+      Consumer<Boolean> pause) {
+    this.proofs = proofs;
+    this.models = models;
+    this.named = named;
+    this.membership = membership;
+    this.status = status;
+    this.explainer = explainer;
+    this.loads = loads;
+    this.activity = activity;
+    this.ownLoad = ownLoad;
+    this.pause = pause;
+  }
+
+  @Override
+  public void challenge(ChallengeRequest request, StreamObserver<ChallengeResponse> observer) {
+    observer.onNext(
+        ChallengeResponse.newBuilder()
+            .setNonce(ByteString.copyFrom(proofs.issueNonce()))
+            .setNodeId(ByteString.copyFrom(proofs.self().bytes()))
+            .build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+    observer.onNext(status.get());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
+    MembershipView view = membership.get();
+    List<NodeId> peers =
+        view.members().values().stream()
+            .filter(member -> member.status().usable() && !member.id().equals(view.self()))
+            .map(Member::id)
+            .toList();
+    var unused =
+        loads
+            .ask(request.getWithLoad() ? peers : List.of())
+            .thenAccept(
+                known -> {
+                  ListNodesResponse.Builder response = ListNodesResponse.newBuilder();
+                  for (Member member : view.members().values()) {
+                    boolean self = member.id().equals(view.self());
+                    NodeLoad load = self ? ownLoad.get() : known.get(member.id());
+                    response.addNodes(describe(member, self, load));
+                  }
+                  observer.onNext(response.build());
+                  observer.onCompleted();
+                });
+  }
+
+  private static NodeInfo describe(Member member, boolean self, @Nullable NodeLoad known) {
+    NodeInfo.Builder info =
+        NodeInfo.newBuilder()
+            .setNodeId(member.id().toString())
+            .setStatus(member.status().name())
+            .setIncarnation(member.incarnation())
+            .setMeshAddress(member.state().mesh().toString())
+            .setApiAddress(member.state().api().toString())
+            .putAllLabels(member.state().labels())
+            .setRttMicros(
+                member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
+            .setSelf(self);
+    if (known != null) {
+      Load load = known.load();
+      info.setInFlight(load.inFlight())
+          .setLimit(load.limit())
+          .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))
+          .setServiceMicros(TimeUnit.NANOSECONDS.toMicros(load.serviceNanos()))
+          .addAllGpus(GpuMessages.toMessages(known.gpus()));
+    }
+    for (Residency held : member.state().models()) {
+      info.addModels(
+          ModelHeld.newBuilder()
+              .setName(held.model())
+              .setVersion(held.version())
+              .setManifestId(held.manifest())
+              .setState(held.state().name()));
+    }
+    return info.build();
+  }
+
+  @Override
+  public void getOverview(
+      GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
+    MembershipView view = membership.get();
+    ModelResponses.answer(
+        activity.refresh(view).completeOnTimeout(null, OVERVIEW_WAIT_MILLIS, TimeUnit.MILLISECONDS),
+        refreshed -> overview(view),
+        observer);
+  }
+
+  private GetOverviewResponse overview(MembershipView view) {
+    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
+    for (Member member : view.members().values()) {
+      response.addNodes(
+          activity
+              .describe(member)
+              .setInfo(describe(member, member.id().equals(view.self()), null)));
+    }
+    return response.build();
+  }
+
+  @Override
+  public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
+    ExplainResponse response;
+    try {
+      response = explainer.explain(request);
+    } catch (MalformedException e) {
+      observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+      return;
+    }
+    observer.onNext(response);
+    observer.onCompleted();
+  }
+
+  @Override
+  public void listModels(ListModelsRequest request, StreamObserver<ListModelsResponse> observer) {
+    SortedMap<Residency, ModelInfo.Builder> found =
+        new TreeMap<>(
+            Comparator.comparing(Residency::model)
+                .thenComparing(Residency::version)
+                .thenComparing(Residency::manifest));
+    for (Member member : membership.get().members().values()) {
+      if (!member.status().usable()) {
+        continue;
+      }
+      for (Residency held : member.state().models()) {
+        ModelInfo.Builder info =
+            found.computeIfAbsent(
+                held,
+                model ->
+                    ModelInfo.newBuilder()
+                        .setName(model.model())
+                        .setVersion(model.version())
+                        .setManifestId(model.manifest()));
+        if (held.state() == Residency.State.READY) {
+          info.addReadyOn(member.id().toString());
+        } else {
+          info.addStoredOn(member.id().toString());
+        }
+      }
+    }
+    ListModelsResponse.Builder response = ListModelsResponse.newBuilder();
+    found.values().forEach(response::addModels);
+    observer.onNext(response.build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public StreamObserver<PushModelRequest> pushModel(StreamObserver<PushModelResponse> observer) {
+    return new ModelUploadStream(models, (ServerCallStreamObserver<PushModelResponse>) observer);
+  }
+
+  @Override
+  public void loadModel(LoadModelRequest request, StreamObserver<LoadModelProgress> observer) {
+    DeviceChoice device;
+    try {
+      device = request.getDevice().isEmpty() ? null : DeviceChoice.parse(request.getDevice());
+    } catch (IllegalArgumentException e) {
+      observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+      return;
+    }
+    LoadReport report = new LoadReport((ServerCallStreamObserver<LoadModelProgress>) observer);
+    ModelResponses.onCompletion(
+        named.load(request.getName(), request.getVersion(), device, report::onProgress),
+        loaded -> report.end(null),
+        report::end);
+  }
+
+  @Override
+  public void unloadModel(
+      UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
+    ModelResponses.answer(
+        named.unload(request.getName(), request.getVersion()),
+        count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
+        observer);
+  }
+
+  @Override
+  public void removeModel(
+      RemoveModelRequest request, StreamObserver<RemoveModelResponse> observer) {
+    ModelResponses.answer(
+        named.remove(request.getName(), request.getVersion()),
+        count -> RemoveModelResponse.newBuilder().setRemoved(count).build(),
+        observer);
+  }
+
+  @Override
+  public void pauseNode(PauseNodeRequest request, StreamObserver<PauseNodeResponse> observer) {
+    pause.accept(request.getPaused());
+    observer.onNext(PauseNodeResponse.getDefaultInstance());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void showModel(ShowModelRequest request, StreamObserver<ShowModelResponse> observer) {
+    ShowModelResponse shown;
+    try {
+      SignedManifest manifest = named.find(request.getName(), request.getVersion());
+      shown = StoreReports.shown(manifest, models);
+    } catch (ModelException e) {
+      observer.onError(ModelResponses.toStatus(e));
+      return;
+    } catch (IOException e) {
+      observer.onError(
+          ModelResponses.toStatus(
+              new ModelException(
+                  ModelException.Code.STORAGE,
+                  "cannot read the files of '" + request.getName() + "': " + e.getMessage(),
+                  e)));
+      return;
+    }
+    observer.onNext(shown);
+    observer.onCompleted();
+  }
+
+  @Override
+  public void verifyModels(
+      VerifyModelsRequest request, StreamObserver<VerifyModelsResponse> observer) {
+    ModelResponses.answer(
+        named.verify(request.getName(), request.getVersion()), StoreReports::verified, observer);
+  }
+
+  @Override
+  public void collectGarbage(
+      CollectGarbageRequest request, StreamObserver<CollectGarbageResponse> observer) {
+    ModelResponses.answer(
+        models.collectGarbage(request.getDryRun()), StoreReports::collected, observer);
+  }
+
+  /** Streams load progress to an operator. The load continues if the operator disconnects. */
+  private static final class LoadReport {
+    private static final long MIN_STEP_BYTES = 1 << 20;
+
+    private final ServerCallStreamObserver<LoadModelProgress> observer;
+    private LoadProgress.Stage stage = LoadProgress.Stage.FETCHING;
+    private long reportedBytes = -MIN_STEP_BYTES;
+
+    LoadReport(ServerCallStreamObserver<LoadModelProgress> observer) {
+      this.observer = observer;
+      observer.setOnCancelHandler(() -> {});
+    }
+
+    synchronized void onProgress(LoadProgress progress) {
+      boolean small =
+          progress.stage() == stage
+              && progress.bytesDone() < progress.bytesTotal()
+              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES;
+      if (observer.isCancelled() || small) {
+        return;
+      }
+      stage = progress.stage();
+      reportedBytes = progress.bytesDone();
+      observer.onNext(
+          LoadModelProgress.newBuilder()
+              .setStage(progress.stage().name())
+              .setBytesDone(progress.bytesDone())
+              .setBytesTotal(progress.bytesTotal())
+              .setBytesFetched(progress.bytesFetched())
+              .setPeers(progress.peers())
+              .setManifestId(progress.manifest().toString())
+              .setVersion(progress.version())
+              .build());
+    }
+
+    synchronized void end(@Nullable StatusException error) {
+      if (observer.isCancelled()) {
+        return;
+      }
+      if (error != null) {
+        observer.onError(error);
+      } else {
+        observer.onCompleted();
+      }
+    }
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.openai;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.access.Access;
+import io.rhizome.node.access.AccessException;
+import io.rhizome.node.access.Caller;
+import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.engines.call.ModelNaming;
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.serving.EngineNames;
+import io.rhizome.node.serving.ModelNames.Target;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the GGUF and
+ * embedding models that nodes run. Thread-safe and non-blocking.
+ */
+public final class LanguageModels {
+  private final ServedModels served;
+  private final Access access;
+  private final EngineNames engineNames;
+
+  /** Lists the served models; {@code access} says which of them a tenant may use. */
+  public LanguageModels(ServedModels served, Access access, EngineNames engineNames) {
+    this.served = served;
+    this.access = access;
+    this.engineNames = engineNames;
+  }
+
+  /** Returns the mesh name for the name that a client sent. Mesh names win over engines' own. */
+  public String meshName(String asked) {
+    String name = ModelNaming.meshName(asked);
+    boolean taken =
+        served.isOfEngine(name) || served.isStored(name) || served.names().aliases().contains(name);
+    return taken ? name : engineNames.meshName(asked).orElse(name);
+  }
+
+  /** Returns the engines' own names for a model, as far as they differ from its mesh name. */
+  public List<String> aliases(String model) {
+    return engineNames.ownNames(model).stream().filter(name -> !name.equals(model)).toList();
+  }
+
+  /** Returns whether some node has an engine with a model. */
+  public boolean hasEngines() {
+    return served.held().anyMatch(EngineResidency::isEngineModel);
+  }
+
+  /** Lists the models that a caller may use, under their names and aliases. */
+  public CompletableFuture<SortedMap<String, Residency>> list(Caller caller) {
+    SortedMap<String, Residency> models = new TreeMap<>();
+    served
+        .held()
+        .filter(held -> held.state().isServed())
+        .forEach(held -> models.merge(held.model(), held, LanguageModels::better));
+    for (String alias : served.names().aliases()) {
+      Residency held = models.get(served.names().current(alias, 0).model());
+      if (held != null) {
+        models.putIfAbsent(alias, held);
+      }
+    }
+    models.keySet().removeIf(name -> !mayUse(caller, name));
+    SortedMap<String, CompletableFuture<Boolean>> usable = new TreeMap<>();
+    models.forEach((name, held) -> usable.put(name, isUsable(held)));
+    return CompletableFuture.allOf(usable.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              usable.forEach(
+                  (name, known) -> {
+                    if (!known.join()) {
+                      models.remove(name);
+                    }
+                  });
+              return models;
+            });
+  }
+
+  private static Residency better(Residency one, Residency other) {
+    boolean ready = one.state() == Residency.State.READY;
+    return ready || other.state() != Residency.State.READY ? one : other;
+  }
+
+  private boolean mayUse(Caller caller, String name) {
+    try {
+      access.requireModel(caller.tenant(), served.names().current(name, 0).names());
+      return true;
+    } catch (AccessException e) {
+      return false;
+    }
+  }
+
+  private CompletableFuture<Boolean> isUsable(Residency held) {
+    if (EngineResidency.isEngineModel(held)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return served
+        .metadata(new Target(held.model(), held.version()))
+        .thenApply(
+            model -> model.getPlatform().equals(GgufOptions.ENGINE) || Embeddings.isOffered(model))
+        .exceptionally(unknown -> false);
+  }
+}

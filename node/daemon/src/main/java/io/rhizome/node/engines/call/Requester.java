@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.engines.call;
+
+import io.rhizome.scheduler.Priority;
+import java.util.Optional;
+
+/** The sender of a request, and what policy allows it. Thread-safe; does not block. */
+public interface Requester {
+  /** The tenant; empty for a caller without one. */
+  String tenant();
+
+  /** The class of the request. */
+  Priority priority();
+
+  /** The time at which the sender stops waiting, on the node's clock. */
+  long deadlineNanos();
+
+  /**
+   * Counts an edited copy of the body until the request ends; false if there is no memory for it.
+   */
+  boolean reserve(int bytes);
+
+  /** Returns whether the tenant may use a model of that name. */
+  boolean mayUse(String model);
+
+  /**
+   * Returns the rule that keeps the request from an engine at a site, if there is one.
+   *
+   * @param site empty if the engine's location is unknown
+   */
+  Optional<String> objectionToSite(String site);
+}

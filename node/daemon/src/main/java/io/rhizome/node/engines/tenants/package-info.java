@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Rewrites requests and answers so that tenants who share an engine cannot reach each other's
+ * stored responses or caches. Depends on {@code engines.call}. Start reading at {@link
+ * io.rhizome.node.engines.tenants.TenantIsolation}.
+ */
+@NullMarked
+package io.rhizome.node.engines.tenants;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.feature;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.Access;
+import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.cluster.Membership;
+import io.rhizome.node.cluster.NodeAdvertisement;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.mesh.LinkTraffic;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.serving.Forwarder;
+import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.v1.StatusResponse;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * The shared parts of a node that features build on. A feature that needs another feature takes it
+ * as a further argument.
+ *
+ * @param shutdown closes what a feature adds to it, in reverse order
+ * @param blocking the shared threads for short tasks that block
+ * @param peers makes unary calls to peers; streams use {@code channels}
+ * @param proofs issues this node's challenges and verifies the proofs of operators
+ * @param workers the number of requests that the executor runs at once
+ * @param status the node's current status, with the warnings of all features
+ */
+public record FeatureContext(
+    NodeConfig config,
+    ShutdownSequence shutdown,
+    EventLoops loops,
+    Executor blocking,
+    NodeId id,
+    NodeAdvertisement advertisement,
+    Membership membership,
+    PolicyAdmittedMembers admitted,
+    MeshTls tls,
+    MeshChannels channels,
+    PeerCalls peers,
+    LinkTraffic traffic,
+    PolicyStore policy,
+    Access access,
+    OperatorProofs proofs,
+    PolicyRouting routing,
+    LocalExecutor executor,
+    int workers,
+    Models models,
+    Serving serving,
+    Forwarder forwarder,
+    ServedModels served,
+    Ingress ingress,
+    Supplier<StatusResponse> status) {
+
+  /** Resolves the model names that clients use. */
+  public ModelNames names() {
+    return served.names();
+  }
+}

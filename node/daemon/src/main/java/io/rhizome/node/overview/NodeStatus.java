@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.overview;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cluster.Membership;
+import io.rhizome.node.cluster.NodeAdvertisement;
+import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.runtime.ProcessMemory;
+import io.rhizome.node.runtime.Version;
+import io.rhizome.node.serving.Serving;
+import io.rhizome.node.serving.forward.GpuMessages;
+import io.rhizome.scheduler.Load;
+import io.rhizome.v1.StatusResponse;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** The status that a node reports to operators. Thread-safe. */
+public final class NodeStatus {
+  private final long startedNanos = System.nanoTime();
+  private final NodeId id;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final Serving serving;
+  private final LocalExecutor executor;
+  private final Supplier<List<String>> warnings;
+
+  public NodeStatus(
+      NodeId id,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      Serving serving,
+      LocalExecutor executor,
+      Supplier<List<String>> warnings) {
+    this.id = id;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.serving = serving;
+    this.executor = executor;
+    this.warnings = warnings;
+  }
+
+  public StatusResponse now() {
+    Load load = serving.load();
+    MembershipView view = membership.get();
+    long usable =
+        view.members().values().stream().filter(member -> member.status().usable()).count();
+    return StatusResponse.newBuilder()
+        .setNodeId(id.toString())
+        .setName(advertisement.labels().getOrDefault("name", id.shortName()))
+        .setVersion(Version.NUMBER)
+        .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos))
+        .setMeshAddress(advertisement.mesh().toString())
+        .setApiAddress(advertisement.api().toString())
+        .setMembersUsable((int) usable)
+        .setMembersKnown(view.members().size())
+        .setInFlight(load.inFlight())
+        .setLimit(load.limit())
+        .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))
+        .setServiceMicros(TimeUnit.NANOSECONDS.toMicros(load.serviceNanos()))
+        .setRssBytes(ProcessMemory.rssBytes())
+        .setServed(serving.counters().served())
+        .setForwarded(serving.counters().forwarded())
+        .setFailed(serving.counters().failed())
+        .setRetries(serving.counters().retries())
+        .addAllEngines(executor.engines())
+        .setCores(Runtime.getRuntime().availableProcessors())
+        .addAllGpus(GpuMessages.toMessages(executor.gpus()))
+        .addAllWarnings(warnings.get())
+        .build();
+  }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.quorum;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.quorum.peers.EpochExchangeService;
+import io.rhizome.node.quorum.peers.GrpcVoterTransport;
+import io.rhizome.node.quorum.peers.PolicyFeedService;
+import io.rhizome.node.quorum.peers.RaftService;
+import io.rhizome.node.quorum.peers.VotingEpoch;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Takes part in the replication of policy, and offers policy to operators. */
+public final class PolicyFeature implements Feature {
+  private final NodeId self;
+  private final String mesh;
+  private final QuorumMember quorum;
+  private final Epochs epochs;
+  private final GrpcVoterTransport voters;
+  private final @Nullable BootstrapProposer founder;
+
+  public PolicyFeature(
+      NodeId self,
+      String mesh,
+      QuorumMember quorum,
+      Epochs epochs,
+      GrpcVoterTransport voters,
+      @Nullable BootstrapProposer founder) {
+    this.self = self;
+    this.mesh = mesh;
+    this.quorum = quorum;
+    this.epochs = epochs;
+    this.voters = voters;
+    this.founder = founder;
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(
+        PeerService.of(
+            new PolicyFeedService(
+                self,
+                quorum.store(),
+                new VotingEpoch(epochs, quorum::voterEpoch),
+                quorum.thread())),
+        PeerService.of(new EpochExchangeService(epochs, quorum.store()::status)),
+        PeerService.of(new RaftService(voters, quorum::acceptInvitation)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(
+            new PolicyService(
+                mesh, quorum.store(), new PolicyRecoveryPort(epochs::current, quorum::recover)),
+            PolicyService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new PolicyEndpoints(routes, mesh, quorum.store()::image).add();
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    new PolicyMetrics(quorum.store()::status).bindTo(registry);
+  }
+
+  /** Starts to follow or vote. The first nodes of a mesh also propose its first policy. */
+  @Override
+  public void start() {
+    quorum.start();
+    if (founder != null) {
+      founder.start();
+    }
+  }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.rollout;
+
+import io.grpc.stub.StreamObserver;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.api.grpc.MethodPermissions;
+import io.rhizome.v1.ListRolloutsRequest;
+import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.RolloutServiceGrpc;
+import java.util.function.Supplier;
+
+/** {@code rhizome.v1.RolloutService}. Does not block. */
+public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplBase {
+  /** Who may call this service. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          .allow(Permission.OBSERVE, RolloutServiceGrpc.getListRolloutsMethod());
+
+  private final Supplier<ListRolloutsResponse> status;
+
+  /** Creates the service of one node. */
+  public RolloutService(Supplier<ListRolloutsResponse> status) {
+    this.status = status;
+  }
+
+  @Override
+  public void listRollouts(
+      ListRolloutsRequest request, StreamObserver<ListRolloutsResponse> observer) {
+    observer.onNext(status.get());
+    observer.onCompleted();
+  }
+}

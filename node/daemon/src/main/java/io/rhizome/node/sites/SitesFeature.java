@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.sites;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.runtime.BackgroundTask;
+import java.time.InstantSource;
+import java.util.List;
+
+/** Measures this node's resources, and accounts for the traffic on its site's links. */
+public final class SitesFeature implements Feature {
+  private final String site;
+  private final SiteAccounts accounts;
+  private final LocalInventory inventory;
+  private final LinkUsageExchange exchange;
+
+  public SitesFeature(FeatureContext node) {
+    site = node.traffic().site();
+    accounts =
+        new SiteAccounts(
+            node.id(),
+            node.traffic(),
+            node.policy(),
+            node.config().data().resolve("links"),
+            InstantSource.system());
+    inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
+    exchange = new LinkUsageExchange(node.peers(), accounts);
+    SiteMonitor monitor =
+        node.shutdown()
+            .add(
+                new SiteMonitor(
+                    accounts,
+                    inventory,
+                    node.membership(),
+                    exchange::startWith,
+                    node.routing()::setAvoidedLinks));
+    node.loops().every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), monitor::tick)::start);
+  }
+
+  public SiteAccounts accounts() {
+    return accounts;
+  }
+
+  public LocalInventory inventory() {
+    return inventory;
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(exchange));
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    registry.getPrometheusRegistry().register(new SiteMetrics(site, inventory));
+  }
+
+  @Override
+  public List<String> warnings() {
+    return inventory.warnings();
+  }
+}
