@@ -45,7 +45,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.quorum.PolicyRecoveryPort;
 import io.rhizome.node.quorum.PolicyService;
 import io.rhizome.node.rollout.RolloutService;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;

@@ -2,8 +2,8 @@
 package io.rhizome.node.api;
 
 import io.rhizome.node.memory.InFlightBytes;
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 
 /** A rejected request. The message is sent to the client. */
 public final class RefusedException extends Exception {

@@ -6,7 +6,7 @@ import io.rhizome.node.jobs.ItemRunner.Failed;
 import io.rhizome.node.jobs.ItemRunner.Faulted;
 import io.rhizome.node.jobs.ItemRunner.Later;
 import io.rhizome.node.jobs.ItemRunner.Outcome;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ServingError;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {

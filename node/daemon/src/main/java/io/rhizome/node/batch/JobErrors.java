@@ -6,8 +6,8 @@ import io.grpc.StatusException;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.api.grpc.RetryHint;
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -19,7 +19,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.reply.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -15,7 +15,7 @@ import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.memory.InFlightBytes;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;

@@ -6,9 +6,9 @@ import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.InferMessage;
-import io.rhizome.node.serving.ModelNames;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames;
+import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.tensors.InferMessage;
 import org.jspecify.annotations.Nullable;
 
 /**

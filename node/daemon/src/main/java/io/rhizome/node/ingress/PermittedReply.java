@@ -2,8 +2,8 @@
 package io.rhizome.node.ingress;
 
 import io.rhizome.node.access.Access.Permit;
-import io.rhizome.node.serving.Reply;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.Reply;
+import io.rhizome.node.serving.reply.ServingError;
 import java.io.InputStream;
 
 /** Releases a request's permit before it passes on the reply. */

@@ -3,7 +3,7 @@ package io.rhizome.node.ingress;
 
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import java.util.Arrays;

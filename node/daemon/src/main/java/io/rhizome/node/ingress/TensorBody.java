@@ -6,7 +6,7 @@ import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames.Target;
 
 /** A request that becomes a {@code ModelInferRequest} of the Open Inference Protocol. */
 public interface TensorBody extends IngressBody {

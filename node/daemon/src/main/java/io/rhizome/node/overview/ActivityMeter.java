@@ -4,7 +4,7 @@ package io.rhizome.node.overview;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.overview.ActivitySample.Link;
 import io.rhizome.node.overview.ActivitySample.Model;
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.v1.LinkActivity;
 import io.rhizome.v1.ModelActivity;
 import io.rhizome.v1.NodeActivity;

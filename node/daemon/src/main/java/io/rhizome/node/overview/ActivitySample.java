@@ -2,7 +2,7 @@
 package io.rhizome.node.overview;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.v1.NodeActivity;
 import java.util.Map;
 

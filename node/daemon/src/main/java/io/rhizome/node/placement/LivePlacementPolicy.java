@@ -7,7 +7,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.resources.Kind;
-import io.rhizome.node.serving.Routing;
+import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementNode;

@@ -12,7 +12,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.serving.Routing;
+import io.rhizome.node.serving.view.Routing;
 import io.rhizome.node.sites.LocalInventory;
 import io.rhizome.node.sites.SiteAccounts;
 import io.rhizome.scheduler.Place;

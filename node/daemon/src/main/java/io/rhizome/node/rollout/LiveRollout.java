@@ -4,7 +4,7 @@ package io.rhizome.node.rollout;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.serving.VersionSteering;
+import io.rhizome.node.serving.names.VersionSteering;
 import io.rhizome.node.text.Printable;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;

@@ -14,7 +14,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.runtime.RoundDriver;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;

@@ -3,7 +3,7 @@ package io.rhizome.node.routing;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.resources.RouterSpec;
-import io.rhizome.node.serving.RouteLimits;
+import io.rhizome.node.serving.view.RouteLimits;
 import io.rhizome.node.text.Glob;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;

@@ -3,6 +3,8 @@ package io.rhizome.node.serving;
 
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

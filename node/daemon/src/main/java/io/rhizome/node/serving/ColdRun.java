@@ -2,6 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

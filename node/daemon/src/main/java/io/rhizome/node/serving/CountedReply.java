@@ -3,6 +3,8 @@ package io.rhizome.node.serving;
 
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.stats.ModelCounters;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

@@ -8,6 +8,8 @@ import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.scheduler.Load;
 import java.io.InputStream;
 import java.util.List;

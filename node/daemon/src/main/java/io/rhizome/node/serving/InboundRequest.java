@@ -2,6 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.runtime.Timers;
+import io.rhizome.node.serving.names.OtherVersions;
 import io.rhizome.scheduler.Request;
 import org.jspecify.annotations.Nullable;
 

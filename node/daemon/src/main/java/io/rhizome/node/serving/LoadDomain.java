@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;

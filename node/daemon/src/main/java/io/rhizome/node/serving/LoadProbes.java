@@ -3,6 +3,8 @@ package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.serving.view.ClusterViewBuilder;
+import io.rhizome.node.serving.view.RouterPayloads;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import java.util.List;

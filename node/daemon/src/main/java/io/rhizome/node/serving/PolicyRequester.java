@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;

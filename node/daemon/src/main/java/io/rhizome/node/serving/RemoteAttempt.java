@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.stats.ModelCounters;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 

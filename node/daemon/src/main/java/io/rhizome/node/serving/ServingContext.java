@@ -5,6 +5,9 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.models.ReadyModels;
+import io.rhizome.node.serving.stats.RequestCounters;
+import io.rhizome.node.serving.view.ClusterViewBuilder;
+import io.rhizome.node.serving.view.RouterPayloads;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 

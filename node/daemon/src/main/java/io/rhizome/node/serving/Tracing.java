@@ -3,6 +3,7 @@ package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Request;
 import java.util.function.Function;

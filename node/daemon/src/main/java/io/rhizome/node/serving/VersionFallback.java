@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames;
+import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.names.OtherVersions;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.scheduler.Request;
 import java.util.Iterator;
 import java.util.List;

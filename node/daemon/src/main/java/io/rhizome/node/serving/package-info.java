@@ -6,8 +6,8 @@
  * forward service call. {@code RequestExecution} executes one request with the same {@link
  * io.rhizome.scheduler.DispatchDriver} as the simulator. An attempt is a {@code LocalRun}, a call
  * to an attached engine, or a {@code RemoteAttempt}. {@link
- * io.rhizome.node.serving.ClusterViewBuilder} builds the {@link io.rhizome.scheduler.ClusterView}
- * for routers.
+ * io.rhizome.node.serving.view.ClusterViewBuilder} builds the {@link
+ * io.rhizome.scheduler.ClusterView} for routers.
  */
 @NullMarked
 package io.rhizome.node.serving;

@@ -5,7 +5,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.executor.devices.Gpu;
-import io.rhizome.node.serving.RequestCounters;
+import io.rhizome.node.serving.stats.RequestCounters;
 import io.rhizome.scheduler.Load;
 import java.util.List;
 import java.util.function.Consumer;

@@ -7,8 +7,8 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
-import io.rhizome.node.serving.LatencyHistogram;
-import io.rhizome.node.serving.RequestCounters;
+import io.rhizome.node.serving.stats.LatencyHistogram;
+import io.rhizome.node.serving.stats.RequestCounters;
 
 /** {@code rhizome_request_duration_seconds}: a histogram of whole requests, read when scraped. */
 final class RequestDurationMetric implements Collector {

@@ -3,9 +3,9 @@ package io.rhizome.node.telemetry;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
-import io.rhizome.node.serving.ServingError;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.Tracing;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.text.Printable;
 import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.Request;

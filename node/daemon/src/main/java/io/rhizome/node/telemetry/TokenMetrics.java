@@ -7,7 +7,7 @@ import io.prometheus.metrics.model.snapshots.CounterSnapshot.CounterDataPointSna
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.rhizome.node.serving.TokenCounters;
+import io.rhizome.node.serving.stats.TokenCounters;
 
 /** The use of language models by model, tenant and node, read when scraped. */
 final class TokenMetrics implements MultiCollector {

@@ -2,8 +2,8 @@
 package io.rhizome.node.telemetry;
 
 import io.rhizome.node.executor.devices.Gpu;
-import io.rhizome.node.serving.ModelCounters;
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.ModelCounters;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

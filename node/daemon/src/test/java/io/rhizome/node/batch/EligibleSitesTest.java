@@ -11,7 +11,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.LinkState;

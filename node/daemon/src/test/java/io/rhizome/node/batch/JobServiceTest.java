@@ -36,7 +36,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.Timers;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobRequest;

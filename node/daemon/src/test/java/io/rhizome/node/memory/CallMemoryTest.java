@@ -19,7 +19,7 @@ import io.netty.channel.ChannelOption;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
 import io.rhizome.node.runtime.Timers;
-import io.rhizome.node.serving.GrpcReply;
+import io.rhizome.node.serving.reply.GrpcReply;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

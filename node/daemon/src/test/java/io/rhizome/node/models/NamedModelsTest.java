@@ -10,7 +10,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.models.ModelException.Code;
-import io.rhizome.node.serving.ModelNames;
+import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;

@@ -4,7 +4,7 @@ package io.rhizome.node.overview;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.v1.NodeActivity;
 import io.rhizome.v1.StatusResponse;
 import java.util.Map;

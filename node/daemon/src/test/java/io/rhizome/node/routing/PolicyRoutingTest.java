@@ -8,7 +8,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.node.access.TestPolicy;
-import io.rhizome.node.serving.RouteLimits;
+import io.rhizome.node.serving.view.RouteLimits;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;

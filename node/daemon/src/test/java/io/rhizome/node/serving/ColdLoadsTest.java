@@ -3,6 +3,7 @@ package io.rhizome.node.serving;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.serving.reply.ServingError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,6 +9,8 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,8 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.node.serving.view.RouteLimits;
+import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;

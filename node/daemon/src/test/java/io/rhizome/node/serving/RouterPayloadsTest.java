@@ -9,6 +9,8 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Load;

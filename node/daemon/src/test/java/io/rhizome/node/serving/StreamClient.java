@@ -2,6 +2,8 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.reply.StreamReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

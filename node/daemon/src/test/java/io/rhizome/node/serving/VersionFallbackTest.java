@@ -11,7 +11,11 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.RequestHead;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.FailingVersions;
+import io.rhizome.node.serving.names.ModelNames;
+import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 

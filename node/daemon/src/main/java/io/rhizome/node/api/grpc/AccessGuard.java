@@ -19,7 +19,7 @@ import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.Optional;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
-import io.rhizome.v1.AdminServiceGrpc;
-
 import io.grpc.BindableService;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
@@ -15,15 +13,16 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.handler.ssl.SslContext;
-import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.memory.CallLimits;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.mesh.ConnectionLimit;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
+import io.rhizome.v1.AdminServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -98,7 +97,10 @@ public final class ApiServer implements AutoCloseable {
             .map(service -> ServerInterceptors.intercept(BoundedMessages.of(service), limits))
             .toList();
     this.memory =
-        new CallMemory(inFlight, method -> permissions.maxBytes(method, requests.maxBytes()), ApiServer::maxFirstBytes);
+        new CallMemory(
+            inFlight,
+            method -> permissions.maxBytes(method, requests.maxBytes()),
+            ApiServer::maxFirstBytes);
     this.loops = loops;
     this.blockingCalls =
         all.stream().map(PublicService::blocking).reduce(BlockingCalls.NONE, BlockingCalls::and);

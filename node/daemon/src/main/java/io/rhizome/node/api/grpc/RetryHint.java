@@ -2,7 +2,7 @@
 package io.rhizome.node.api.grpc;
 
 import io.grpc.Metadata;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -15,7 +15,7 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.InferenceCodec;
+import io.rhizome.node.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
 import java.io.ByteArrayOutputStream;

@@ -3,8 +3,8 @@ package io.rhizome.node.api.openai;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

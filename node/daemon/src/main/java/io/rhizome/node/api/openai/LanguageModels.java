@@ -10,7 +10,7 @@ import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.serving.EngineNames;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames.Target;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -19,7 +19,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
-import io.rhizome.node.serving.InferenceCodec;
+import io.rhizome.node.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
 import io.rhizome.text.Excerpt;
 import java.io.ByteArrayOutputStream;

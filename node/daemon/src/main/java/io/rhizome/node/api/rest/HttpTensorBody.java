@@ -12,7 +12,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.runtime.ParserThreads;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.text.Excerpt;
 import java.nio.ByteBuffer;
 import java.util.TreeMap;

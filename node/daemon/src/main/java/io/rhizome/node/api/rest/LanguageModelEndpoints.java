@@ -14,8 +14,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.openai.LanguageModels;
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.SortedMap;
 
 /** The lists of models in the forms of OpenAI's API and of Ollama's. */

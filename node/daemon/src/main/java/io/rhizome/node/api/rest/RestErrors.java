@@ -24,8 +24,8 @@ import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.api.openai.ApiStyle;
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
 import org.jspecify.annotations.Nullable;
 

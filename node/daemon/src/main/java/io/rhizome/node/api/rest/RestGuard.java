@@ -14,7 +14,7 @@ import io.rhizome.node.access.KeyText;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.memory.InFlightBytes;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

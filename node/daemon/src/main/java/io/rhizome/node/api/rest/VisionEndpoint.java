@@ -17,7 +17,7 @@ import io.rhizome.node.ingress.IngressBody;
 import io.rhizome.node.ingress.TensorBody;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.serving.ModelNames.Target;
+import io.rhizome.node.serving.names.ModelNames.Target;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

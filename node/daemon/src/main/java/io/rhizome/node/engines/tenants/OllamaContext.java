@@ -5,6 +5,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.filter.FilteringParserDelegate;
 import com.fasterxml.jackson.core.filter.JsonPointerBasedFilter;
 import com.fasterxml.jackson.core.filter.TokenFilter;
+import io.rhizome.node.engines.call.JsonRequestBody;
+import io.rhizome.node.engines.call.PromptSize;
 import java.io.IOException;
 
 /**

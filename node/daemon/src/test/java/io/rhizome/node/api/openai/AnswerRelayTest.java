@@ -3,8 +3,8 @@ package io.rhizome.node.api.openai;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.serving.ErrorCode;
-import io.rhizome.node.serving.ServingError;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineResidency;
-import io.rhizome.node.serving.TokenCounters;
+import io.rhizome.node.serving.stats.TokenCounters;
 import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;

@@ -9,7 +9,7 @@ import com.linecorp.armeria.common.stream.AbortedStreamException;
 import com.linecorp.armeria.server.RequestCancellationException;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.serving.ErrorCode;
+import io.rhizome.node.serving.reply.ErrorCode;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;

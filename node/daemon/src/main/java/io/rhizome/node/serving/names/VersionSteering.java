@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.names;
 
 import io.rhizome.scheduler.rollout.VersionSplit;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.tensors;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -46,7 +46,7 @@ public final class InferenceCodec {
   }
 
   /** Returns the most memory that a message and its tensors take while the request waits. */
-  static int memoryBytes(byte[] message) {
+  public static int memoryBytes(byte[] message) {
     // One byte of typed contents can become an element of eight.
     long converted = InferMessage.isLarge(message) ? (long) Long.BYTES * message.length : 0;
     return message.length + (int) Math.min(MAX_CONVERTED_BYTES, converted);
@@ -86,7 +86,7 @@ public final class InferenceCodec {
   }
 
   /** Builds a response with raw contents. Parameters name the serving node and the path. */
-  static ModelInferResponse encode(
+  public static ModelInferResponse encode(
       Manifest manifest, String id, List<Tensor> outputs, String servedBy, String path) {
     ModelInferResponse.Builder response =
         ModelInferResponse.newBuilder()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.stats;
 
+import io.rhizome.node.serving.reply.ErrorCode;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -47,13 +48,13 @@ public final class ModelCounters {
     this.wallMillis = wallMillis;
   }
 
-  void addSuccess(long input, long queue, long infer, long output) {
+  public void addSuccess(long input, long queue, long infer, long output) {
     executions.increment();
     addBatchedSuccess(input, queue, infer, output);
   }
 
   /** Counts a request that ran in the model call of another one. */
-  void addBatchedSuccess(long input, long queue, long infer, long output) {
+  public void addBatchedSuccess(long input, long queue, long infer, long output) {
     succeeded.increment();
     inputNanos.add(input);
     queueNanos.add(queue);
@@ -62,7 +63,7 @@ public final class ModelCounters {
     lastMillis.lazySet(wallMillis.getAsLong());
   }
 
-  void addFailure(ErrorCode code, long nanos) {
+  public void addFailure(ErrorCode code, long nanos) {
     failed.increment(Reason.of(code));
     failedNanos.add(nanos);
     lastMillis.lazySet(wallMillis.getAsLong());
@@ -73,7 +74,7 @@ public final class ModelCounters {
     return executions.sum();
   }
 
-  void addPending(int change) {
+  public void addPending(int change) {
     pending.add(change);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.names;
 
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentMap;
  * #IN_A_ROW} consecutive failures, a version receives only one in {@value #RETRY_EVERY} unversioned
  * requests until it succeeds again. Bounded and thread-safe.
  */
-final class FailingVersions {
-  static final int IN_A_ROW = 3;
-  static final int RETRY_EVERY = 100;
+public final class FailingVersions {
+  public static final int IN_A_ROW = 3;
+  public static final int RETRY_EVERY = 100;
   private static final int MAX_VERSIONS = 1_024;
 
   private final ConcurrentMap<ModelKey, Integer> failures = new ConcurrentHashMap<>();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.view;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.NodeId;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Exchanges the payloads that routers attach to load reports. A router's exception is logged and
  * never fails the request. Thread-safe.
  */
-final class RouterPayloads {
+public final class RouterPayloads {
   private static final Logger log = LoggerFactory.getLogger(RouterPayloads.class);
 
   private final NodeId self;
@@ -26,7 +26,7 @@ final class RouterPayloads {
   private final LongSupplier clock;
   private final AtomicBoolean logged = new AtomicBoolean();
 
-  RouterPayloads(NodeId self, Routing routing, Peers peers, LongSupplier clock) {
+  public RouterPayloads(NodeId self, Routing routing, Peers peers, LongSupplier clock) {
     this.self = self;
     this.routing = routing;
     this.peers = peers;
@@ -34,7 +34,7 @@ final class RouterPayloads {
   }
 
   /** Returns the first payload that a router of this name has for the model, or null. */
-  HopReport.@Nullable Payload of(String router, String model) {
+  public HopReport.@Nullable Payload of(String router, String model) {
     if (router.isEmpty()) {
       return null;
     }
@@ -49,7 +49,7 @@ final class RouterPayloads {
   }
 
   /** Returns a router's payload for the model, or null if it has none. */
-  HopReport.@Nullable Payload payloadOf(Router router, String model) {
+  public HopReport.@Nullable Payload payloadOf(Router router, String model) {
     try {
       RouterPayload payload = RouterPayload.of(router, clock.getAsLong(), model, self);
       return payload == null
@@ -61,12 +61,12 @@ final class RouterPayloads {
     }
   }
 
-  static RouterPayload read(HopReport.Payload payload) {
+  public static RouterPayload read(HopReport.Payload payload) {
     return new RouterPayload(payload.router(), payload.bytes().toByteArray());
   }
 
   /** Delivers a peer's payload to the local routers. */
-  void onPayload(NodeId peer, String model, RouterPayload payload) {
+  public void onPayload(NodeId peer, String model, RouterPayload payload) {
     try {
       peers.onPayload(clock.getAsLong(), peer, model, payload);
     } catch (RuntimeException e) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.engines;
+package io.rhizome.node.engines.call;
 
 /** Estimates how much of a request's JSON a model reads as text, without parsing it. */
 public final class PromptSize {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.view;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.stats;
 
 import java.util.Collections;
 import java.util.Comparator;

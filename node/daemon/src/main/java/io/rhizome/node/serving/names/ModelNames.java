@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.names;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,7 +10,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.node.serving.RequestCounters.ModelKey;
+import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.rollout.VersionSplit;

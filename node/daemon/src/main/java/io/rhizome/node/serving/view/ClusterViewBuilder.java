@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.view;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -67,8 +67,8 @@ public final class ClusterViewBuilder {
     return current(nowNanos, peers, ownLoad);
   }
 
-  /** Returns the current view, with the load of one {@link LoadDomain}. */
-  ClusterView current(long nowNanos, Peers peerStats, LongFunction<Load> here) {
+  /** Returns the current view, with the load of one {@code LoadDomain}. */
+  public ClusterView current(long nowNanos, Peers peerStats, LongFunction<Load> here) {
     Index index = latest;
     if (nowNanos - index.checkedNanos > MAX_AGE_NANOS) {
       index = renewed(index, nowNanos);
@@ -92,7 +92,7 @@ public final class ClusterViewBuilder {
   }
 
   /** Returns whether any member, usable or not, advertises the model. Version 0 matches any. */
-  boolean isKnown(String model, long version) {
+  public boolean isKnown(String model, long version) {
     for (Member member : membership.get().members().values()) {
       for (Residency held : member.state().models()) {
         if (held.model().equals(model) && (version == 0 || held.version() == version)) {

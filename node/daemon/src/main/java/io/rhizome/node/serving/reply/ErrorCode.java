@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.reply;
 
 import io.grpc.Status;
 import io.rhizome.node.access.AccessException;
@@ -87,7 +87,7 @@ public enum ErrorCode {
     };
   }
 
-  static ErrorCode of(InferenceException.Code code) {
+  public static ErrorCode of(InferenceException.Code code) {
     return switch (code) {
       case INVALID_ARGUMENT -> INVALID;
       case OVERLOADED, OUT_OF_MEMORY -> OVERLOADED;
@@ -133,7 +133,7 @@ public enum ErrorCode {
     };
   }
 
-  static ErrorCode of(DispatchError.Kind kind) {
+  public static ErrorCode of(DispatchError.Kind kind) {
     return switch (kind) {
       case NO_HOLDER -> UNKNOWN_MODEL;
       case OVERLOADED -> OVERLOADED;
@@ -164,7 +164,7 @@ public enum ErrorCode {
     };
   }
 
-  Failure.Kind failure() {
+  public Failure.Kind failure() {
     return switch (outcome) {
       case OVERLOADED -> Failure.Kind.OVERLOADED;
       case REFUSED -> Failure.Kind.REFUSED;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.tensors;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;

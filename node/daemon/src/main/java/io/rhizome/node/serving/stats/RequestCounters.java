@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.serving;
+package io.rhizome.node.serving.stats;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import java.util.SortedMap;
@@ -16,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 /** The request statistics of this node since it started. Thread-safe. */
 public final class RequestCounters {
   /** Models beyond this many are counted together, as {@link #OTHERS}. */
-  static final int MAX_MODELS = 1_000;
+  public static final int MAX_MODELS = 1_000;
 
   /** The shared key of all models beyond the limit. */
-  static final ModelKey OTHERS = new ModelKey("(others)", 0);
+  public static final ModelKey OTHERS = new ModelKey("(others)", 0);
 
   private static final int MAX_PEERS = 4_096;
 
@@ -55,12 +56,12 @@ public final class RequestCounters {
    * @param wallMillis the time in epoch milliseconds
    * @param ejections the number of peer ejections
    */
-  RequestCounters(LongSupplier wallMillis, LongSupplier ejections) {
+  public RequestCounters(LongSupplier wallMillis, LongSupplier ejections) {
     this.wallMillis = wallMillis;
     this.ejections = ejections;
   }
 
-  void addAnswered(boolean here) {
+  public void addAnswered(boolean here) {
     (here ? served : forwarded).increment();
   }
 
@@ -68,7 +69,7 @@ public final class RequestCounters {
     failures.increment(code);
   }
 
-  void addEnded(boolean fromClient, long nanos) {
+  public void addEnded(boolean fromClient, long nanos) {
     (fromClient ? fromClients : fromPeers).add(nanos);
   }
 
@@ -77,18 +78,18 @@ public final class RequestCounters {
     entryObserver = observer;
   }
 
-  void addStarted(Request request) {
+  public void addStarted(Request request) {
     Consumer<Request> observer = entryObserver;
     if (observer != null && request.isEntering()) {
       observer.accept(request);
     }
   }
 
-  void addRetry() {
+  public void addRetry() {
     retries.increment();
   }
 
-  void addHop(NodeId peer) {
+  public void addHop(NodeId peer) {
     hops.increment();
     if (hopsByPeer.size() > MAX_PEERS) {
       hopsByPeer.clear();
@@ -96,12 +97,12 @@ public final class RequestCounters {
     hopsByPeer.computeIfAbsent(peer, any -> new LongAdder()).increment();
   }
 
-  void addRejection(boolean here, Failure.Kind kind) {
+  public void addRejection(boolean here, Failure.Kind kind) {
     (here ? rejectedHere : rejectedByPeers).increment(kind);
   }
 
   /** Returns the counters of a loaded model. Never pass an unvalidated name from a client. */
-  ModelCounters model(String name, long version) {
+  public ModelCounters model(String name, long version) {
     ModelKey key = new ModelKey(name, version);
     ModelCounters known = models.get(key);
     if (known != null) {
