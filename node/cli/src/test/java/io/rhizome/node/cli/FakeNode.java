@@ -136,13 +136,14 @@ public final class FakeNode {
                     new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover)))
             .addService(
                 new JobService(
-                    new TenantJobs(
-                        jobs,
-                        access,
-                        ModelNames.watching(policy, model -> Holders.NONE),
-                        name -> name),
-                    () -> FakeNode::soon,
-                    ForkJoinPool.commonPool()))
+                        new TenantJobs(
+                            jobs,
+                            access,
+                            ModelNames.watching(policy, model -> Holders.NONE),
+                            name -> name),
+                        () -> FakeNode::soon,
+                        ForkJoinPool.commonPool())
+                    .definition())
             .addService(health.getHealthService())
             .intercept(
                 new AccessGuard(

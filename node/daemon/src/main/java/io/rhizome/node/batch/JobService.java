@@ -76,7 +76,7 @@ public final class JobService extends JobServiceGrpc.JobServiceImplBase {
   }
 
   /** The generated service, with {@code SubmitJob} in a form that leaves the items encoded. */
-  ServerServiceDefinition definition() {
+  public ServerServiceDefinition definition() {
     MethodDescriptor<?, JobInfo> typed = JobServiceGrpc.getSubmitJobMethod();
     ServerMethodDefinition<byte[], JobInfo> encoded =
         ServerMethodDefinition.create(
