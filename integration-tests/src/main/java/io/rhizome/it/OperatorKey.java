@@ -66,6 +66,12 @@ public final class OperatorKey {
   /** Fetches a challenge from the node and returns an interceptor that authenticates one call. */
   public ClientInterceptor proof(
       PublicPortClient node, MethodDescriptor<?, ?> method, MessageLite request, Duration limit) {
+    return proof(node, method, request.toByteArray(), limit);
+  }
+
+  /** Returns a proof for an encoded request. */
+  public ClientInterceptor proof(
+      PublicPortClient node, MethodDescriptor<?, ?> method, byte[] request, Duration limit) {
     ChallengeResponse challenge =
         node.admin(limit).challenge(ChallengeRequest.getDefaultInstance());
     ByteArrayOutputStream signed = new ByteArrayOutputStream();
@@ -73,7 +79,7 @@ public final class OperatorKey {
     signed.writeBytes(bytes(method.getFullMethodName() + "\0"));
     signed.writeBytes(challenge.getNodeId().toByteArray());
     signed.writeBytes(challenge.getNonce().toByteArray());
-    signed.writeBytes(sha256(request.toByteArray()));
+    signed.writeBytes(sha256(request));
     Metadata proof = new Metadata();
     proof.put(key("rhizome-operator-bin"), sha256(keys.getPublic().getEncoded()));
     proof.put(key("rhizome-nonce-bin"), challenge.getNonce().toByteArray());

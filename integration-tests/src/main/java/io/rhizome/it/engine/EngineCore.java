@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.engine;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.netty.buffer.ByteBufUtil;
@@ -21,7 +23,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The models, the batch and the faults of a {@link MockEngine}. Confined to the timer's thread. */
 final class EngineCore {
-  private static final ObjectMapper JSON = new ObjectMapper();
+  /** Refuses a request of very many values, whose tree would fill the heap of a test. */
+  private static final ObjectMapper JSON =
+      new ObjectMapper(
+          JsonFactory.builder()
+              .streamReadConstraints(StreamReadConstraints.builder().maxTokenCount(100_000).build())
+              .build());
 
   private final EngineProfile profile;
   private final ScheduledExecutorService timer;

@@ -1,0 +1,713 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it;
+
+import static io.rhizome.it.GuardedNode.CHAT;
+import static io.rhizome.it.GuardedNode.DETECTOR;
+import static io.rhizome.it.GuardedNode.EMBEDDER;
+import static io.rhizome.it.GuardedNode.LIMIT;
+import static io.rhizome.it.GuardedNode.TENSORS;
+import static io.rhizome.it.GuardedNode.authorization;
+import static io.rhizome.it.WorstBodies.with;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Compressor;
+import io.grpc.CompressorRegistry;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.rhizome.it.GuardedNode.Answer;
+import io.rhizome.it.GuardedNode.Reply;
+import io.rhizome.it.WorstBodies.Body;
+import io.rhizome.it.WorstMessages.Variant;
+import io.rhizome.it.engine.MockEngine;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.EngineServiceGrpc;
+import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.JobSpec;
+import io.rhizome.v1.PlacementServiceGrpc;
+import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.RolloutServiceGrpc;
+import io.rhizome.v1.SubmitJobRequest;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+
+/**
+ * Sends every public route and gRPC method its worst bodies, with credentials and without. The node
+ * has the default heap. It must live, keep answering its health check, and give a result or a clear
+ * refusal. A new route or method needs a row here.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class WorstBodyIT {
+  /** The default of {@code request.maxBytes}. */
+  private static final int LARGE = 16 << 20;
+
+  /** The limit of routes and methods that carry no model's input. */
+  private static final int SMALL = 256 << 10;
+
+  private static final int PROPOSAL = 64 << 10;
+  private static final int OPEN_QUERY = 4 << 10;
+
+  /** Fits into the request line of HTTP/1.1. */
+  private static final int LONGEST_TARGET = 3_900;
+
+  /** A longer refusal repeats the request instead of explaining it. */
+  private static final int MAX_REFUSAL_CHARS = 2_000;
+
+  private static final long HEALTH_PERIOD_MILLIS = 50;
+  private static final String SPARE = "spare";
+  private static final String FINISHED_JOB = "finished";
+  private static final String TENSOR =
+      "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[7]}]}";
+  private static final String TEXT =
+      "{\"inputs\":[{\"name\":\"%s\",\"datatype\":\"BYTES\",\"shape\":[1],\"data\":[\"a\"]}]}";
+  private static final String INPUT =
+      "inputs {name: 'x' datatype: 'FP32' shape: 1 contents {fp32_contents: 7}}";
+  private static final Set<Status.Code> REFUSALS =
+      EnumSet.of(
+          Status.Code.INVALID_ARGUMENT,
+          Status.Code.NOT_FOUND,
+          Status.Code.ALREADY_EXISTS,
+          Status.Code.FAILED_PRECONDITION,
+          Status.Code.RESOURCE_EXHAUSTED,
+          Status.Code.PERMISSION_DENIED,
+          Status.Code.UNAUTHENTICATED);
+
+  private final ExecutorService sender = Executors.newSingleThreadExecutor();
+  private final Set<String> begunRoutes = new TreeSet<>();
+  private GuardedNode node;
+  private ManagedChannel connection;
+  private MockEngine spareEngine;
+  private OperatorKey operator;
+  private String clientKey;
+
+  /** The credentials that a route or method needs. */
+  private enum Needs {
+    NOTHING,
+    CLIENT,
+    VIEWER,
+    OPERATOR
+  }
+
+  /**
+   * A row for REST.
+   *
+   * @param route as in {@code /openapi.json}
+   * @param path the path and query to call; {@code {new}} becomes a new job id
+   * @param valid a body that must succeed with credentials; empty if none does
+   */
+  private record Route(
+      String route, String path, Needs needs, int maxBytes, String valid, List<Body> bodies) {
+    String method() {
+      return route.split(" ", -1)[0];
+    }
+  }
+
+  /**
+   * A row for gRPC.
+   *
+   * @param valid the message to vary, in protobuf's text format
+   */
+  private record Method(MethodDescriptor<?, ?> method, Needs needs, int maxBytes, String valid) {}
+
+  /** Marks a message as compressed without changing it. */
+  private static final class AlreadyGzipped implements Compressor {
+    @Override
+    public String getMessageEncoding() {
+      return "gzip";
+    }
+
+    @Override
+    public OutputStream compress(OutputStream out) {
+      return out;
+    }
+  }
+
+  @BeforeAll
+  void start() throws Exception {
+    spareEngine = MockEngine.start("models=other");
+    node = new GuardedNode();
+    node.mesh().pushBuiltInAs(1, SPARE, "echo");
+    node.mesh()
+        .pushDigits(
+            1,
+            Checkout.find().root().resolve("deploy/models/digits.onnx"),
+            Digits.MODEL,
+            Digits.steps());
+    CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
+    compressors.register(new AlreadyGzipped());
+    connection =
+        NettyChannelBuilder.forAddress("127.0.0.1", node.process().apiPort())
+            .usePlaintext()
+            .disableRetry()
+            .compressorRegistry(compressors)
+            .maxInboundMessageSize(4 * LARGE)
+            .build();
+    operator = OperatorKey.read(node.mesh().operatorKey());
+    clientKey = node.tenant("acme", "{}");
+    String submit = "/v1/jobs?model=" + TENSORS + "&id=" + FINISHED_JOB;
+    node.send("POST", submit, authorization(clientKey), TENSOR.getBytes(UTF_8));
+    node.awaitProgress(FINISHED_JOB, clientKey);
+  }
+
+  @AfterAll
+  void stop() {
+    sender.shutdownNow();
+    connection.shutdownNow();
+    node.close();
+    spareEngine.close();
+  }
+
+  private List<Route> routes() throws IOException {
+    List<Route> rows = new ArrayList<>();
+    bodiless(
+        rows,
+        Needs.NOTHING,
+        "GET /",
+        "GET /docs",
+        "GET /console/{file}",
+        "GET /openapi.json",
+        "GET /v2/health/live",
+        "GET /v2/health/ready",
+        "GET /api/version",
+        "GET /admin/v1/challenge");
+    bodiless(
+        rows,
+        Needs.CLIENT,
+        "GET /v2",
+        "GET /v2/models",
+        "GET /v2/models/stats",
+        "GET /v2/models/{model}",
+        "GET /v2/models/{model}/ready",
+        "GET /v2/models/{model}/config",
+        "GET /v2/models/{model}/stats",
+        "GET /v2/models/{model}/versions/{version}",
+        "GET /v2/models/{model}/versions/{version}/ready",
+        "GET /v2/models/{model}/versions/{version}/config",
+        "GET /v2/models/{model}/versions/{version}/stats",
+        "GET /v1/models",
+        "GET /v1/models/{model}",
+        "GET /api/tags",
+        "GET /api/ps",
+        "GET /v1/jobs",
+        "GET /v1/jobs/{id}",
+        "GET /v1/jobs/{id}/upload",
+        "GET /v1/jobs/{id}/results",
+        "POST /v1/jobs/{id}/cancel",
+        "POST /v1/jobs/{id}/retry");
+    bodiless(
+        rows,
+        Needs.VIEWER,
+        "GET /metrics",
+        "GET /admin/v1/mesh",
+        "GET /admin/v1/explain",
+        "GET /admin/v1/jobs",
+        "GET /admin/v1/policy",
+        "GET /admin/v1/policy/status",
+        "GET /admin/v1/policy/history");
+    rows.addAll(adminRoutes());
+    rows.addAll(tensorRoutes());
+    rows.addAll(languageRoutes());
+    return rows;
+  }
+
+  private static void bodiless(List<Route> rows, Needs needs, String... routes) {
+    for (String route : routes) {
+      rows.add(new Route(route, path(route, TENSORS), needs, LARGE, "", List.of()));
+    }
+  }
+
+  private static String path(String route, String model) {
+    return route
+        .split(" ", -1)[1]
+        .replace("{model}", model)
+        .replace("{version}", "1")
+        .replace("{id}", FINISHED_JOB)
+        .replace("{file}", "index.html")
+        .replace("{path}", "rerank");
+  }
+
+  /** The routes that an operator signs parse their body first, so no credentials are needed. */
+  private List<Route> adminRoutes() throws IOException {
+    String own = "/admin/v1/nodes/" + node.process().key().id();
+    String proposal =
+        "{\"id\":\"%s\",\"mesh\":\"a\",\"basis\":1,\"changes\":[{\"kind\":\"Tenant\",\"name\":\"a\",\"body\":\"{}\"}],\"operator\":\"%s\",\"signature\":\"%s\"}"
+            .formatted(
+                "01".repeat(16), HexFormat.of().formatHex(operator.id().bytes()), "01".repeat(64));
+    String plan = "{\"yaml\":\"kind: Tenant\\nname: a\\nspec: {}\"}";
+    List<Body> named = WorstBodies.json("{\"name\":\"" + SPARE + "\"}", "/name", "/version");
+    List<Body> parameters = WorstBodies.json("{\"ready\":true}", "/parameters");
+    return List.of(
+        new Route(
+            "POST /admin/v1/nodes/{node}/load", own + "/load", Needs.OPERATOR, SMALL, "", named),
+        new Route(
+            "POST /admin/v1/nodes/{node}/unload",
+            own + "/unload",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            named),
+        new Route(
+            "POST /admin/v1/policy/proposals",
+            "/admin/v1/policy/proposals",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            WorstBodies.json(proposal, "/mesh", "/changes", "/changes/0/name", "/changes/0/body")),
+        new Route(
+            "POST /admin/v1/policy/plan",
+            "/admin/v1/policy/plan",
+            Needs.VIEWER,
+            SMALL,
+            plan,
+            concat(WorstBodies.json(plan, "/yaml"), WorstBodies.yaml())),
+        client("POST /v2/repository/index", SPARE, PROPOSAL, "{}", parameters),
+        client("POST /v2/repository/models/{model}/unload", SPARE, PROPOSAL, "", parameters),
+        client("POST /v2/repository/models/{model}/load", SPARE, PROPOSAL, "", parameters));
+  }
+
+  private static Route client(
+      String route, String model, int maxBytes, String valid, List<Body> bodies) {
+    return new Route(route, path(route, model), Needs.CLIENT, maxBytes, valid, bodies);
+  }
+
+  private static Route json(String route, String model, String valid, String... pointers) {
+    return client(route, model, LARGE, valid, WorstBodies.json(valid, pointers));
+  }
+
+  private static Route job(String model, String line, List<Body> bodies) {
+    return new Route(
+        "POST /v1/jobs", "/v1/jobs?id={new}&model=" + model, Needs.CLIENT, LARGE, line, bodies);
+  }
+
+  private static List<Route> tensorRoutes() {
+    String infer = "POST /v2/models/{model}/infer";
+    String header = "inference-header-content-length";
+    List<Body> raw =
+        List.of(
+            new Body("largest raw tensor", Map.of(header, "0"), byte[]::new),
+            new Body("largest image", Map.of("content-type", "image/png"), byte[]::new),
+            new Body("most pixels", Map.of(), size -> WorstBodies.largestImage()));
+    // Zeros are the lengths of empty strings.
+    String binary =
+        "{\"inputs\":[{\"name\":\"text\",\"datatype\":\"BYTES\",\"shape\":[4000000],\"parameters\":{\"binary_data_size\":16000000}}]}";
+    Body emptyStrings =
+        Body.text(
+            "most binary strings",
+            Map.of(header, String.valueOf(binary.length())),
+            size -> binary + "\0".repeat(16_000_000));
+    Body lines =
+        Body.text("most lines", Map.of(), size -> WorstBodies.repeat("", TENSOR + "\n", "", size));
+    return List.of(
+        json(infer, TENSORS, TENSOR, "/id", "/parameters", "/inputs", "/outputs"),
+        json(
+            "POST /v2/models/{model}/versions/{version}/infer",
+            TENSORS,
+            TENSOR,
+            "/inputs/0/name",
+            "/inputs/0/shape",
+            "/inputs/0/data"),
+        json(infer, EMBEDDER, TEXT.formatted("text"), "/inputs/0/data"),
+        json(infer, CHAT, TEXT.formatted("text_input"), "/inputs/0/data", "/parameters"),
+        client(infer, TENSORS, LARGE, "", raw),
+        client(infer, Digits.MODEL, LARGE, "", raw),
+        client(infer, EMBEDDER, LARGE, "", List.of(emptyStrings)),
+        client("POST /v1/vision/detection", DETECTOR, LARGE, "", WorstBodies.forms("", "image")),
+        client(
+            "POST /v1/vision/custom/{model}",
+            Digits.MODEL,
+            LARGE,
+            "",
+            WorstBodies.forms("", "image")),
+        job(TENSORS, TENSOR, WorstBodies.json(TENSOR, "/id", "/inputs/0/data")),
+        job(TENSORS, TENSOR, List.of(lines)));
+  }
+
+  private static List<Route> languageRoutes() {
+    String chat =
+        "{\"model\":\"chat\",\"max_tokens\":1,\"stream\":false,\"messages\":[{\"role\":\"user\",\"content\":\"Hi\"}]}";
+    String prompt = "{\"model\":\"chat\",\"max_tokens\":1,\"stream\":false,\"prompt\":\"Hi\"}";
+    String input = "{\"model\":\"%s\",\"input\":\"the cat\"}";
+    String line = "{\"custom_id\":\"a\",\"method\":\"POST\",\"url\":\"%s\",\"body\":%s}";
+    String chatLine = line.formatted("/v1/chat/completions", chat);
+    String embeddingLine = line.formatted("/v1/embeddings", input.formatted(EMBEDDER));
+    return List.of(
+        json("POST /v1/chat/completions", CHAT, chat, "/model", "/messages", "/stream_options"),
+        json("POST /v1/messages", CHAT, chat, "/messages/0/content"),
+        json("POST /v1/completions", CHAT, prompt, "/prompt"),
+        json("POST /v1/embeddings", EMBEDDER, input.formatted(EMBEDDER), "/input", "/unknown"),
+        json("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
+        new Route(
+            "POST /v1/{path}",
+            "/v1/audio/transcriptions",
+            Needs.CLIENT,
+            LARGE,
+            "",
+            WorstBodies.forms(WorstBodies.part("model", CHAT), "file")),
+        json("POST /api/chat", CHAT, chat, "/options"),
+        json("POST /api/generate", CHAT, prompt, "/images"),
+        json("POST /api/embed", CHAT, input.formatted(CHAT), "/unknown"),
+        json("POST /api/embeddings", CHAT, prompt, "/prompt"),
+        json("POST /api/show", CHAT, "{\"model\":\"chat\"}", "/name"),
+        job(CHAT, chatLine, WorstBodies.json(chatLine, "/custom_id", "/url", "/body/messages")),
+        job(EMBEDDER, embeddingLine, WorstBodies.json(embeddingLine, "/body/input")));
+  }
+
+  private static List<Body> concat(List<Body> first, List<Body> second) {
+    return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  @SuppressWarnings("deprecation") // The node also serves the first version of reflection.
+  private List<Method> methods() {
+    ServiceDescriptor inference = GRPCInferenceServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor admin = AdminServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor engines = EngineServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor placement = PlacementServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor policy = PolicyServiceGrpc.getServiceDescriptor();
+    ServiceDescriptor jobs = JobServiceGrpc.getServiceDescriptor();
+    String spare = "name: 'spare' version: 1";
+    String url = "url: '" + spareEngine.url() + "/'";
+    String prompt =
+        "inputs {name: 'text_input' datatype: 'BYTES' shape: 1 contents {bytes_contents: 'a'}}";
+    return Stream.of(
+            rows(
+                HealthGrpc.getServiceDescriptor(), Needs.NOTHING, OPEN_QUERY, "", "Check", "Watch"),
+            rows(
+                ServerReflectionGrpc.getServiceDescriptor(),
+                Needs.NOTHING,
+                OPEN_QUERY,
+                "",
+                "ServerReflectionInfo"),
+            rows(
+                io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor(),
+                Needs.NOTHING,
+                OPEN_QUERY,
+                "",
+                "ServerReflectionInfo"),
+            rows(inference, Needs.NOTHING, OPEN_QUERY, "", "ServerLive", "ServerReady"),
+            rows(inference, Needs.CLIENT, SMALL, "", "ServerMetadata", "RepositoryIndex"),
+            rows(
+                inference,
+                Needs.CLIENT,
+                SMALL,
+                "name: 'echo'",
+                "ModelReady",
+                "ModelMetadata",
+                "ModelConfig",
+                "ModelStatistics"),
+            rows(
+                inference,
+                Needs.CLIENT,
+                SMALL,
+                "model_name: 'spare'",
+                "RepositoryModelUnload",
+                "RepositoryModelLoad"),
+            rows(
+                inference,
+                Needs.CLIENT,
+                LARGE,
+                "model_name: 'echo' " + INPUT,
+                "ModelInfer",
+                "ModelStreamInfer"),
+            rows(inference, Needs.CLIENT, LARGE, "model_name: 'chat' " + prompt, "ModelInfer"),
+            rows(admin, Needs.NOTHING, OPEN_QUERY, "", "Challenge"),
+            rows(
+                admin, Needs.VIEWER, SMALL, "", "Status", "ListNodes", "GetOverview", "ListModels"),
+            rows(admin, Needs.VIEWER, SMALL, "model: 'echo'", "Explain"),
+            rows(admin, Needs.VIEWER, SMALL, spare, "ShowModel"),
+            rows(admin, Needs.OPERATOR, LARGE, "", "PushModel"),
+            rows(admin, Needs.OPERATOR, SMALL, "", "PauseNode", "CollectGarbage"),
+            rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
+            rows(
+                admin,
+                Needs.OPERATOR,
+                SMALL,
+                spare,
+                "LoadModel",
+                "VerifyModels",
+                "UnloadModel",
+                "RemoveModel"),
+            rows(engines, Needs.VIEWER, SMALL, "", "ListEngines"),
+            rows(engines, Needs.OPERATOR, SMALL, url, "AttachEngine", "DetachEngine"),
+            rows(placement, Needs.VIEWER, SMALL, "", "GetPlacement"),
+            rows(placement, Needs.OPERATOR, SMALL, "", "PreviewPlacement", "DrainNode"),
+            rows(
+                RolloutServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListRollouts"),
+            rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
+            rows(policy, Needs.VIEWER, SMALL, "", "GetPolicy", "PolicyStatus"),
+            rows(policy, Needs.OPERATOR, SMALL, "", "Recover"),
+            rows(jobs, Needs.CLIENT, SMALL, "", "ListJobs"),
+            rows(
+                jobs,
+                Needs.CLIENT,
+                SMALL,
+                "id: 'finished'",
+                "GetUpload",
+                "GetJob",
+                "WatchJob",
+                "ReadResults",
+                "CancelJob",
+                "RetryJob"),
+            rows(jobs, Needs.CLIENT, LARGE, "item {" + INPUT + "}", "SubmitJob"))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<Method> rows(
+      ServiceDescriptor service, Needs needs, int maxBytes, String valid, String... names) {
+    List<Method> rows = new ArrayList<>();
+    for (String name : names) {
+      service.getMethods().stream()
+          .filter(method -> name.equals(method.getBareMethodName()))
+          .forEach(method -> rows.add(new Method(method, needs, maxBytes, valid)));
+    }
+    return rows;
+  }
+
+  @Test
+  void everyRouteAndMethodHasARow() throws Exception {
+    assertThat(new TreeSet<>(routes().stream().map(Route::route).toList()))
+        .isEqualTo(node.routes());
+    assertThat(
+            new TreeSet<>(methods().stream().map(row -> row.method().getFullMethodName()).toList()))
+        .isEqualTo(node.methods());
+  }
+
+  @TestFactory
+  Stream<DynamicTest> everyRouteSurvivesItsWorstBodies() throws IOException {
+    return routes().stream()
+        .map(row -> dynamicTest(row.method() + " " + row.path(), () -> check(row)));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> everyMethodSurvivesItsWorstMessages() {
+    return methods().stream()
+        .map(row -> dynamicTest(row.method().getFullMethodName(), () -> check(row)));
+  }
+
+  /** A smaller limit is tested too, but not trusted: the largest size is always sent. */
+  private static Set<Integer> sizes(int maxBytes) {
+    return new TreeSet<>(List.of(maxBytes, LARGE));
+  }
+
+  private String key(Needs needs) {
+    return switch (needs) {
+      case CLIENT -> clientKey;
+      case VIEWER -> node.viewerKey();
+      case NOTHING, OPERATOR -> "";
+    };
+  }
+
+  private void check(Route row) throws Exception {
+    List<String> faults = new ArrayList<>();
+    Set<String> keys = new TreeSet<>(List.of("", key(row.needs())));
+    boolean first = begunRoutes.add(row.route());
+    for (Body body : first ? concat(WorstBodies.any(), row.bodies()) : row.bodies()) {
+      for (int size : sizes(row.maxBytes())) {
+        byte[] bytes = body.bytes().apply(size);
+        for (String key : keys) {
+          String name =
+              "%s, %d bytes, %s key"
+                  .formatted(body.name(), bytes.length, key.isEmpty() ? "no" : "a");
+          watch(name, faults, () -> send(row, row.path(), key, body.headers(), bytes));
+        }
+      }
+    }
+    String longest = "1".repeat(LONGEST_TARGET);
+    String template = row.route().split(" ", -1)[1];
+    String query = (row.path().contains("?") ? "&" : "?") + "a=1&".repeat(LONGEST_TARGET / 5);
+    for (String path :
+        List.of(
+            template.replaceFirst("\\{\\w+}", longest).replaceAll("[{}]", ""),
+            row.path() + query)) {
+      for (String key : keys) {
+        watch("longest path or query", faults, () -> send(row, path, key, Map.of(), new byte[0]));
+      }
+    }
+    assertThat(faults).isEmpty();
+    if (!row.valid().isEmpty()) {
+      Answer answer =
+          node.send(
+              row.method(),
+              row.path().replace("{new}", node.newJobId()),
+              with(WorstBodies.JSON, authorization(key(row.needs()))),
+              row.valid().getBytes(UTF_8));
+      assertThat(answer.status()).as("the valid body: %s", answer.text()).isEqualTo(200);
+    }
+  }
+
+  /** Returns what is wrong with the response; empty if nothing is. */
+  private String send(Route row, String path, String key, Map<String, String> headers, byte[] body)
+      throws Exception {
+    String job = node.newJobId();
+    Answer answer =
+        node.send(
+            row.method(), path.replace("{new}", job), with(headers, authorization(key)), body);
+    if (answer.status() != 200) {
+      return judgeRefusal(answer.status() / 100 == 4, answer.status(), answer.text());
+    }
+    if (path.contains("{new}")) {
+      finish(job);
+    }
+    return key.isEmpty() && row.needs() != Needs.NOTHING ? "served without a key" : "";
+  }
+
+  /** Lets a job run an item, because that parses the item again, and reads the result. */
+  private void finish(String job) throws Exception {
+    node.awaitProgress(job, clientKey);
+    node.send("POST", "/v1/jobs/" + job + "/cancel", authorization(clientKey), new byte[0]);
+    assertThat(node.get("/v1/jobs/" + job + "/results", clientKey).status()).isEqualTo(200);
+  }
+
+  private static String judgeRefusal(boolean blamesRequest, Object status, String text) {
+    return blamesRequest && !text.isBlank() && text.length() <= MAX_REFUSAL_CHARS
+        ? ""
+        : "%s with %d characters: %.200s".formatted(status, text.length(), text);
+  }
+
+  private void check(Method row) throws Exception {
+    Message.Builder valid =
+        ((Message)
+                ((MethodDescriptor.PrototypeMarshaller<?>) row.method().getRequestMarshaller())
+                    .getMessagePrototype())
+            .toBuilder();
+    TextFormat.merge(row.valid(), valid);
+    List<String> faults = new ArrayList<>();
+    for (Variant variant : WorstMessages.of(valid.build())) {
+      for (int size : sizes(row.maxBytes())) {
+        byte[] message = variant.bytes().apply(size).toByteArray();
+        callAsEachCaller(row, variant.name(), CallOptions.DEFAULT, message, faults);
+      }
+    }
+    byte[] bomb = WorstBodies.bomb("gzip");
+    callAsEachCaller(row, "gzip bomb", CallOptions.DEFAULT.withCompression("gzip"), bomb, faults);
+    assertThat(faults).isEmpty();
+  }
+
+  private void callAsEachCaller(
+      Method row, String variant, CallOptions options, byte[] message, List<String> faults)
+      throws Exception {
+    for (Needs shown : EnumSet.of(Needs.NOTHING, row.needs())) {
+      String name = "%s, %d bytes, as %s".formatted(variant, message.length, shown);
+      watch(name, faults, () -> call(row, shown, options, message));
+    }
+  }
+
+  /** Returns what is wrong with the response; empty if nothing is. */
+  private String call(Method row, Needs shown, CallOptions options, byte[] message)
+      throws Exception {
+    Channel channel = GuardedNode.channel(connection, authorization(key(shown)));
+    if (shown == Needs.OPERATOR) {
+      channel =
+          ClientInterceptors.intercept(
+              channel, operator.proof(node.mesh().client(1), row.method(), message, LIMIT));
+    }
+    boolean submits = row.method().equals(JobServiceGrpc.getSubmitJobMethod());
+    boolean withSpec = submits && options.getCompressor() == null;
+    Reply reply =
+        GuardedNode.call(
+            channel,
+            row.method(),
+            options,
+            withSpec ? List.of(jobSpec(), message) : List.of(message));
+    Status status = reply.status();
+    if (!status.isOk()) {
+      return judgeRefusal(
+          REFUSALS.contains(status.getCode()),
+          status.getCode(),
+          String.valueOf(status.getDescription()));
+    }
+    if (submits) {
+      finish(JobInfo.parseFrom(reply.message()).getId());
+    }
+    return shown == row.needs() ? "" : "served without a key";
+  }
+
+  private byte[] jobSpec() {
+    return SubmitJobRequest.newBuilder()
+        .setSpec(JobSpec.newBuilder().setId(node.newJobId()).setModel(TENSORS))
+        .build()
+        .toByteArray();
+  }
+
+  /**
+   * Runs a request while it checks the node's health, and records its fault, if any. Restarts a
+   * dead node, so that one run reports all faults.
+   */
+  private void watch(String name, List<String> faults, Callable<String> request) throws Exception {
+    Future<String> sent = sender.submit(request);
+    String fault;
+    try {
+      fault = awaitWhileHealthy(sent);
+      requireHealthy();
+    } catch (Exception e) {
+      sent.cancel(true);
+      fault = "%.300s".formatted(e);
+      if (!isHealthy()) {
+        fault = "the node stopped answering: " + fault;
+        System.err.println(name + ": " + node.process().logTail());
+        node.restart();
+        connection.enterIdle();
+      }
+    }
+    if (!fault.isEmpty()) {
+      faults.add(name + ": " + fault);
+    }
+  }
+
+  private String awaitWhileHealthy(Future<String> sent) throws Exception {
+    while (true) {
+      try {
+        return sent.get(HEALTH_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        requireHealthy();
+      }
+    }
+  }
+
+  private void requireHealthy() throws IOException, InterruptedException {
+    if (!isHealthy()) {
+      throw new IOException("the health check failed");
+    }
+  }
+
+  private boolean isHealthy() throws InterruptedException {
+    try {
+      return node.get("/v2/health/ready", "").status() == 200;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}
