@@ -241,6 +241,10 @@ final class GuardTableIT {
         spec: {models: '*', tenants: [abroad], residencyZones: [us]}
         """);
     node.deleteKey(key("deleted"));
+    node.runFirstJob(
+        node.newJobId(),
+        key("free"),
+        "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[7]}]}");
     // Even a rate of 0 begins with a burst.
     await().until(() -> send(CHATTING, "no-rate").status() == 429);
   }

@@ -166,6 +166,18 @@ final class GuardedNode implements AutoCloseable {
     Awaitility.await().atMost(LIMIT).until(() -> get("/v2", key).status() != 200);
   }
 
+  /** Runs a job of one item. The first job opens the store, which takes long on a busy machine. */
+  void runFirstJob(String id, String key, String item) {
+    String path = "/v1/jobs?model=" + TENSORS + "&id=" + id;
+    byte[] body = item.getBytes(StandardCharsets.UTF_8);
+    Awaitility.await("the store of jobs to open")
+        .atMost(LIMIT.multipliedBy(3))
+        .ignoreExceptions()
+        .until(
+            () -> send("POST", path, authorization(key), body), answer -> answer.status() == 200);
+    awaitProgress(id, key);
+  }
+
   String newJobId() {
     return "job-" + jobs.incrementAndGet();
   }

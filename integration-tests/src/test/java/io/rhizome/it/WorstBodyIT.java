@@ -177,9 +177,7 @@ final class WorstBodyIT {
             .build();
     operator = OperatorKey.read(node.mesh().operatorKey());
     clientKey = node.tenant("acme", "{}");
-    String submit = "/v1/jobs?model=" + TENSORS + "&id=" + FINISHED_JOB;
-    node.send("POST", submit, authorization(clientKey), TENSOR.getBytes(UTF_8));
-    node.awaitProgress(FINISHED_JOB, clientKey);
+    node.runFirstJob(FINISHED_JOB, clientKey, TENSOR);
   }
 
   @AfterAll
