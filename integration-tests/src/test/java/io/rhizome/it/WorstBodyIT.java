@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.CallOptions;
@@ -39,6 +40,7 @@ import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
@@ -68,6 +70,9 @@ import org.junit.jupiter.api.TestInstance;
  * Sends every public route and gRPC method its worst bodies, with credentials and without. The node
  * has the default heap. It must live, keep answering its health check, and give a result or a clear
  * refusal. A new route or method needs a row here.
+ *
+ * <p>Each row gets its largest body from every caller. Its other bodies are left out only if a
+ * probe shows that the node refuses that caller or that size before it parses anything.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class WorstBodyIT {
@@ -77,6 +82,11 @@ final class WorstBodyIT {
   /** The limit of routes and methods that carry no model's input. */
   private static final int SMALL = 256 << 10;
 
+  /** The limit of a camera's form that does not begin with a key. */
+  private static final int FORM_WITHOUT_KEY = 8 << 20;
+
+  private static final int PREVIEW = 1 << 20;
+  private static final int MANIFEST = 257 << 10;
   private static final int PROPOSAL = 64 << 10;
   private static final int OPEN_QUERY = 4 << 10;
 
@@ -342,11 +352,11 @@ final class WorstBodyIT {
         client(infer, TENSORS, LARGE, "", raw),
         client(infer, Digits.MODEL, LARGE, "", raw),
         client(infer, EMBEDDER, LARGE, "", List.of(emptyStrings)),
-        client("POST /v1/vision/detection", DETECTOR, LARGE, "", WorstBodies.forms("", "image")),
+        client("POST /v1/vision/detection", DETECTOR, FORM_WITHOUT_KEY, "", WorstBodies.forms("", "image")),
         client(
             "POST /v1/vision/custom/{model}",
             Digits.MODEL,
-            LARGE,
+            FORM_WITHOUT_KEY,
             "",
             WorstBodies.forms("", "image")),
         job(TENSORS, TENSOR, WorstBodies.json(TENSOR, "/id", "/inputs/0/data")),
@@ -445,7 +455,7 @@ final class WorstBodyIT {
                 admin, Needs.VIEWER, SMALL, "", "Status", "ListNodes", "GetOverview", "ListModels"),
             rows(admin, Needs.VIEWER, SMALL, "model: 'echo'", "Explain"),
             rows(admin, Needs.VIEWER, SMALL, spare, "ShowModel"),
-            rows(admin, Needs.OPERATOR, LARGE, "", "PushModel"),
+            rows(admin, Needs.OPERATOR, MANIFEST, "", "PushModel"),
             rows(admin, Needs.OPERATOR, SMALL, "", "PauseNode", "CollectGarbage"),
             rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
             rows(
@@ -460,7 +470,8 @@ final class WorstBodyIT {
             rows(engines, Needs.VIEWER, SMALL, "", "ListEngines"),
             rows(engines, Needs.OPERATOR, SMALL, url, "AttachEngine", "DetachEngine"),
             rows(placement, Needs.VIEWER, SMALL, "", "GetPlacement"),
-            rows(placement, Needs.OPERATOR, SMALL, "", "PreviewPlacement", "DrainNode"),
+            rows(placement, Needs.OPERATOR, PREVIEW, "", "PreviewPlacement"),
+            rows(placement, Needs.OPERATOR, SMALL, "", "DrainNode"),
             rows(
                 RolloutServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListRollouts"),
             rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
@@ -503,6 +514,30 @@ final class WorstBodyIT {
         .isEqualTo(node.methods());
   }
 
+  @Test
+  void aPushIsLimitedToAManifestUntilItsSignatureIsChecked() throws Exception {
+    var push = AdminServiceGrpc.getPushModelMethod();
+    byte[] chunk =
+        PushModelRequest.newBuilder()
+            .setChunk(ByteString.copyFrom(new byte[MANIFEST]))
+            .build()
+            .toByteArray();
+    Map<CallOptions, byte[]> messages =
+        Map.of(
+            CallOptions.DEFAULT,
+            chunk,
+            CallOptions.DEFAULT.withCompression("gzip"),
+            WorstBodies.bomb("gzip"));
+    messages.forEach(
+        (options, message) -> {
+          var wrongProof = operator.proof(node.mesh().client(1), push, new byte[0], LIMIT);
+          Channel channel = ClientInterceptors.intercept(connection, wrongProof);
+          Status status = GuardedNode.call(channel, push, options, List.of(message)).status();
+          assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+          assertThat(status.getDescription()).contains("the first message", MANIFEST + " bytes");
+        });
+  }
+
   @TestFactory
   Stream<DynamicTest> everyRouteSurvivesItsWorstBodies() throws IOException {
     return routes().stream()
@@ -515,9 +550,9 @@ final class WorstBodyIT {
         .map(row -> dynamicTest(row.method().getFullMethodName(), () -> check(row)));
   }
 
-  /** A smaller limit is tested too, but not trusted: the largest size is always sent. */
-  private static Set<Integer> sizes(int maxBytes) {
-    return new TreeSet<>(List.of(maxBytes, LARGE));
+  /** Returns a row's limit, and the largest size unless the node is known to refuse that. */
+  private static Set<Integer> sizes(int maxBytes, boolean refusesLarger) {
+    return new TreeSet<>(List.of(maxBytes, refusesLarger ? maxBytes : LARGE));
   }
 
   private String key(Needs needs) {
@@ -531,16 +566,21 @@ final class WorstBodyIT {
   private void check(Route row) throws Exception {
     List<String> faults = new ArrayList<>();
     Set<String> keys = new TreeSet<>(List.of("", key(row.needs())));
-    boolean first = begunRoutes.add(row.route());
-    for (Body body : first ? concat(WorstBodies.any(), row.bodies()) : row.bodies()) {
-      for (int size : sizes(row.maxBytes())) {
-        byte[] bytes = body.bytes().apply(size);
-        for (String key : keys) {
-          String name =
-              "%s, %d bytes, %s key"
-                  .formatted(body.name(), bytes.length, key.isEmpty() ? "no" : "a");
-          watch(name, faults, () -> send(row, row.path(), key, body.headers(), bytes));
-        }
+    if (begunRoutes.add(row.route())) {
+      for (Body body : WorstBodies.any()) {
+        sendEach(row, body, sizes(row.maxBytes(), false), keys, faults);
+      }
+    }
+    if (!row.bodies().isEmpty()) {
+      sendEach(row, row.bodies().get(0), sizes(row.maxBytes(), false), keys, faults);
+      String key = key(row.needs());
+      boolean refusesLarger = row.maxBytes() < LARGE && probe(row, key, row.maxBytes() + 1) == 413;
+      boolean refusesStrangers = probe(row, "", 1) == 401;
+      for (Body body : row.bodies().subList(1, row.bodies().size())) {
+        // A form may carry its own key.
+        boolean unread = refusesStrangers && !body.headers().equals(WorstBodies.FORM);
+        sendEach(
+            row, body, sizes(row.maxBytes(), refusesLarger), unread ? Set.of(key) : keys, faults);
       }
     }
     String longest = "1".repeat(LONGEST_TARGET);
@@ -563,6 +603,26 @@ final class WorstBodyIT {
               with(WorstBodies.JSON, authorization(key(row.needs()))),
               row.valid().getBytes(UTF_8));
       assertThat(answer.status()).as("the valid body: %s", answer.text()).isEqualTo(200);
+    }
+  }
+
+  /** Returns the status for a body of zeros, which no parser accepts. */
+  private int probe(Route row, String key, int size) throws Exception {
+    String path = row.path().replace("{new}", node.newJobId());
+    return node.send(row.method(), path, with(WorstBodies.JSON, authorization(key)), new byte[size])
+        .status();
+  }
+
+  private void sendEach(
+      Route row, Body body, Set<Integer> sizes, Set<String> keys, List<String> faults)
+      throws Exception {
+    for (int size : sizes) {
+      byte[] bytes = body.bytes().apply(size);
+      for (String key : keys) {
+        String name =
+            "%s, %d bytes, %s key".formatted(body.name(), bytes.length, key.isEmpty() ? "no" : "a");
+        watch(name, faults, () -> send(row, row.path(), key, body.headers(), bytes));
+      }
     }
   }
 
@@ -603,43 +663,66 @@ final class WorstBodyIT {
             .toBuilder();
     TextFormat.merge(row.valid(), valid);
     List<String> faults = new ArrayList<>();
-    for (Variant variant : WorstMessages.of(valid.build())) {
-      for (int size : sizes(row.maxBytes())) {
-        byte[] message = variant.bytes().apply(size).toByteArray();
-        callAsEachCaller(row, variant.name(), CallOptions.DEFAULT, message, faults);
-      }
+    List<Variant> variants = WorstMessages.of(valid.build());
+    Set<Needs> everyone = EnumSet.of(Needs.NOTHING, row.needs());
+    CallOptions plain = CallOptions.DEFAULT;
+    callEach(row, variants.get(0), plain, sizes(row.maxBytes(), false), everyone, faults);
+    boolean refusesLarger =
+        row.maxBytes() < LARGE
+            && probe(row, row.needs(), row.maxBytes() + 1) == Status.Code.RESOURCE_EXHAUSTED;
+    boolean refusesStrangers = probe(row, Needs.NOTHING, 1) == Status.Code.UNAUTHENTICATED;
+    Set<Needs> callers = refusesStrangers ? Set.of(row.needs()) : everyone;
+    for (Variant variant : variants.subList(1, variants.size())) {
+      callEach(row, variant, plain, sizes(row.maxBytes(), refusesLarger), callers, faults);
     }
-    byte[] bomb = WorstBodies.bomb("gzip");
-    callAsEachCaller(row, "gzip bomb", CallOptions.DEFAULT.withCompression("gzip"), bomb, faults);
+    Variant bomb = new Variant("gzip bomb", size -> ByteString.copyFrom(WorstBodies.bomb("gzip")));
+    callEach(row, bomb, plain.withCompression("gzip"), Set.of(LARGE), everyone, faults);
     assertThat(faults).isEmpty();
   }
 
-  private void callAsEachCaller(
-      Method row, String variant, CallOptions options, byte[] message, List<String> faults)
+  /** Returns the status for a message of zeros, which no parser accepts. */
+  private Status.Code probe(Method row, Needs shown, int size) {
+    return call(row, shown, CallOptions.DEFAULT, new byte[size]).status().getCode();
+  }
+
+  private void callEach(
+      Method row,
+      Variant variant,
+      CallOptions options,
+      Set<Integer> sizes,
+      Set<Needs> callers,
+      List<String> faults)
       throws Exception {
-    for (Needs shown : EnumSet.of(Needs.NOTHING, row.needs())) {
-      String name = "%s, %d bytes, as %s".formatted(variant, message.length, shown);
-      watch(name, faults, () -> call(row, shown, options, message));
+    for (int size : sizes) {
+      byte[] message = variant.bytes().apply(size).toByteArray();
+      for (Needs shown : callers) {
+        String name = "%s, %d bytes, as %s".formatted(variant.name(), message.length, shown);
+        watch(name, faults, () -> judge(row, shown, call(row, shown, options, message)));
+      }
     }
   }
 
-  /** Returns what is wrong with the response; empty if nothing is. */
-  private String call(Method row, Needs shown, CallOptions options, byte[] message)
-      throws Exception {
+  private Reply call(Method row, Needs shown, CallOptions options, byte[] message) {
     Channel channel = GuardedNode.channel(connection, authorization(key(shown)));
     if (shown == Needs.OPERATOR) {
       channel =
           ClientInterceptors.intercept(
               channel, operator.proof(node.mesh().client(1), row.method(), message, LIMIT));
     }
-    boolean submits = row.method().equals(JobServiceGrpc.getSubmitJobMethod());
-    boolean withSpec = submits && options.getCompressor() == null;
-    Reply reply =
-        GuardedNode.call(
+    boolean withSpec = submitsJob(row) && options.getCompressor() == null;
+    return GuardedNode.call(
             channel,
             row.method(),
             options,
             withSpec ? List.of(jobSpec(), message) : List.of(message));
+  }
+
+  private static boolean submitsJob(Method row) {
+    return row.method().equals(JobServiceGrpc.getSubmitJobMethod());
+  }
+
+  /** Returns what is wrong with the response; empty if nothing is. */
+  private String judge(Method row, Needs shown, Reply reply) throws Exception {
     Status status = reply.status();
     if (!status.isOk()) {
       return judgeRefusal(
@@ -647,7 +730,7 @@ final class WorstBodyIT {
           status.getCode(),
           String.valueOf(status.getDescription()));
     }
-    if (submits) {
+    if (submitsJob(row)) {
       finish(JobInfo.parseFrom(reply.message()).getId());
     }
     return shown == row.needs() ? "" : "served without a key";
