@@ -45,6 +45,7 @@ import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HexFormat;
@@ -315,6 +316,15 @@ final class WorstBodyIT {
     return client(route, model, LARGE, valid, WorstBodies.json(valid, pointers));
   }
 
+  /** A route whose bodies go through the scanner that the row of a chat tests in full. */
+  private static Route relayed(String route, String model, String valid, String pointer) {
+    List<Body> bodies =
+        WorstBodies.json(valid, pointer).stream()
+            .filter(body -> body.name().matches("(longest string|most objects|deepest) at .*"))
+            .toList();
+    return client(route, model, LARGE, valid, bodies);
+  }
+
   private static Route job(String model, String line, List<Body> bodies) {
     return new Route(
         "POST /v1/jobs", "/v1/jobs?id={new}&model=" + model, Needs.CLIENT, LARGE, line, bodies);
@@ -352,7 +362,12 @@ final class WorstBodyIT {
         client(infer, TENSORS, LARGE, "", raw),
         client(infer, Digits.MODEL, LARGE, "", raw),
         client(infer, EMBEDDER, LARGE, "", List.of(emptyStrings)),
-        client("POST /v1/vision/detection", DETECTOR, FORM_WITHOUT_KEY, "", WorstBodies.forms("", "image")),
+        client(
+            "POST /v1/vision/detection",
+            DETECTOR,
+            FORM_WITHOUT_KEY,
+            "",
+            WorstBodies.forms("", "image")),
         client(
             "POST /v1/vision/custom/{model}",
             Digits.MODEL,
@@ -373,10 +388,12 @@ final class WorstBodyIT {
     String embeddingLine = line.formatted("/v1/embeddings", input.formatted(EMBEDDER));
     return List.of(
         json("POST /v1/chat/completions", CHAT, chat, "/model", "/messages", "/stream_options"),
-        json("POST /v1/messages", CHAT, chat, "/messages/0/content"),
-        json("POST /v1/completions", CHAT, prompt, "/prompt"),
+        // The node rewrites a streamed chat, to ask for its usage.
+        relayed("POST /v1/chat/completions", CHAT, chat.replace("false", "true"), "/messages"),
+        relayed("POST /v1/messages", CHAT, chat, "/messages/0/content"),
+        relayed("POST /v1/completions", CHAT, prompt, "/prompt"),
         json("POST /v1/embeddings", EMBEDDER, input.formatted(EMBEDDER), "/input", "/unknown"),
-        json("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
+        relayed("POST /v1/{path}", CHAT, input.formatted(CHAT), "/input"),
         new Route(
             "POST /v1/{path}",
             "/v1/audio/transcriptions",
@@ -384,11 +401,11 @@ final class WorstBodyIT {
             LARGE,
             "",
             WorstBodies.forms(WorstBodies.part("model", CHAT), "file")),
-        json("POST /api/chat", CHAT, chat, "/options"),
-        json("POST /api/generate", CHAT, prompt, "/images"),
-        json("POST /api/embed", CHAT, input.formatted(CHAT), "/unknown"),
-        json("POST /api/embeddings", CHAT, prompt, "/prompt"),
-        json("POST /api/show", CHAT, "{\"model\":\"chat\"}", "/name"),
+        relayed("POST /api/chat", CHAT, chat, "/options"),
+        relayed("POST /api/generate", CHAT, prompt, "/images"),
+        relayed("POST /api/embed", CHAT, input.formatted(CHAT), "/unknown"),
+        relayed("POST /api/embeddings", CHAT, prompt, "/prompt"),
+        relayed("POST /api/show", CHAT, "{\"model\":\"chat\"}", "/name"),
         job(CHAT, chatLine, WorstBodies.json(chatLine, "/custom_id", "/url", "/body/messages")),
         job(EMBEDDER, embeddingLine, WorstBodies.json(embeddingLine, "/body/input")));
   }
@@ -536,6 +553,21 @@ final class WorstBodyIT {
           assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
           assertThat(status.getDescription()).contains("the first message", MANIFEST + " bytes");
         });
+  }
+
+  @Test
+  void refusedMessagesAreNotLoggedAsErrors() throws Exception {
+    Reply reply =
+        GuardedNode.call(
+            connection,
+            HealthGrpc.getCheckMethod(),
+            CallOptions.DEFAULT.withCompression("gzip"),
+            List.of(WorstBodies.bomb("gzip")));
+    requireHealthy();
+
+    assertThat(reply.status().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(Files.readAllLines(node.process().log()))
+        .noneMatch(line -> line.contains("ERROR SerializingExecutor"));
   }
 
   @TestFactory
@@ -711,10 +743,7 @@ final class WorstBodyIT {
     }
     boolean withSpec = submitsJob(row) && options.getCompressor() == null;
     return GuardedNode.call(
-            channel,
-            row.method(),
-            options,
-            withSpec ? List.of(jobSpec(), message) : List.of(message));
+        channel, row.method(), options, withSpec ? List.of(jobSpec(), message) : List.of(message));
   }
 
   private static boolean submitsJob(Method row) {
