@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.batch;
 
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.node.engines.EngineErrors;
 import io.rhizome.node.jobs.ItemRunner.Failed;
 import io.rhizome.node.jobs.ItemRunner.Faulted;
@@ -10,11 +12,7 @@ import io.rhizome.node.serving.reply.ServingError;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {
-  /** Part of the error for a stream's idle time-out. */
-  private static final String SILENT_ENGINE = "the engine sent nothing for ";
-
-  /** Part of the error for an input whose working memory is not free. */
-  private static final String LACK_OF_MEMORY = "an input of this length takes about ";
+  
 
   private ItemOutcomes() {}
 
@@ -28,8 +26,8 @@ final class ItemOutcomes {
               ? new Faulted(why, EngineErrors.reportsBreakdown(why))
               : new Later(why);
       case DEADLINE_EXCEEDED ->
-          why.contains(SILENT_ENGINE) ? new Faulted(why, true) : new Later(why);
-      case OVERLOADED -> why.contains(LACK_OF_MEMORY) ? new Faulted(why, true) : new Later(why);
+          why.contains(StreamReply.SILENT_ENGINE) ? new Faulted(why, true) : new Later(why);
+      case OVERLOADED -> why.contains(InferenceException.LONG_INPUT) ? new Faulted(why, true) : new Later(why);
       default -> new Later(why);
     };
   }

@@ -81,8 +81,8 @@ final class StreamExecution extends RequestExecution implements EngineCall {
       watchIdle();
       return;
     }
-    String who = wanted > 0 ? "the engine sent" : "the client took";
-    String why = who + " nothing for " + node.streamIdleNanos() / 1_000_000_000 + " s";
+    String who = wanted > 0 ? StreamReply.SILENT_ENGINE : "the client took nothing for ";
+    String why = who + node.streamIdleNanos() / 1_000_000_000 + " s";
     end(new ServingError(ErrorCode.DEADLINE_EXCEEDED, why));
   }
 

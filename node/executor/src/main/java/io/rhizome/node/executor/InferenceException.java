@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A failed load or inference. The message is meant for the client. */
 public final class InferenceException extends Exception {
+  /** The start of errors for an input whose working memory is lacking. */
+  public static final String LONG_INPUT = "an input of this length takes about ";
+
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure. The node maps each to a gRPC and an HTTP status. */

@@ -60,7 +60,7 @@ final class WorkingMemory {
     if (bytes > total) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
-          "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
+          InferenceException.LONG_INPUT + "%d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
               .formatted(bytes >> 20, total >> 20));
     }
     try {
@@ -69,7 +69,7 @@ final class WorkingMemory {
       if (bytes > free) {
         throw new InferenceException(
             Code.OUT_OF_MEMORY,
-            "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
+            InferenceException.LONG_INPUT + "%d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
                 .formatted(bytes >> 20, Math.max(0, free >> 20)));
       }
       return call.run();
