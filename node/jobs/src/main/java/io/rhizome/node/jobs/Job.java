@@ -53,7 +53,7 @@ public record Job(JobSpec spec, int items, long submittedMillis) {
   }
 
   /** Returns the slice that contains the item. */
-  Slice sliceOf(int item) {
+  public Slice sliceOf(int item) {
     return slice(item / sliceItems());
   }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import java.io.IOException;
+
 /** A failed job operation. The message gives the cause and the remedy. */
 public final class JobException extends Exception {
   /** The message while a site's store starts, which a node does when it gets its first job. */
@@ -45,5 +47,11 @@ public final class JobException extends Exception {
   /** Creates the error for a job that does not exist or is hidden from the caller. */
   public static JobException unknown(JobId id) {
     return new JobException(Code.NOT_FOUND, "no job has the id '" + id + "'");
+  }
+
+  /** Returns the refusal for a file that could not be written. */
+  public static JobException diskFull(IOException e) {
+    return new JobException(
+        Code.FULL, "jobs: cannot write to this node's disk: " + e.getMessage(), e);
   }
 }

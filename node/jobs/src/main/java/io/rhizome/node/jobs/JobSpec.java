@@ -43,7 +43,7 @@ public record JobSpec(
   }
 
   /** Compares all fields except the region, because a client may resubmit from another one. */
-  boolean isSameAs(JobSpec other) {
+  public boolean isSameAs(JobSpec other) {
     JobSource from = new JobSource(source.region(), other.source.site());
     return equals(
         new JobSpec(
@@ -79,7 +79,7 @@ public record JobSpec(
    * @param region the origin, if this job names none
    * @param left this job's remaining lifetime
    */
-  JobSpec handedOver(JobId part, String from, String region, Duration left) {
+  public JobSpec handedOver(JobId part, String from, String region, Duration left) {
     JobSource handed = new JobSource(source.region().isEmpty() ? region : source.region(), from);
     Duration rest = Duration.ofSeconds(Math.max(1, left.toSeconds()));
     return new JobSpec(part, tenant, model, version, priority, rest, handed, placement);

@@ -24,7 +24,7 @@ public interface JobStore {
     }
 
     /** Returns whether this is an offloaded part that its origin site no longer needs. */
-    boolean isUnwanted() {
+    public boolean isUnwanted() {
       return cancelled && !job.spec().source().site().isEmpty();
     }
 

@@ -11,7 +11,7 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.JournalEntry;
+import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.jobs.SliceState;

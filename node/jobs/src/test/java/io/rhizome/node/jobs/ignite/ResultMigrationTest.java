@@ -9,7 +9,7 @@ import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.MemoryJobStore;
+import io.rhizome.node.jobs.site.MemoryJobStore;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.journal;
+
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobException.Code;
+import io.rhizome.store.DiskReserve;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Enforces the journal's disk quota and the disk's free-space reserve. Counts stored jobs and files
+ * that are still being received. Blocks on disk. Thread-safe.
+ */
+public final class JournalRoom {
+  /**
+   * The overhead charged per job and per item. Every node keeps each job and slice in memory until
+   * it expires, which takes about a sixtieth of the charge.
+   */
+  static final long JOB_BYTES = 256 * 1024;
+
+  static final long ITEM_BYTES = 512;
+
+  private final long maxBytes;
+  private final DiskReserve reserve;
+  private final List<Path> incoming;
+  private final AtomicLong jobs = new AtomicLong();
+
+  /**
+   * Creates a quota.
+   *
+   * @param maxBytes the total limit
+   * @param incoming directories of files that are not jobs yet
+   */
+  JournalRoom(long maxBytes, DiskReserve reserve, List<Path> incoming) {
+    this.maxBytes = maxBytes;
+    this.reserve = reserve;
+    this.incoming = List.copyOf(incoming);
+  }
+
+  void onAdded(JournalEntry entry) {
+    jobs.addAndGet(counted(entry.job().items(), entry.bytes()));
+  }
+
+  void onRemoved(JournalEntry entry) {
+    jobs.addAndGet(-counted(entry.job().items(), entry.bytes()));
+  }
+
+  private static long counted(int items, long bytes) {
+    return JOB_BYTES + items * ITEM_BYTES + bytes;
+  }
+
+  /**
+   * Throws if one more job does not fit.
+   *
+   * @param items the item count known so far
+   * @param bytes the bytes still to be written
+   */
+  public void require(int items, long bytes) throws JobException {
+    long wanted;
+    try {
+      reserve.require(bytes);
+      wanted = jobs.get() + counted(items, bytes) + incomingBytes();
+    } catch (IOException e) {
+      throw JobException.diskFull(e);
+    }
+    if (wanted > maxBytes) {
+      throw new JobException(
+          Code.FULL,
+          "jobs: this job would raise the node's usage to %d bytes; the limit is %d (jobs.maxBytes); %s"
+              .formatted(wanted, maxBytes, "use fewer, larger jobs or a shorter expiry"));
+    }
+  }
+
+  /** Returns why jobs must pause if the disk has no space for responses. */
+  public Optional<String> objection() {
+    try {
+      reserve.require(0);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("this node's disk: " + e.getMessage());
+    }
+  }
+
+  /** Bytes of files that are not jobs yet. */
+  public long incomingBytes() throws IOException {
+    long bytes = 0;
+    for (Path directory : incoming) {
+      for (Path file : Journal.children(directory)) {
+        try {
+          bytes += Files.size(file);
+        } catch (NoSuchFileException e) {
+          // The file became a job.
+        }
+      }
+    }
+    return bytes;
+  }
+
+  /** Checks the quota for every 64 KiB of an incoming job, because several may arrive at once. */
+  public final class IncrementalCheck {
+    private static final int STEP_BYTES = 64 * 1024;
+
+    private long unchecked;
+
+    /** Throws if the additional bytes do not fit. */
+    public void add(int bytes, int items) throws JobException {
+      unchecked += bytes;
+      if (unchecked >= STEP_BYTES) {
+        require(items, unchecked);
+        unchecked = 0;
+      }
+    }
+  }
+}

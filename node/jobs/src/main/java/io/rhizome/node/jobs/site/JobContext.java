@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.JobStores;
+import io.rhizome.node.jobs.journal.Journal;
+import java.util.concurrent.Executor;
+
+/**
+ * The dependencies that a node's job components share.
+ *
+ * @param self the name under which this node claims slices
+ * @param stores the site's shared store
+ * @param journal this node's copy of the jobs
+ * @param peers the site's other nodes
+ * @param clock the site's time
+ * @param executor a bounded executor for blocking calls to peers
+ * @param open the jobs that may have work left
+ */
+public record JobContext(
+    String self,
+    JobStores stores,
+    Journal journal,
+    SitePeers peers,
+    SiteClock clock,
+    Executor executor,
+    OpenJobs open) {
+  /** Creates a context with a new {@link OpenJobs}. */
+  public JobContext(
+      String self,
+      JobStores stores,
+      Journal journal,
+      SitePeers peers,
+      SiteClock clock,
+      Executor executor) {
+    this(self, stores, journal, peers, clock, executor, new OpenJobs(journal));
+  }
+
+  MajorityReplicator replicator() {
+    return new MajorityReplicator(self, peers, executor);
+  }
+
+  ResultWriter answers() {
+    return new ResultWriter(self, journal.answers(), peers, replicator());
+  }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobThread;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the site's jobs on this node. Each of a few threads claims a slice and runs it (see {@link
+ * SliceRun}). If the store becomes unavailable, the threads stop working and other nodes claim
+ * their slices.
+ */
+public final class JobRunner implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(JobRunner.class);
+  private static final int THREADS = 2;
+  private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(20);
+  private static final long IDLE_MILLIS = 500;
+
+  private final JobContext context;
+  private final ItemRunner items;
+  private final ItemMemory memory = new ItemMemory();
+  private final ItemFaults faults = new ItemFaults();
+  private final ClaimQueue claims;
+  private final List<Thread> threads = new ArrayList<>();
+  private final Semaphore wake = new Semaphore(0);
+  private volatile boolean closed;
+
+  /**
+   * Creates a runner, which is idle until {@link #start}.
+   *
+   * @param conditions must hold before items start on this node
+   */
+  public JobRunner(JobContext context, ItemRunner items, StartConditions conditions) {
+    this.context = context;
+    this.items = items;
+    StartConditions room = job -> context.journal().room().objection();
+    this.claims = new ClaimQueue(context.self(), context.open(), room.and(conditions), LEASE_NANOS);
+    for (int i = 0; i < THREADS; i++) {
+      threads.add(new JobThread(this::work, "jobs-" + i));
+    }
+  }
+
+  public void start() {
+    threads.forEach(Thread::start);
+  }
+
+  /** Looks for work at once. Thread-safe. */
+  public void wake() {
+    wake.release(THREADS);
+  }
+
+  /** Returns why a job's items wait on this node. */
+  public List<String> waiting(Job job) {
+    return claims.waiting(job);
+  }
+
+  private void work() {
+    while (!closed) {
+      boolean found = false;
+      try {
+        found = runNextSlice();
+      } catch (JobException e) {
+        log.debug("jobs: {}", e.getMessage());
+      } catch (IOException | RuntimeException e) {
+        log.warn("jobs: a slice could not be run: {}", e.getMessage(), e);
+      } catch (InterruptedException e) {
+        // Only close() interrupts this thread, to end it. Its slice is claimed by another node once
+        // the
+        // lease has run out.
+        return;
+      }
+      if (!found) {
+        awaitWork();
+      }
+    }
+  }
+
+  private void awaitWork() {
+    try {
+      var unused = wake.tryAcquire(IDLE_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      closed = true;
+    }
+  }
+
+  private boolean runNextSlice() throws JobException, IOException, InterruptedException {
+    JobStore store = context.stores().current();
+    Optional<ClaimQueue.Claim> claimed = claims.next(System.nanoTime(), store);
+    if (claimed.isEmpty()) {
+      return false;
+    }
+    ClaimQueue.Claim claim = claimed.get();
+    JobId job = claim.slice().job();
+    SliceRun run = new SliceRun(context, items, memory, faults, store, claim);
+    try {
+      run.run()
+          .ifPresentOrElse(
+              why -> claims.onLater(job, why, System.nanoTime()), () -> claims.onDone(job));
+    } catch (JobException | IOException | RuntimeException e) {
+      // Release the slice, because another node may succeed.
+      if (run.release()) {
+        claims.onLater(job, String.valueOf(e.getMessage()), System.nanoTime());
+      }
+      throw e;
+    } finally {
+      claims.onEnd(claim.slice());
+    }
+    return true;
+  }
+
+  /** Drops the state of all other jobs. */
+  void retain(Set<JobId> jobs) {
+    claims.retain(jobs);
+    memory.retain(jobs);
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    threads.forEach(Thread::interrupt);
+    for (Thread thread : threads) {
+      try {
+        thread.join(TimeUnit.SECONDS.toMillis(5));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobId;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The port to other sites. An offloaded part becomes a job of the remote site, with an id that the
+ * sender chooses. Calls block, for minutes on a slow link, so they must not run on an event loop.
+ * They throw {@link IOException} if the site is unreachable. Thread-safe.
+ */
+public interface OtherSites {
+  /**
+   * A site that may run a job's items now.
+   *
+   * @param site the name; empty for the local site
+   * @param nodes the number of nodes that hold the model and may run it
+   * @param pricePerGb the price of the link to the site
+   * @param energyWeight the site's energy weight
+   */
+  record Offer(String site, int nodes, double pricePerGb, double energyWeight) {}
+
+  /** The sites that may run that job's items now, this one included; does not block. */
+  List<Offer> offers(Job job);
+
+  /** Returns whether any node of the site is reachable. Does not block. */
+  boolean reaches(String site);
+
+  /**
+   * Sends items as a job. Returns if the site accepted it, or may have: if the acknowledgement was
+   * lost, {@link #progress} gives the outcome.
+   *
+   * @param bytes the total size of the items
+   * @throws IOException if the job was not accepted
+   */
+  void handOver(String site, Job job, long bytes, Items items) throws IOException;
+
+  /** The items to send, read lazily. */
+  interface Items {
+    /** Passes each item to the consumer, in order. */
+    void forEach(ItemConsumer taker) throws IOException;
+  }
+
+  /** Consumes items. */
+  interface ItemConsumer {
+    void accept(byte[] item) throws IOException;
+  }
+
+  /** Returns the remote job's progress, or empty if the site does not know the id. */
+  Optional<Progress> progress(String site, JobId job) throws IOException;
+
+  /**
+   * The progress of a remote job.
+   *
+   * @param done the number of items with a result
+   */
+  record Progress(int done, boolean cancelled) {}
+
+  /**
+   * Returns one page of the existing results in the given item range, in order. More may follow the
+   * last one. An empty page means that there are no more.
+   */
+  List<ItemResult> results(String site, JobId job, int first, int count) throws IOException;
+
+  /** Asks the site to drop a job, whether or not it is finished. */
+  void giveUp(String site, JobId job) throws IOException;
+}

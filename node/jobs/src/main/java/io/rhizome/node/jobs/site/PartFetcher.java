@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.Slice;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Fetches the results of offloaded parts slice by slice, so a link failure loses no completed
+ * slice. A part's claim is renewed while its execution or transfer makes progress. Otherwise the
+ * lease expires and the part runs locally. Blocks. Not thread-safe.
+ */
+final class PartFetcher {
+  private static final long RENEW_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final OtherSites sites;
+  private final ResultWriter answers;
+  private final LongSupplier nanoTime;
+  private final Map<Offload, Renewal> renewed = new TreeMap<>();
+
+  /** The time and progress at a part's last renewal. */
+  private record Renewal(long atNanos, int progress) {}
+
+  PartFetcher(OtherSites sites, ResultWriter answers, LongSupplier nanoTime) {
+    this.sites = sites;
+    this.answers = answers;
+    this.nanoTime = nanoTime;
+  }
+
+  /**
+   * Stores the results of the slices that the remote site has finished.
+   *
+   * @param done the number of finished items in the whole part
+   */
+  void fetch(OffloadedPart part, int done) throws JobException, IOException {
+    renew(part, done);
+    if (done <= part.fetched()) {
+      return;
+    }
+    List<Integer> left = part.left();
+    int from = 0;
+    for (int i = 1; i <= left.size(); i++) {
+      if (i == left.size() || left.get(i) != left.get(i - 1) + 1) {
+        fetch(part, done, part.job().slice(left.get(from)), part.job().slice(left.get(i - 1)));
+        from = i;
+      }
+    }
+  }
+
+  /** Fetches an inclusive range of slices. */
+  private void fetch(OffloadedPart part, int done, Slice from, Slice to)
+      throws JobException, IOException {
+    Offload there = part.to();
+    int base = there.first(part.job());
+    int next = from.first();
+    int end = to.first() + to.count();
+    List<ItemResult> slice = new ArrayList<>();
+    while (next < end) {
+      List<ItemResult> some = sites.results(there.site(), there.job(), next - base, end - next);
+      if (some.isEmpty()) {
+        return;
+      }
+      for (ItemResult theirs : some) {
+        int item = theirs.item() + base;
+        if (item < next || item >= end) {
+          throw new IOException(
+              "the site sent the result of item " + item + "; expected item " + next);
+        }
+        next = item + 1;
+        collectResult(part, toLocalResult(part, item, theirs), slice);
+      }
+      renew(part, done);
+    }
+  }
+
+  /** Converts a remote result to a local one. Replicates a large response first. */
+  private ItemResult toLocalResult(OffloadedPart part, int item, ItemResult theirs)
+      throws JobException, IOException {
+    return theirs.failed()
+        ? new ItemResult(item, ItemResult.Kind.ERROR, theirs.value())
+        : answers.toResult(part.store(), part.job(), item, theirs.value());
+  }
+
+  /**
+   * Collects a result, and finishes its slice once that is complete.
+   *
+   * @param collected the results collected so far; those of earlier slices are dropped
+   */
+  private static void collectResult(
+      OffloadedPart part, ItemResult result, List<ItemResult> collected) throws JobException {
+    Slice slice = part.job().sliceOf(result.item());
+    collected.removeIf(earlier -> earlier.item() < slice.first());
+    collected.add(result);
+    if (collected.size() == slice.count()) {
+      part.finish(slice, List.copyOf(collected));
+    }
+  }
+
+  private void renew(OffloadedPart part, int done) throws JobException {
+    long now = nanoTime.getAsLong();
+    int progress = done + part.fetched();
+    Renewal last = renewed.get(part.to());
+    if (last == null || (now - last.atNanos() >= RENEW_NANOS && progress > last.progress())) {
+      part.renew();
+      renewed.put(part.to(), new Renewal(now, progress));
+    }
+  }
+
+  /** Forgets all other parts. */
+  void retain(Collection<Offload> parts) {
+    renewed.keySet().retainAll(parts);
+  }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.journal.AnswerFiles;
+import io.rhizome.store.Digest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns responses into results. A large response is stored in the journals of a majority before its
+ * result exists, and eventually on all nodes. Thread-safe.
+ */
+final class ResultWriter {
+  private static final Logger log = LoggerFactory.getLogger(ResultWriter.class);
+
+  /** The maximum number of responses fetched from one peer per pass. */
+  static final int MAX_FETCHED = 4_096;
+
+  private final String self;
+  private final AnswerFiles files;
+  private final SitePeers peers;
+  private final MajorityReplicator replicator;
+
+  ResultWriter(String self, AnswerFiles files, SitePeers peers, MajorityReplicator replicator) {
+    this.self = self;
+    this.files = files;
+    this.peers = peers;
+    this.replicator = replicator;
+  }
+
+  /** Creates an item's result. Replicates a large response first. */
+  ItemResult toResult(JobStore store, Job job, int item, byte[] answer)
+      throws JobException, IOException {
+    if (answer.length <= ItemResult.MAX_INLINE_BYTES) {
+      return new ItemResult(item, ItemResult.Kind.ANSWER, answer);
+    }
+    Digest digest = Digest.sha256(answer);
+    replicator.replicate(
+        store.site(),
+        "the answer to item " + item,
+        () -> files.keep(job.id(), digest, answer),
+        peer -> peers.keepAnswer(peer, job.id(), digest, answer));
+    return new ItemResult(item, ItemResult.Kind.STORED, digest.bytes());
+  }
+
+  /**
+   * Reads a large response from this node or a peer.
+   *
+   * @throws IOException if it was not found and some peer could not be asked
+   */
+  Optional<byte[]> find(Site site, JobId job, Digest digest) throws IOException {
+    Optional<byte[]> answer = files.find(job, digest);
+    Optional<IOException> last = Optional.empty();
+    for (String peer : others(site)) {
+      if (answer.isPresent()) {
+        return answer;
+      }
+      try {
+        answer = peers.answer(peer, job, digest);
+      } catch (IOException e) {
+        last = Optional.of(e);
+      }
+    }
+    if (answer.isEmpty() && last.isPresent()) {
+      throw last.get();
+    }
+    return answer;
+  }
+
+  /**
+   * Fetches the jobs' large responses that this node lacks.
+   *
+   * @return whether all were fetched
+   */
+  boolean fetch(Site site, Collection<JobId> jobs) {
+    boolean all = true;
+    for (String peer : others(site)) {
+      try {
+        all &= fetch(peer, jobs);
+      } catch (IOException e) {
+        log.debug("jobs: large answers are fetched later: {}", e.getMessage());
+        all = false;
+      }
+    }
+    return all;
+  }
+
+  private record Missing(JobId job, Digest digest) {}
+
+  private boolean fetch(String peer, Collection<JobId> jobs) throws IOException {
+    List<Missing> missing = new ArrayList<>();
+    peers.answers(
+        peer,
+        jobs,
+        (job, digest) -> {
+          if (missing.size() < MAX_FETCHED && !files.has(job, digest)) {
+            missing.add(new Missing(job, digest));
+          }
+        });
+    for (Missing each : missing) {
+      Optional<byte[]> answer = peers.answer(peer, each.job(), each.digest());
+      if (answer.isPresent()) {
+        files.keep(each.job(), each.digest(), answer.get());
+      }
+    }
+    return missing.size() < MAX_FETCHED;
+  }
+
+  /** Returns the peers that are live according to the store or the mesh. */
+  private SortedSet<String> others(Site site) {
+    SortedSet<String> others = new TreeSet<>(site.present());
+    others.addAll(peers.reached());
+    others.remove(self);
+    return others;
+  }
+}

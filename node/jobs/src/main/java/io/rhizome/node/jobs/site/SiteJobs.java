@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.jobs.JobStatus;
+import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.Jobs;
+import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.Slice;
+import io.rhizome.node.jobs.SliceChange;
+import io.rhizome.node.jobs.SliceState;
+import io.rhizome.node.jobs.journal.Journal;
+import io.rhizome.node.jobs.journal.JournalEntry;
+import io.rhizome.node.jobs.Jobs.Upload;
+import io.rhizome.node.jobs.JobException.Code;
+import io.rhizome.store.Digest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Implements {@link Jobs}. The journal holds the inputs; the store holds progress and results. */
+public final class SiteJobs implements Jobs {
+  /** The time to wait for a job that another node may have just accepted. */
+  private static final int PROPAGATION_MILLIS = 200;
+
+  private static final int PAUSE_MILLIS = 10;
+  private static final byte[] NOTHING = {};
+
+  private final JobContext context;
+  private final Runnable added;
+  private final ResultWriter answers;
+  private final Residency residency;
+  private final JobStatusCache statuses;
+  private final JobAcceptor acceptor;
+
+  /**
+   * The size limits of a job.
+   *
+   * @param itemBytes the limit per item
+   * @param jobBytes the limit for all items together
+   */
+  public record Limits(int itemBytes, long jobBytes) {}
+
+  /** Explains why a job's items wait. */
+  public interface Reasons {
+    /** Returns the known reasons, if any. */
+    List<String> of(Job job);
+  }
+
+  /** Checks whether policy lets this node store a job's items. */
+  public interface Residency {
+    /** Returns the violated rule, if any. */
+    Optional<String> objection(JobSpec spec);
+  }
+
+  /**
+   * Creates the service.
+   *
+   * @param residency checked before any item is stored
+   * @param reasons explains why items wait on this node
+   * @param added called when a job is accepted or retried
+   */
+  public SiteJobs(
+      JobContext context, Limits limits, Residency residency, Reasons reasons, Runnable added) {
+    this.context = context;
+    this.residency = residency;
+    this.added = added;
+    this.answers = context.answers();
+    this.statuses = new JobStatusCache(reasons);
+    this.acceptor = new JobAcceptor(context, limits, statuses, added);
+  }
+
+  @Override
+  public JobId resolveId(String tenant, JobId name) {
+    JobId own = JobId.of(tenant, name);
+    Journal journal = context.journal();
+    if (own.equals(name) || journal.has(own, tenant)) {
+      return own;
+    }
+    // The first release has no tenant suffixes. Its jobs keep their ids, and its nodes must find
+    // new jobs.
+    return journal.has(name, tenant) || !context.peers().supportTenantIds() ? name : own;
+  }
+
+  @Override
+  public Upload upload(JobSpec spec, int firstItem) throws JobException {
+    Optional<String> objection = residency.objection(spec);
+    if (objection.isPresent()) {
+      throw new JobException(
+          Code.FORBIDDEN,
+          "policy does not let this node keep the items of job %s: %s; submit it at a node that may"
+              .formatted(spec.id(), objection.get()));
+    }
+    return acceptor.upload(spec, firstItem);
+  }
+
+  /** Looks a job up in the store, or in the journal if the store does not have it yet. */
+  private Optional<JobStore.Entry> find(JobStore store, JobId id) throws JobException {
+    // Read the journal first, because a job reaches it before the store.
+    Optional<JournalEntry> here = context.journal().entry(id);
+    return store
+        .job(id)
+        .or(
+            () ->
+                here.map(JournalEntry::job)
+                    .filter(job -> !context.clock().isPast(job))
+                    .map(JobStore.Entry::of));
+  }
+
+  private JobStore.Entry require(JobStore store, JobId id) throws JobException {
+    int left = store.site().present().size() > 1 ? PROPAGATION_MILLIS / PAUSE_MILLIS : 0;
+    while (true) {
+      Optional<JobStore.Entry> found = find(store, id);
+      if (found.isPresent()) {
+        return found.get();
+      }
+      if (left-- == 0) {
+        throw JobException.unknown(id);
+      }
+      try {
+        Thread.sleep(PAUSE_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
+      }
+    }
+  }
+
+  /** Returns a job, and adds it to the store if it is missing there. */
+  private Job ensureStored(JobStore store, JobId id) throws JobException {
+    Job job = require(store, id).job();
+    if (store.job(id).isEmpty()) {
+      var unused = acceptor.acceptAgain(job);
+    }
+    return job;
+  }
+
+  /** Returns the store, or reports the job as unknown if the site never had jobs. */
+  private JobStore store(JobId id) throws JobException {
+    if (!context.stores().isUsed()) {
+      throw JobException.unknown(id);
+    }
+    return context.stores().current();
+  }
+
+  @Override
+  public int uploaded(JobId id, String tenant) throws JobException {
+    Optional<Job> known = context.journal().entry(id).map(JournalEntry::job);
+    if (known.isEmpty() && context.stores().isUsed()) {
+      known = context.stores().current().job(id).map(JobStore.Entry::job);
+    }
+    if (known.isPresent()) {
+      if (!known.get().spec().tenant().equals(tenant)) {
+        throw JobException.unknown(id);
+      }
+      return known.get().items();
+    }
+    try {
+      return context.journal().uploads().itemCount(id, tenant);
+    } catch (IOException e) {
+      throw JobException.diskFull(e);
+    }
+  }
+
+  @Override
+  public List<JobStatus> list() throws JobException {
+    if (!context.stores().isUsed()) {
+      return List.of();
+    }
+    List<Job> here = context.journal().entries().stream().map(JournalEntry::job).toList();
+    JobStore store = context.stores().current();
+    SortedMap<JobId, JobStore.Entry> all = new TreeMap<>();
+    for (Job job : here) {
+      if (!context.clock().isPast(job)) {
+        all.put(job.id(), JobStore.Entry.of(job));
+      }
+    }
+    store.jobs().forEach(entry -> all.put(entry.job().id(), entry));
+    return statuses.of(store, List.copyOf(all.values()));
+  }
+
+  @Override
+  public JobStatus status(JobId id) throws JobException {
+    JobStore store = store(id);
+    return statuses.of(store, require(store, id));
+  }
+
+  @Override
+  public List<ItemResult> results(JobId id, int first, int limit) throws JobException {
+    JobStore store = store(id);
+    Job job = require(store, id).job();
+    List<ItemResult> found = new ArrayList<>();
+    int end = (int) Math.min(job.items(), (long) first + limit);
+    for (int at = Math.max(0, first); at < end; ) {
+      Slice slice = job.sliceOf(at);
+      for (ItemResult result : store.results(slice)) {
+        if (result.item() < at || result.item() >= end) {
+          continue;
+        }
+        boolean large = result.kind() == ItemResult.Kind.STORED;
+        if (!large || found.isEmpty()) {
+          found.add(resolveResult(store.site(), job, result));
+        }
+        if (large) {
+          return found;
+        }
+      }
+      at = slice.first() + slice.count();
+    }
+    return found;
+  }
+
+  /** Replaces a reference to a large response with the response itself. */
+  private ItemResult resolveResult(Site site, Job job, ItemResult result) throws JobException {
+    if (result.kind() != ItemResult.Kind.STORED) {
+      return result;
+    }
+    Digest digest = Digest.of(result.value());
+    try {
+      Optional<byte[]> answer = answers.find(site, job.id(), digest);
+      return new ItemResult(
+          result.item(),
+          ItemResult.Kind.ANSWER,
+          answer.orElseThrow(
+              () ->
+                  new JobException(
+                      Code.UNAVAILABLE,
+                      "the result of item %d of job %s is on no reachable node"
+                          .formatted(result.item(), job.id()))));
+    } catch (IOException e) {
+      throw new JobException(
+          Code.UNAVAILABLE, "the answer to item " + result.item() + ": " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public byte[] itemStart(JobId id, int item, int most) {
+    Journal journal = context.journal();
+    try {
+      Optional<JournalEntry> entry = journal.entry(id);
+      return entry.isPresent() ? journal.itemStart(entry.get(), item, most) : NOTHING;
+    } catch (IOException e) {
+      return NOTHING;
+    }
+  }
+
+  @Override
+  public JobStatus cancel(JobId id) throws JobException {
+    JobStore store = store(id);
+    store.cancel(ensureStored(store, id), true);
+    return status(id);
+  }
+
+  @Override
+  public JobStatus retry(JobId id) throws JobException {
+    JobStore store = store(id);
+    Job job = ensureStored(store, id);
+    if (require(store, id).isUnwanted()) {
+      throw new JobException(
+          Code.INVALID,
+          "id: job %s was offloaded by site %s, which no longer needs it"
+              .formatted(id, job.spec().source().site()));
+    }
+    int number = 0;
+    for (SliceState state : store.slices(job)) {
+      Slice slice = job.slice(number++);
+      if (state.phase() == SliceState.Phase.DONE && state.failed() > 0) {
+        store.dropFailed(slice);
+        var unused = store.change(slice, SliceChange.retry(state));
+      }
+    }
+    store.cancel(job, false);
+    added.run();
+    return status(id);
+  }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.site;
+
+import io.rhizome.node.jobs.Job;
+import java.util.Optional;
+
+/**
+ * Conditions for starting a job's items on this node. Running items are not affected. Checked on
+ * every search for work and every status request, so implementations must be fast. Thread-safe.
+ */
+@FunctionalInterface
+public interface StartConditions {
+  /** Allows every job. */
+  StartConditions NONE = job -> Optional.empty();
+
+  /** Returns why the job's items may not start now, or empty if they may. */
+  Optional<String> whyNot(Job job);
+
+  /** Requires both conditions. The receiver is checked first. */
+  default StartConditions and(StartConditions other) {
+    return job -> whyNot(job).or(() -> other.whyNot(job));
+  }
+}
