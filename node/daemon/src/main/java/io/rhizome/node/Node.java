@@ -14,7 +14,7 @@ import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.EnginesFeature;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.identity.admission.JoinHandler;

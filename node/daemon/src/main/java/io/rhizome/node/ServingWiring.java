@@ -7,7 +7,7 @@ import io.rhizome.node.config.HeapShares;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.LocalEngines;
 import io.rhizome.node.executor.ExecutorConfig;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;

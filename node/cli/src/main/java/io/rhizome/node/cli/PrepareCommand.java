@@ -9,7 +9,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.Node;
 import io.rhizome.node.cli.setup.NewMeshFiles;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.store.FileTrees;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -3,9 +3,9 @@ package io.rhizome.node.batch;
 
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.call.EngineCall;
-import io.rhizome.node.jobs.ItemRunner.Answered;
-import io.rhizome.node.jobs.ItemRunner.Failed;
-import io.rhizome.node.jobs.ItemRunner.Outcome;
+import io.rhizome.node.jobs.site.ItemRunner.Answered;
+import io.rhizome.node.jobs.site.ItemRunner.Failed;
+import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.reply.StreamReply;
 import java.io.ByteArrayOutputStream;

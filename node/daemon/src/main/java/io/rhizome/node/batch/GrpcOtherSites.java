@@ -18,7 +18,7 @@ import io.rhizome.mesh.v1.ReadPartsRequest;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.OtherSites;
+import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.BlockingClientStream;
 import io.rhizome.node.mesh.MeshChannels;
 import java.io.IOException;

@@ -4,10 +4,10 @@ package io.rhizome.node.batch;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.node.engines.EngineErrors;
-import io.rhizome.node.jobs.ItemRunner.Failed;
-import io.rhizome.node.jobs.ItemRunner.Faulted;
-import io.rhizome.node.jobs.ItemRunner.Later;
-import io.rhizome.node.jobs.ItemRunner.Outcome;
+import io.rhizome.node.jobs.site.ItemRunner.Failed;
+import io.rhizome.node.jobs.site.ItemRunner.Faulted;
+import io.rhizome.node.jobs.site.ItemRunner.Later;
+import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.serving.reply.ServingError;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */

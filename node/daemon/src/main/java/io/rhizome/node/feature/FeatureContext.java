@@ -7,7 +7,7 @@ import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.admission.PolicyAdmittedMembers;

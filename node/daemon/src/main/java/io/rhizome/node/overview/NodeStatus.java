@@ -5,7 +5,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.Serving;
@@ -64,7 +64,7 @@ public final class NodeStatus {
         .setForwarded(serving.counters().forwarded())
         .setFailed(serving.counters().failed())
         .setRetries(serving.counters().retries())
-        .addAllEngines(executor.engines())
+        .addAllEngines(executor.backends())
         .setCores(Runtime.getRuntime().availableProcessors())
         .addAllGpus(GpuMessages.toMessages(executor.gpus()))
         .addAllWarnings(warnings.get())

@@ -7,7 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.RttEstimate;
 import io.rhizome.node.engines.call.EngineResidency;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.models.Models;
@@ -65,7 +65,7 @@ public final class PlacementFacts implements PlacementView {
         freeGpuBytes,
         models.freeDiskBytes(),
         models.freeSlots(),
-        executor.engines(),
+        executor.backends(),
         inventory.watts(),
         inventory.wattsPerCore());
   }

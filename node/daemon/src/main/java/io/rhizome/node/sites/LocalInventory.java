@@ -4,7 +4,7 @@ package io.rhizome.node.sites;
 import com.sun.management.OperatingSystemMXBean;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.executor.LocalExecutor;
+import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.v1.NodeInventory;

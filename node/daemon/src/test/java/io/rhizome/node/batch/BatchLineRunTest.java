@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.call.EngineCall;
-import io.rhizome.node.jobs.ItemRunner.Answered;
-import io.rhizome.node.jobs.ItemRunner.Failed;
+import io.rhizome.node.jobs.site.ItemRunner.Answered;
+import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

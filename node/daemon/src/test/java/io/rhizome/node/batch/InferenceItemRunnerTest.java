@@ -23,7 +23,7 @@ import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.ingress.Ingress;
-import io.rhizome.node.jobs.ItemRunner.Later;
+import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;

@@ -3,9 +3,9 @@ package io.rhizome.node.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.jobs.ItemRunner.Failed;
-import io.rhizome.node.jobs.ItemRunner.Faulted;
-import io.rhizome.node.jobs.ItemRunner.Later;
+import io.rhizome.node.jobs.site.ItemRunner.Failed;
+import io.rhizome.node.jobs.site.ItemRunner.Faulted;
+import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
 import org.junit.jupiter.api.Test;

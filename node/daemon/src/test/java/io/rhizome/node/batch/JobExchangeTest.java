@@ -24,7 +24,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.jobs.OtherSites;
+import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;

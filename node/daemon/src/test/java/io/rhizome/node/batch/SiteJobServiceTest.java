@@ -14,7 +14,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.Journal;
+import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.ignite.SitePeer;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.LinkTraffic;

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Joins tensors of several requests along their first dimension, and splits the results again. */
-final class BatchRows {
+public final class BatchRows {
   private BatchRows() {}
 
   /** Concatenates the requests' inputs, whose shapes may differ only in the first dimension. */
-  static List<Tensor> join(List<List<Tensor>> requests) {
+  public static List<Tensor> join(List<List<Tensor>> requests) {
     List<Tensor> joined = new ArrayList<>();
     for (int i = 0; i < requests.get(0).size(); i++) {
       int input = i;
@@ -39,7 +39,7 @@ final class BatchRows {
    * Splits the outputs by request. Fails with {@code MODEL_FAILED} unless each output has one row
    * per input row.
    */
-  static List<List<Tensor>> split(List<Tensor> outputs, List<List<Tensor>> requests)
+  public static List<List<Tensor>> split(List<Tensor> outputs, List<List<Tensor>> requests)
       throws InferenceException {
     long all = requests.stream().mapToLong(BatchRows::count).sum();
     for (Tensor output : outputs) {
@@ -58,7 +58,7 @@ final class BatchRows {
   }
 
   /** Cuts a request's inputs into parts of at most that many rows, without copying them. */
-  static List<List<Tensor>> parts(List<Tensor> inputs, long mostRows) {
+  public static List<List<Tensor>> parts(List<Tensor> inputs, long mostRows) {
     List<ByteBuffer> rest = views(inputs);
     List<List<Tensor>> parts = new ArrayList<>();
     for (long left = count(inputs); left > 0; left -= mostRows) {
@@ -68,7 +68,7 @@ final class BatchRows {
   }
 
   /** The number of rows of a request. */
-  static long count(List<Tensor> inputs) {
+  public static long count(List<Tensor> inputs) {
     return inputs.get(0).shape().get(0);
   }
 

@@ -30,7 +30,7 @@ public final class ByteStrings {
   }
 
   /** Returns a view of the element at a little-endian buffer's position, and moves past it. */
-  static ByteBuffer next(ByteBuffer data) {
+  public static ByteBuffer next(ByteBuffer data) {
     int length = data.getInt();
     ByteBuffer element = data.slice(data.position(), length);
     data.position(data.position() + length);

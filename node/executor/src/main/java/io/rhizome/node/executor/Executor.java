@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Runs models on any engine: in this process, a child process or a separate server.
+ * Runs models on any backend: in this process, a child process or a separate server.
  *
  * <p>Thread-safe. Only {@link #close} blocks for long. The callbacks of a request are serialized
  * and must not block. They normally run on the executor's threads. If a request ends immediately

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor;
 
+import io.rhizome.node.executor.local.LocalExecutor;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,7 @@ public record ExecutorConfig(
   }
 
   /** Returns the maximum number of requests in flight. */
-  int limit() {
+  public int limit() {
     return workers + queueCapacity;
   }
 }

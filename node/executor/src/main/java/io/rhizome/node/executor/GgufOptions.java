@@ -30,7 +30,7 @@ public record GgufOptions(
 
   private static final int DEFAULT_CONTEXT_TOKENS = 4_096;
   private static final int DEFAULT_PARALLEL = 2;
-  static final int MAX_PARALLEL = 64;
+  public static final int MAX_PARALLEL = 64;
   private static final int MAX_CONTEXT_TOKENS = 1 << 24;
   private static final int MAX_THREADS = 512;
   private static final int MAX_CACHE_BYTES_PER_TOKEN = 1 << 28;
@@ -72,7 +72,7 @@ public record GgufOptions(
   }
 
   /** Ignores unknown parameters, because one placement may set them for several engines. */
-  static GgufOptions of(Map<String, String> parameters) throws InferenceException {
+  public static GgufOptions of(Map<String, String> parameters) throws InferenceException {
     String embeddings = parameters.getOrDefault(EMBEDDINGS, "false");
     if (!embeddings.matches("true|false")) {
       throw invalid(EMBEDDINGS, "true or false", embeddings);
@@ -86,7 +86,7 @@ public record GgufOptions(
   }
 
   /** Returns the memory that a model needs besides its weights; 0 for other engines. */
-  static long runtimeBytes(Manifest manifest) {
+  public static long runtimeBytes(Manifest manifest) {
     if (!isGguf(manifest)) {
       return 0;
     }
@@ -98,7 +98,7 @@ public record GgufOptions(
     }
   }
 
-  long totalTokens() {
+  public long totalTokens() {
     return (long) contextTokens * parallel;
   }
 

@@ -24,9 +24,9 @@ public final class InferenceException extends Exception {
     CANCELLED,
     /** The model ran and failed on this input. Trying again will not help. */
     MODEL_FAILED,
-    /** The file cannot be loaded by its engine. */
+    /** The file cannot be loaded by its backend. */
     UNLOADABLE,
-    /** This node cannot load the model, for example for lack of its engine. Another node may. */
+    /** This node cannot load the model, for example for lack of its backend. Another node may. */
     LOCAL_FAULT,
     /** Not enough memory to load. */
     OUT_OF_MEMORY,

@@ -45,7 +45,7 @@ public final class JoinedOutputs {
   }
 
   /** Returns whether each output has {@code count} rows, shaped like those of earlier parts. */
-  boolean accepts(List<Tensor> outputs, long count) {
+  public boolean accepts(List<Tensor> outputs, long count) {
     for (int i = 0; i < outputs.size(); i++) {
       List<Long> shape = outputs.get(i).shape();
       List<Long> first = parts.isEmpty() ? shape : parts.get(0).get(i).shape();

@@ -6,22 +6,22 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a running request that nobody waits for its answer any more. Thread-safe. */
-final class StopSignal {
+public final class StopSignal {
   private final BooleanSupplier unwanted;
   private @Nullable Runnable abort;
 
   /** Creates a signal that is raised once {@code unwanted} is true. It must then stay true. */
-  StopSignal(BooleanSupplier unwanted) {
+  public StopSignal(BooleanSupplier unwanted) {
     this.unwanted = unwanted;
   }
 
   /** Returns a signal that is never raised. */
-  static StopSignal never() {
+  public static StopSignal never() {
     return new StopSignal(() -> false);
   }
 
   /** Fails with {@code CANCELLED} if the signal is raised. */
-  void check() throws InferenceException {
+  public void check() throws InferenceException {
     if (unwanted.getAsBoolean()) {
       throw new InferenceException(Code.CANCELLED, "stopped while it ran");
     }
@@ -31,13 +31,13 @@ final class StopSignal {
    * Sets the action that aborts the current native call, or null after the call. The action must
    * not block. The previous action does not run after this method returns.
    */
-  synchronized void setAbort(@Nullable Runnable action) {
+  public synchronized void setAbort(@Nullable Runnable action) {
     abort = action;
     abortIfRaised();
   }
 
   /** Aborts the current native call if the signal is raised. */
-  synchronized void abortIfRaised() {
+  public synchronized void abortIfRaised() {
     if (abort != null && unwanted.getAsBoolean()) {
       abort.run();
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Validates tensors against a manifest before they reach native code. Values are not checked, so
  * NaN and infinities pass.
  */
-final class Tensors {
+public final class Tensors {
   private static final int SHOWN = 64;
   private static final int LENGTH_PREFIX = 4;
 
@@ -27,7 +27,7 @@ final class Tensors {
    * Validates the inputs and returns them in the order of {@code specs}. Fails with {@code
    * INVALID_ARGUMENT}, naming the mismatched input.
    */
-  static List<Tensor> inputs(List<TensorSpec> specs, List<Tensor> given) throws InferenceException {
+  public static List<Tensor> inputs(List<TensorSpec> specs, List<Tensor> given) throws InferenceException {
     List<Tensor> ordered = order(specs, given);
     long batch = -1;
     String batchOf = "";
@@ -88,7 +88,7 @@ final class Tensors {
   }
 
   /** Checks the names of wanted outputs; {@code INVALID_ARGUMENT} names an unknown one. */
-  static void requireOutputs(List<TensorSpec> specs, List<String> wanted)
+  public static void requireOutputs(List<TensorSpec> specs, List<String> wanted)
       throws InferenceException {
     for (String name : wanted) {
       if (specs.stream().noneMatch(s -> s.name().equals(name))) {
@@ -98,14 +98,14 @@ final class Tensors {
   }
 
   /** Returns the requested outputs in their original order, or all if {@code wanted} is empty. */
-  static List<Tensor> select(List<Tensor> outputs, List<String> wanted) {
+  public static List<Tensor> select(List<Tensor> outputs, List<String> wanted) {
     return wanted.isEmpty()
         ? outputs
         : outputs.stream().filter(t -> wanted.contains(t.name())).toList();
   }
 
   /** Describes how the outputs differ from their specs. Returns null if they match. */
-  static @Nullable String outputMismatch(List<TensorSpec> specs, List<Tensor> outputs) {
+  public static @Nullable String outputMismatch(List<TensorSpec> specs, List<Tensor> outputs) {
     if (outputs.size() != specs.size()) {
       return "expected " + specs.size() + " outputs " + names(specs) + ", got " + outputs.size();
     }
@@ -185,12 +185,12 @@ final class Tensors {
    * A tensor of zeros (empty strings for {@code BYTES}) as declared, with {@code batch} for a
    * variable first dimension and {@code size} for any other.
    */
-  static Tensor zeros(TensorSpec spec, long batch, long size) {
+  public static Tensor zeros(TensorSpec spec, long batch, long size) {
     return zeros(spec, shape(spec, batch, size));
   }
 
   /** A tensor of zeros (empty strings for {@code BYTES}) of that shape. */
-  static Tensor zeros(TensorSpec spec, List<Long> shape) {
+  public static Tensor zeros(TensorSpec spec, List<Long> shape) {
     int unit = spec.datatype() == Datatype.BYTES ? LENGTH_PREFIX : spec.datatype().elementBytes();
     int bytes = Math.toIntExact(Math.multiplyExact(elements(shape), (long) unit));
     ByteBuffer data = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -198,7 +198,7 @@ final class Tensors {
   }
 
   /** The declared shape with these sizes for variable dimensions. */
-  static List<Long> shape(TensorSpec spec, long batch, long size) {
+  public static List<Long> shape(TensorSpec spec, long batch, long size) {
     List<Long> shape = new ArrayList<>(spec.shape());
     for (int i = 0; i < shape.size(); i++) {
       if (shape.get(i) == -1) {
@@ -208,7 +208,7 @@ final class Tensors {
     return shape;
   }
 
-  static long elements(List<Long> shape) {
+  public static long elements(List<Long> shape) {
     long elements = 1;
     for (long dimension : shape) {
       elements = Math.multiplyExact(elements, dimension);

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Runs models. Start reading at the port {@link io.rhizome.node.executor.Executor}. {@code
- * LocalExecutor} implements it with the ONNX Runtime, PyTorch (DJL), echo and timer engines. Only
- * this module uses DJL.
- */
+/** The port {@link io.rhizome.node.executor.Executor}, with its tensors and errors; start reading there. The package {@code local} implements it with the runtimes in {@code backend}. Only this module uses DJL. */
 @NullMarked
 package io.rhizome.node.executor;
 

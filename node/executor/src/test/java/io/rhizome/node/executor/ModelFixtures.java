@@ -19,18 +19,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Manifests, tensors and requests shared by this module's tests. */
-final class ModelFixtures {
-  static final Path DEPLOYED = Path.of("..", "..", "deploy", "models").toAbsolutePath().normalize();
-  static final Path RESOURCES = Path.of("src", "test", "resources", "models").toAbsolutePath();
+public final class ModelFixtures {
+  public static final Path DEPLOYED = Path.of("..", "..", "deploy", "models").toAbsolutePath().normalize();
+  public static final Path RESOURCES = Path.of("src", "test", "resources", "models").toAbsolutePath();
 
   private ModelFixtures() {}
 
-  static Manifest manifest(String engine, String file, String inputs, String outputs) {
+  public static Manifest manifest(String engine, String file, String inputs, String outputs) {
     return manifest(engine, file, inputs, outputs, Map.of());
   }
 
   /** Builds a manifest from space-separated specs. An empty {@code file} means no file. */
-  static Manifest manifest(
+  public static Manifest manifest(
       String engine, String file, String inputs, String outputs, Map<String, String> parameters) {
     List<Manifest.File> files =
         file.isEmpty() ? List.of() : List.of(new Manifest.File(file, 1, id(file)));
@@ -42,39 +42,39 @@ final class ModelFixtures {
     return List.of(text.split(" ")).stream().map(TensorSpec::parse).toList();
   }
 
-  static Digest id(String name) {
+  public static Digest id(String name) {
     return Digest.sha256(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  static Tensor floats(String name, List<Long> shape, float... values) {
+  public static Tensor floats(String name, List<Long> shape, float... values) {
     ByteBuffer data =
         ByteBuffer.allocate(Float.BYTES * values.length).order(ByteOrder.LITTLE_ENDIAN);
     data.asFloatBuffer().put(values);
     return new Tensor(name, Datatype.FP32, shape, data);
   }
 
-  static float[] floats(Tensor tensor) {
+  public static float[] floats(Tensor tensor) {
     float[] values = new float[tensor.data().remaining() / Float.BYTES];
     tensor.data().duplicate().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer().get(values);
     return values;
   }
 
-  static Inference request(Digest model, Tensor... inputs) {
+  public static Inference request(Digest model, Tensor... inputs) {
     return new Inference(model, List.of(inputs), List.of(), inMillis(20_000));
   }
 
-  static long inMillis(long millis) {
+  public static long inMillis(long millis) {
     return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
-  static RecordingListener infer(Executor executor, Inference request) {
+  public static RecordingListener infer(Executor executor, Inference request) {
     RecordingListener answer = new RecordingListener();
     executor.infer(request, answer);
     return answer;
   }
 
   /** Waits for a load or unload and rethrows its failure. */
-  static void await(CompletionStage<Void> stage)
+  public static void await(CompletionStage<Void> stage)
       throws InferenceException, InterruptedException, TimeoutException {
     try {
       stage.toCompletableFuture().get(20, TimeUnit.SECONDS);

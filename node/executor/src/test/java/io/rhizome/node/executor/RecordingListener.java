@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Records the callbacks of one request. */
-final class RecordingListener implements Executor.Responses {
+public final class RecordingListener implements Executor.Responses {
   private final List<List<Tensor>> responses = new CopyOnWriteArrayList<>();
   private final List<InferenceException> failures = new CopyOnWriteArrayList<>();
   private final AtomicInteger ends = new AtomicInteger();
@@ -36,7 +36,7 @@ final class RecordingListener implements Executor.Responses {
   }
 
   /** Returns the number of terminal callbacks so far. */
-  int ends() {
+  public int ends() {
     return ends.get();
   }
 
@@ -45,7 +45,7 @@ final class RecordingListener implements Executor.Responses {
   }
 
   /** Waits for completion. Returns the single response or throws the failure. */
-  List<Tensor> outputs() throws InferenceException, InterruptedException {
+  public List<Tensor> outputs() throws InferenceException, InterruptedException {
     await();
     if (failed()) {
       throw failures.get(0);
@@ -57,7 +57,7 @@ final class RecordingListener implements Executor.Responses {
   }
 
   /** Waits for completion and returns the failure. */
-  InferenceException failure() throws InterruptedException {
+  public InferenceException failure() throws InterruptedException {
     await();
     if (!failed()) {
       throw new AssertionError("the request succeeded");

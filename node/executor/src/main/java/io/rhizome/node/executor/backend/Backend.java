@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.executor.devices.Device;
+import io.rhizome.store.Manifest;
+import java.nio.file.Path;
+
+/**
+ * Runs models in this process, with one blocking call per request, or in a {@link ModelServer}.
+ *
+ * <p>{@link #close} is called once. All other methods are called from a single thread.
+ */
+public interface Backend extends AutoCloseable {
+  /** Returns the backend's name, which manifests and {@code model push} call its {@code engine}. */
+  String name();
+
+  /** Returns whether this machine has the programs that the backend needs. Thread-safe. */
+  default boolean isAvailable() {
+    return true;
+  }
+
+  /**
+   * Performs the one-time setup on this machine, if still needed. Blocks. Fails like {@link
+   * #start}.
+   */
+  default void unpack() throws InferenceException {}
+
+  /**
+   * Initialises the backend. Idempotent and blocking; called before each load. Fails with {@code
+   * LOCAL_FAULT} if the backend cannot run on this machine.
+   */
+  default void start() throws InferenceException {}
+
+  /**
+   * Loads a model. Blocks. Fails with {@code UNLOADABLE}, {@code LOCAL_FAULT} or {@code
+   * OUT_OF_MEMORY}.
+   *
+   * @param directory the directory of the model's verified files
+   * @param device the target device; a GPU only if {@link #gpuObstacle} is empty
+   */
+  LoadedModel load(Manifest manifest, Path directory, Device device) throws InferenceException;
+
+  /**
+   * Returns the reason why this backend cannot use GPUs, with the remedy; empty if it can. Only
+   * inspects files.
+   */
+  default String gpuObstacle() {
+    return "the engine '" + name() + "' runs on the CPU only";
+  }
+
+  /**
+   * Returns whether requests run on the calling thread. Only for work cheaper than a thread
+   * handoff.
+   */
+  default boolean runsInline() {
+    return false;
+  }
+
+  @Override
+  default void close() {}
+}

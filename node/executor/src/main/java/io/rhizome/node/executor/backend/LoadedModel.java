@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
+import io.rhizome.store.TensorSpec;
+import java.util.List;
+
+/** A model in memory. {@link #run} may be called from many threads at once, until closed. */
+public interface LoadedModel extends AutoCloseable {
+  /**
+   * Runs one request; blocks.
+   *
+   * @param inputs checked against the manifest, in its order
+   * @return the outputs in the manifest's order, under its names
+   */
+  List<Tensor> run(List<Tensor> inputs) throws InferenceException;
+
+  /** As {@link #run(List)}. A backend that can abort a call does so when the signal is raised. */
+  default List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    return run(inputs);
+  }
+
+  /**
+   * Returns an input shape that the model should accept, for trial runs.
+   *
+   * @param batch the size of a variable first dimension
+   * @param size the size of other variable dimensions
+   */
+  default List<Long> exampleShape(TensorSpec input, long batch, long size) {
+    return Tensors.shape(input, batch, size);
+  }
+
+  /** Returns whether the first calls at each batch size are slow and need a warm-up. */
+  default boolean needsWarmUp() {
+    return false;
+  }
+
+  /** Returns whether several requests may share one call. */
+  default boolean allowsBatching() {
+    return true;
+  }
+
+  /** Frees the model. No request may run during or after this call. */
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import ai.onnxruntime.OrtException;
+import io.rhizome.node.executor.InferenceException.Code;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Converts ONNX Runtime exceptions to error codes and one-line messages for clients. */
+final class OnnxErrors {
+  private static final int MAX_LENGTH = 300;
+  private static final Pattern TOO_NEW =
+      Pattern.compile(
+          "(IR version|Opset):? (\\d+).*(?:max supported IR version:|is till opset) (\\d+)");
+
+  private OnnxErrors() {}
+
+  /** {@code OUT_OF_MEMORY} if an allocation was refused, else {@code otherwise}. */
+  static Code code(OrtException e, Code otherwise) {
+    String message = String.valueOf(e.getMessage());
+    boolean memory =
+        message.contains("bad_alloc")
+            || message.contains("Failed to allocate memory")
+            || message.contains("out of memory");
+    return memory ? Code.OUT_OF_MEMORY : otherwise;
+  }
+
+  /** The message in one line, without error codes and source positions; at most 300 characters. */
+  static String brief(OrtException e) {
+    String line =
+        String.valueOf(e.getMessage())
+            .replaceAll("\\s+", " ")
+            .replaceFirst("^Error code - \\w+ - message: ", "")
+            .replaceFirst("^.*\\[ONNXRuntimeError\\] : \\d+ : \\w+ : ", "")
+            .replaceFirst(" ; GPU=.*", "")
+            .replaceAll("\\S+\\.(cc|h):\\d+ \\S+(\\([^)]*\\))? ?", "")
+            .strip();
+    Matcher version = TOO_NEW.matcher(line);
+    if (version.find()) {
+      return "the file needs %1$s %2$s, and this runtime supports up to %3$s; export it for %1$s %3$s, or upgrade Rhizome"
+          .formatted(version.group(1), version.group(2), version.group(3));
+    }
+    return line.length() <= MAX_LENGTH ? line : line.substring(0, MAX_LENGTH) + "...";
+  }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import ai.djl.util.Utils;
+import ai.onnxruntime.OrtEnvironment;
+import com.sun.jna.NativeLibrary;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Unpacks ONNX Runtime's native libraries once per machine. By default the runtime unpacks them at
+ * every start into a temporary directory, which some hosts mount {@code noexec}.
+ */
+final class OnnxLibraries {
+  private static final Logger log = LoggerFactory.getLogger(OnnxLibraries.class);
+
+  /** The system property for the runtime's library directory. */
+  private static final String PATH_PROPERTY = "onnxruntime.native.path";
+
+  private static final String[] NAMES = {"onnxruntime", "onnxruntime4j_jni"};
+  private static final String CUDA = "onnxruntime_providers_cuda";
+  private static final String NO_TELEMETRY = "ORT_DISABLE_TELEMETRY";
+
+  private OnnxLibraries() {}
+
+  /**
+   * Keeps the runtime from sending usage data to its vendor. It reads this variable when it starts,
+   * before any call of its API could say so.
+   */
+  static void disableTelemetry() {
+    try {
+      NativeLibrary.getInstance("c")
+          .getFunction("setenv")
+          .invokeInt(new Object[] {NO_TELEMETRY, "1", 0});
+    } catch (LinkageError e) {
+      if (System.getenv(NO_TELEMETRY) == null) {
+        log.warn("ONNX Runtime may send usage data; set {}=1: {}", NO_TELEMETRY, e.toString());
+      }
+    }
+  }
+
+  /** True if a directory has the libraries for CUDA. */
+  static boolean hasCuda(Path directory) {
+    return Files.exists(directory.resolve(System.mapLibraryName(CUDA)));
+  }
+
+  /** Lets the runtime use the libraries of a directory. */
+  static void use(Path directory) throws IOException {
+    for (String name : NAMES) {
+      Path file = directory.resolve(System.mapLibraryName(name));
+      if (!Files.exists(file)) {
+        // The runtime would silently fall back to its bundled library.
+        throw new NoSuchFileException(file.toString());
+      }
+    }
+    System.setProperty(PATH_PROPERTY, directory.toString());
+  }
+
+  /** Unpacks missing libraries and points the runtime at them. Blocks on disk IO. */
+  static void unpack() throws IOException {
+    if (System.getProperty(PATH_PROPERTY) != null) {
+      return;
+    }
+    Path directory = Utils.getEngineCacheDir("onnxruntime").resolve(version());
+    for (String name : NAMES) {
+      String file = System.mapLibraryName(name);
+      URL resource = OrtEnvironment.class.getResource("native/" + platform() + "/" + file);
+      if (resource == null) {
+        return; // The runtime reports the unsupported platform.
+      }
+      copyOnce(resource, directory.resolve(file));
+    }
+    use(directory);
+  }
+
+  private static String platform() {
+    return System.getProperty("os.arch").equals("aarch64") ? "linux-aarch64" : "linux-x64";
+  }
+
+  /** Returns the runtime's version, which names its cache directory. */
+  private static String version() {
+    String version = OrtEnvironment.class.getPackage().getImplementationVersion();
+    return version == null ? "unknown" : version;
+  }
+
+  /** Copies a file atomically. Safe for concurrent processes. */
+  private static void copyOnce(URL resource, Path target) throws IOException {
+    if (Files.exists(target)) {
+      return;
+    }
+    Files.createDirectories(target.getParent());
+    Path part = Files.createTempFile(target.getParent(), "unpacking", ".part");
+    try (InputStream in = resource.openStream()) {
+      Files.copy(in, part, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(part, target, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(part);
+    }
+  }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
+import ai.onnxruntime.NodeInfo;
+import ai.onnxruntime.OnnxJavaType;
+import ai.onnxruntime.OnnxTensor;
+import ai.onnxruntime.OnnxValue;
+import ai.onnxruntime.OrtEnvironment;
+import ai.onnxruntime.OrtException;
+import ai.onnxruntime.OrtSession;
+import ai.onnxruntime.TensorInfo;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.TensorSpec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A loaded ONNX graph. Its tensors use native memory, so they are closed even after an error. */
+final class OnnxModel implements LoadedModel {
+  private static final Logger log = LoggerFactory.getLogger(OnnxModel.class);
+
+  private static final long CHANNELS = 3;
+
+  /** A call's outputs are copied to the heap, and may take a third of it. */
+  private static final long MAX_OUTPUT_BYTES = Runtime.getRuntime().maxMemory() / 3;
+
+  private final OrtEnvironment environment;
+  private final OrtSession session;
+  private final Map<String, NodeInfo> inputs;
+  private final Set<String> outputs = new LinkedHashSet<>();
+
+  /**
+   * Takes ownership of the session.
+   *
+   * @param inputs the inputs that the file declares, by their names
+   */
+  OnnxModel(
+      OrtEnvironment environment,
+      OrtSession session,
+      Map<String, NodeInfo> inputs,
+      Manifest manifest) {
+    this.environment = environment;
+    this.session = session;
+    this.inputs = inputs;
+    for (TensorSpec output : manifest.outputs()) {
+      outputs.add(output.name());
+    }
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    return run(inputs, StopSignal.never());
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    Map<String, OnnxTensor> arguments = new LinkedHashMap<>();
+    try {
+      List<ByteBuffer> copies = ScratchMemory.copies(inputs);
+      for (int i = 0; i < inputs.size(); i++) {
+        Tensor input = inputs.get(i);
+        arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));
+      }
+      try (OrtSession.Result result = call(arguments, stop)) {
+        requireFitsInHeap(result);
+        List<Tensor> tensors = new ArrayList<>(outputs.size());
+        for (Map.Entry<String, OnnxValue> output : result) {
+          tensors.add(OnnxTensors.read(output.getKey(), output.getValue()));
+        }
+        return tensors;
+      }
+    } catch (OrtException e) {
+      throw new InferenceException(OnnxErrors.code(e, Code.MODEL_FAILED), OnnxErrors.brief(e), e);
+    } finally {
+      arguments.values().forEach(OnnxTensor::close);
+    }
+  }
+
+  /** The runtime looks for an abort before each operator. */
+  private OrtSession.Result call(Map<String, OnnxTensor> arguments, StopSignal stop)
+      throws OrtException {
+    try (OrtSession.RunOptions options = new OrtSession.RunOptions()) {
+      stop.setAbort(() -> abort(options));
+      try {
+        return session.run(arguments, outputs, options);
+      } finally {
+        stop.setAbort(null);
+      }
+    }
+  }
+
+  private static void abort(OrtSession.RunOptions options) {
+    try {
+      options.setTerminate(true);
+    } catch (OrtException e) {
+      log.warn("an ONNX call cannot be aborted: {}", OnnxErrors.brief(e));
+    }
+  }
+
+  private static void requireFitsInHeap(OrtSession.Result result)
+      throws OrtException, InferenceException {
+    long bytes = 0;
+    for (Map.Entry<String, OnnxValue> output : result) {
+      if (output.getValue() instanceof OnnxTensor tensor) {
+        TensorInfo info = tensor.getInfo();
+        bytes +=
+            info.type == OnnxJavaType.STRING
+                ? OnnxStrings.heapBytes(tensor)
+                : info.getNumElements() * info.type.size;
+      }
+    }
+    if (bytes > MAX_OUTPUT_BYTES) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "the model's outputs take %d bytes, at most %d are allowed: send a smaller input, or raise RHIZOME_HEAP"
+              .formatted(bytes, MAX_OUTPUT_BYTES));
+    }
+  }
+
+  /**
+   * Follows the names that exporters give to dimensions: images have three channels, and a mask
+   * covers {@code past_sequence_length + sequence_length} tokens.
+   */
+  @Override
+  public List<Long> exampleShape(TensorSpec input, long batch, long size) {
+    List<Long> shape = Tensors.shape(input, batch, size);
+    NodeInfo node = inputs.get(input.name());
+    if (node != null && node.getInfo() instanceof TensorInfo tensor) {
+      String[] names = tensor.getDimensionNames();
+      for (int i = 1; i < Math.min(shape.size(), names.length); i++) {
+        if (input.shape().get(i) == -1) {
+          int terms = names[i].split("\\+", -1).length;
+          shape.set(i, names[i].contains("channel") ? CHANNELS : size * terms);
+        }
+      }
+    }
+    return shape;
+  }
+
+  @Override
+  public void close() {
+    try {
+      session.close();
+    } catch (OrtException e) {
+      log.warn("an ONNX model did not free its memory: {}", OnnxErrors.brief(e));
+    }
+    NativeMemory.trim();
+  }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.node.executor.InferenceException;
+import ai.djl.MalformedModelException;
+import ai.djl.Model;
+import ai.djl.engine.EngineException;
+import ai.djl.ndarray.types.DataType;
+import ai.djl.util.Platform;
+import ai.djl.util.Utils;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.devices.Device;
+import io.rhizome.store.Datatype;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.TensorSpec;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs TorchScript models with PyTorch through DJL, offline. The CPU libraries are unpacked from
+ * the class path into DJL's cache directory ({@code DJL_CACHE_DIR}). For NVIDIA GPUs, the user
+ * installs libtorch and sets {@code PYTORCH_LIBRARY_PATH}.
+ *
+ * <p>On the CPU, each call uses only the calling thread. Existing system properties are not
+ * overridden.
+ */
+public final class TorchBackend implements Backend {
+  private static final String NAME = "PyTorch";
+  private static final String SUFFIX = ".pt";
+
+  /** The directory of a libtorch that the user installed; null for that of the class path. */
+  private static final @Nullable String LIBTORCH = System.getenv("PYTORCH_LIBRARY_PATH");
+
+  /** DJL's name for libtorch with CUDA 12.8, the only one with CUDA that it knows. */
+  private static final String CUDA_FLAVOR = "cu128";
+
+  private static final Object INITIALISATION = new Object();
+
+  /**
+   * The types that libtorch, DJL and the protocol all support. An input of any other type,
+   * including INT16 and BF16, crashes the process in DJL 0.36's native code and must be rejected.
+   */
+  private static final Map<Datatype, DataType> TYPES = types();
+
+  private static Map<Datatype, DataType> types() {
+    Map<Datatype, DataType> types = new EnumMap<>(Datatype.class);
+    types.put(Datatype.BOOL, DataType.BOOLEAN);
+    types.put(Datatype.UINT8, DataType.UINT8);
+    types.put(Datatype.INT8, DataType.INT8);
+    types.put(Datatype.INT32, DataType.INT32);
+    types.put(Datatype.INT64, DataType.INT64);
+    types.put(Datatype.FP16, DataType.FLOAT16);
+    types.put(Datatype.FP32, DataType.FLOAT32);
+    types.put(Datatype.FP64, DataType.FLOAT64);
+    return Collections.unmodifiableMap(types);
+  }
+
+  @Override
+  public String name() {
+    return "pytorch";
+  }
+
+  /** Returns whether this installation includes PyTorch's libraries. */
+  public static boolean isInstalled() {
+    return TorchBackend.class.getResource("/native/lib/pytorch.properties") != null;
+  }
+
+  @Override
+  public void unpack() throws InferenceException {
+    if (isInstalled() && LIBTORCH == null && !unpacked()) {
+      start();
+    }
+  }
+
+  @Override
+  public void start() throws InferenceException {
+    if (!isInstalled()) {
+      throw new InferenceException(
+          Code.LOCAL_FAULT,
+          "this installation has no PyTorch: convert the model to ONNX, or load it on a node with a"
+              + " full installation");
+    }
+    synchronized (INITIALISATION) {
+      setIfAbsent("ai.djl.offline", "true");
+      setIfAbsent("OPT_OUT_TRACKING", "true");
+      setIfAbsent("ai.djl.pytorch.num_threads", "1");
+      setIfAbsent("ai.djl.pytorch.num_interop_threads", "1");
+      if (LIBTORCH != null) {
+        setIfAbsent("PYTORCH_FLAVOR", hasCuda() ? CUDA_FLAVOR : "cpu");
+      }
+      try {
+        if (unpacked()) {
+          ai.djl.engine.Engine.getEngine(NAME);
+        } else {
+          unpackUnderFileLock();
+        }
+      } catch (IOException | EngineException | IllegalStateException e) {
+        throw new InferenceException(
+            Code.LOCAL_FAULT, "PyTorch does not start: " + TorchErrors.root(e), e);
+      }
+    }
+  }
+
+  private static boolean hasCuda() {
+    return LIBTORCH != null && Files.exists(Path.of(LIBTORCH, System.mapLibraryName("torch_cuda")));
+  }
+
+  @Override
+  public String gpuObstacle() {
+    return hasCuda()
+        ? ""
+        : "PyTorch's own libraries use the CPU only; set PYTORCH_LIBRARY_PATH to the directory 'lib'"
+            + " of a libtorch for CUDA";
+  }
+
+  private static void setIfAbsent(String property, String value) {
+    if (System.getProperty(property) == null) {
+      System.setProperty(property, value);
+    }
+  }
+
+  /** Returns whether DJL's JNI library, the last file that it unpacks, exists. */
+  private static boolean unpacked() {
+    Platform platform = Platform.detectPlatform("pytorch");
+    String directory =
+        platform.getVersion() + "-" + platform.getFlavor() + "-" + platform.getClassifier();
+    String library = platform.getApiVersion() + "-" + System.mapLibraryName("djl_torch");
+    return Files.exists(cacheDirectory().resolve(directory).resolve(library));
+  }
+
+  private static void unpackUnderFileLock() throws IOException {
+    Path cache = Files.createDirectories(cacheDirectory());
+    try (FileChannel channel =
+            FileChannel.open(
+                cache.resolve("rhizome.lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
+        FileLock lock = channel.lock()) {
+      if (lock.isValid()) {
+        ai.djl.engine.Engine.getEngine(NAME);
+      }
+    }
+  }
+
+  private static Path cacheDirectory() {
+    return Utils.getEngineCacheDir("pytorch");
+  }
+
+  @Override
+  public LoadedModel load(Manifest manifest, Path directory, Device device)
+      throws InferenceException {
+    requireTypes(manifest.inputs());
+    requireTypes(manifest.outputs());
+    Path file = ModelFiles.find(manifest, directory, SUFFIX);
+    Model model = Model.newInstance(manifest.name(), djlDevice(device), NAME);
+    boolean good = false;
+    try {
+      model.load(file.getParent(), file.getFileName().toString(), Map.of("mapLocation", "true"));
+      TorchModel loaded = new TorchModel(model, manifest);
+      good = true;
+      return loaded;
+    } catch (IOException | MalformedModelException | RuntimeException e) {
+      throw new InferenceException(
+          TorchErrors.code(e, Code.UNLOADABLE),
+          "PyTorch cannot load '" + file.getFileName() + "': " + TorchErrors.brief(e),
+          e);
+    } finally {
+      if (!good) {
+        model.close();
+      }
+    }
+  }
+
+  private static ai.djl.Device djlDevice(Device device) {
+    return device.isGpu() ? ai.djl.Device.gpu(device.gpu()) : ai.djl.Device.cpu();
+  }
+
+  /** Returns DJL's type for a datatype that {@link #load} accepted. */
+  static DataType type(Datatype datatype) {
+    DataType type = TYPES.get(datatype);
+    if (type == null) {
+      throw new IllegalArgumentException("PyTorch has no " + datatype);
+    }
+    return type;
+  }
+
+  /** Returns the protocol's datatype for a DJL type, or null if there is none. */
+  static @Nullable Datatype datatype(DataType type) {
+    for (Map.Entry<Datatype, DataType> entry : TYPES.entrySet()) {
+      if (entry.getValue() == type) {
+        return entry.getKey();
+      }
+    }
+    return null;
+  }
+
+  private static void requireTypes(List<TensorSpec> specs) throws InferenceException {
+    for (TensorSpec spec : specs) {
+      if (!TYPES.containsKey(spec.datatype())) {
+        throw new InferenceException(
+            Code.UNLOADABLE,
+            "the pytorch engine cannot take '" + spec + "'; it has " + TYPES.keySet());
+      }
+    }
+  }
+}

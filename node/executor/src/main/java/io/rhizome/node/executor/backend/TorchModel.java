@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Tensor;
+import ai.djl.Model;
+import ai.djl.engine.EngineException;
+import ai.djl.ndarray.NDArray;
+import ai.djl.ndarray.NDList;
+import ai.djl.ndarray.NDManager;
+import ai.djl.ndarray.types.Shape;
+import ai.djl.pytorch.engine.PtNDArray;
+import ai.djl.pytorch.engine.PtNDManager;
+import ai.djl.pytorch.engine.PtSymbolBlock;
+import ai.djl.pytorch.jni.IValue;
+import ai.djl.pytorch.jni.JniUtils;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.store.Datatype;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.TensorSpec;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A TorchScript module in memory. */
+final class TorchModel implements LoadedModel {
+  // Uses DJL's low-level API, because Block.forward leaks its inputs if the model throws. All
+  // threads share one block. Each call has an NDManager that frees its arrays, and closes its
+  // IValues explicitly. The Model must stay referenced: BaseModel.finalize() closes the native
+  // module.
+
+  private final Model model;
+  private final PtSymbolBlock block;
+  private final List<TensorSpec> outputs;
+
+  /** Takes ownership of the model. */
+  TorchModel(Model model, Manifest manifest) {
+    this.model = model;
+    this.block = (PtSymbolBlock) model.getBlock();
+    this.outputs = manifest.outputs();
+    JniUtils.enableInferenceMode(block);
+  }
+
+  @Override
+  public boolean needsWarmUp() {
+    return true;
+  }
+
+  @Override
+  public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    IValue[] arguments = new IValue[inputs.size()];
+    // A thread-local setting. Without it, the second call with each new shape recompiles.
+    JniUtils.setGraphExecutorOptimize(false);
+    try (NDManager manager = model.getNDManager().newSubManager()) {
+      List<ByteBuffer> copies = ScratchMemory.copies(inputs);
+      for (int i = 0; i < arguments.length; i++) {
+        Tensor input = inputs.get(i);
+        NDArray array =
+            manager.create(copies.get(i), shape(input), TorchBackend.type(input.datatype()));
+        arguments[i] = IValue.from((PtNDArray) array);
+      }
+      try (IValue result = block.forward(arguments)) {
+        return read(result.toNDList((PtNDManager) manager));
+      }
+    } catch (EngineException | IllegalStateException | UnsupportedOperationException e) {
+      throw new InferenceException(TorchErrors.code(e, Code.MODEL_FAILED), TorchErrors.brief(e), e);
+    } finally {
+      for (IValue argument : arguments) {
+        if (argument != null) {
+          argument.close();
+        }
+      }
+    }
+  }
+
+  private List<Tensor> read(NDList arrays) throws InferenceException {
+    if (arrays.size() != outputs.size()) {
+      throw new InferenceException(
+          Code.MODEL_FAILED,
+          "the model does not match its manifest: expected "
+              + outputs.size()
+              + " outputs "
+              + outputs
+              + ", got "
+              + arrays.size());
+    }
+    List<Tensor> tensors = new ArrayList<>(arrays.size());
+    for (int i = 0; i < arrays.size(); i++) {
+      String name = outputs.get(i).name();
+      tensors.add(read(name, find(arrays, i, name)));
+    }
+    return tensors;
+  }
+
+  /** Finds a result by index, or by key if the model returns a dictionary, which is unordered. */
+  private static NDArray find(NDList arrays, int index, String name) throws InferenceException {
+    if (arrays.get(index).getName() == null) {
+      return arrays.get(index);
+    }
+    for (NDArray array : arrays) {
+      if (name.equals(array.getName())) {
+        return array;
+      }
+    }
+    throw new InferenceException(
+        Code.MODEL_FAILED, "the model's dictionary has no key '" + name + "'");
+  }
+
+  private static Tensor read(String name, NDArray array) throws InferenceException {
+    Datatype datatype = TorchBackend.datatype(array.getDataType());
+    if (datatype == null) {
+      throw new InferenceException(
+          Code.MODEL_FAILED,
+          "output '%s' is of a type that answers cannot carry (%s), such as bfloat16: convert it in the model, as in %s.float()"
+              .formatted(name, array.getDataType(), name));
+    }
+    List<Long> shape = new ArrayList<>();
+    for (long dimension : array.getShape().getShape()) {
+      shape.add(dimension);
+    }
+    ByteBuffer data = array.toByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
+    return new Tensor(name, datatype, shape, data);
+  }
+
+  private static Shape shape(Tensor tensor) {
+    return new Shape(tensor.shape().stream().mapToLong(Long::longValue).toArray());
+  }
+
+  @Override
+  public void close() {
+    model.close();
+    NativeMemory.trim();
+  }
+}

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.local;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.steps.ImageMemory;
+import io.rhizome.node.executor.steps.Postprocess;
+import io.rhizome.node.executor.tasks.Classifier;
+import io.rhizome.node.executor.tasks.ImageSteps;
+import io.rhizome.node.executor.tasks.ModelCalls;
+import io.rhizome.node.executor.tasks.ModelTask;
+import io.rhizome.node.executor.tasks.RowCost;
+import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.store.Datatype;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.TaskSpec;
+import io.rhizome.store.TensorSpec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The processing steps or task that a manifest declares; see {@link Manifest#clientInputs} and
+ * {@link Manifest#clientOutputs}. Requests with the model's raw tensors skip preprocessing.
+ * Thread-safe until closed.
+ */
+final class DeclaredSteps implements AutoCloseable {
+  /** The maximum number of texts, images or recordings per request. Each has a memory overhead. */
+  private static final int MAX_ELEMENTS = 16_384;
+
+  private final Manifest manifest;
+  private final @Nullable ModelTask task;
+  private final @Nullable Classifier classifier;
+
+  private DeclaredSteps(
+      Manifest manifest, @Nullable ModelTask task, @Nullable Classifier classifier) {
+    this.manifest = manifest;
+    this.task = task;
+    this.classifier = classifier;
+  }
+
+  /**
+   * Loads the steps. Blocks. Fails with {@code UNLOADABLE}, naming the invalid step, field or file.
+   *
+   * @param directory the directory of the model's files
+   * @param memory the process-wide budget for decoding images
+   */
+  static DeclaredSteps of(Manifest manifest, Path directory, ImageMemory memory)
+      throws InferenceException {
+    try {
+      Classifier classifier =
+          manifest.postprocess().isEmpty()
+              ? null
+              : new Classifier(
+                  Postprocess.compile(manifest.postprocess(), manifest.outputs().get(0)));
+      return new DeclaredSteps(manifest, task(manifest, directory, memory), classifier);
+    } catch (IllegalArgumentException | IOException e) {
+      throw new InferenceException(
+          Code.UNLOADABLE, "model '" + manifest.name() + "': " + e.getMessage(), e);
+    }
+  }
+
+  private static @Nullable ModelTask task(Manifest manifest, Path directory, ImageMemory memory)
+      throws IOException {
+    TaskSpec task = manifest.task();
+    if (task != null) {
+      return TaskType.load(task, manifest, directory, memory);
+    }
+    return manifest.preprocess().isEmpty() ? null : ImageSteps.of(manifest, memory);
+  }
+
+  boolean isEmpty() {
+    return task == null && classifier == null;
+  }
+
+  /** Returns the expected inputs: encoded or raw, depending on those given. */
+  List<TensorSpec> inputs(List<Tensor> given) {
+    return areEncoded(given) ? manifest.clientInputs() : manifest.inputs();
+  }
+
+  /** The outputs of the answer to a request with these inputs. */
+  List<TensorSpec> outputs(List<Tensor> given) {
+    return manifest.task() != null && !areEncoded(given)
+        ? manifest.outputs()
+        : manifest.clientOutputs();
+  }
+
+  /** Returns true unless the request contains the model's raw tensors. */
+  private boolean areEncoded(List<Tensor> given) {
+    return task != null
+        && given.stream()
+            .anyMatch(
+                tensor ->
+                    tensor.datatype() == Datatype.BYTES
+                        || manifest.inputs().stream()
+                            .noneMatch(input -> input.name().equals(tensor.name())));
+  }
+
+  /**
+   * Returns the request's cost class, or empty if it must run alone. Requests of one class may be
+   * batched if their shapes match. Does not validate the request.
+   */
+  OptionalLong costClass(List<Tensor> given) {
+    if (task == null || !areEncoded(given)) {
+      return OptionalLong.of(-1);
+    }
+    boolean anyRows =
+        Stream.of(manifest.clientInputs(), manifest.clientOutputs())
+            .flatMap(List::stream)
+            .allMatch(TensorSpec::hasAnyBatch);
+    Tensor first = given.get(0);
+    long rows = first.shape().isEmpty() ? 0 : first.shape().get(0);
+    return anyRows && rows > 0
+        ? task.costClass(first.data().remaining() / rows)
+        : OptionalLong.empty();
+  }
+
+  /** Returns minimal encoded inputs for the warm-up, or an empty list if the model accepts none. */
+  List<Tensor> example() {
+    return task == null ? List.of() : task.example();
+  }
+
+  /**
+   * Runs a validated request with preprocessing and postprocessing.
+   *
+   * @param wanted the names of the requested outputs; empty for all
+   */
+  List<Tensor> run(List<Tensor> inputs, List<String> wanted, ModelCalls model)
+      throws InferenceException {
+    if (task == null || !areEncoded(inputs)) {
+      return classify(model.run(inputs), wanted);
+    }
+    for (Tensor input : inputs) {
+      long elements = Tensors.elements(input.shape());
+      // Declared steps answer an empty batch with an empty one.
+      if ((elements < 1 && manifest.task() != null) || elements > MAX_ELEMENTS) {
+        throw new InferenceException(
+            Code.INVALID_ARGUMENT,
+            "input '%s' has %d elements, 1 to %d per request are allowed"
+                .formatted(input.name(), elements, MAX_ELEMENTS));
+      }
+    }
+    return classify(task.run(inputs, model), wanted);
+  }
+
+  /** Returns the cost of a row of the model's own inputs. */
+  RowCost rowCost(List<Tensor> tensors) {
+    return task == null || tensors.get(0).data().remaining() == 0
+        ? RowCost.UNKNOWN
+        : task.rowCost(tensors);
+  }
+
+  /** Adds the classification to checked outputs, if it is wanted. */
+  private List<Tensor> classify(List<Tensor> outputs, List<String> wanted)
+      throws InferenceException {
+    if (classifier == null || !(wanted.isEmpty() || wanted.contains(Manifest.CLASSIFICATION))) {
+      return outputs;
+    }
+    List<Tensor> all = new ArrayList<>(outputs);
+    all.add(classifier.classify(outputs.get(0)));
+    return all;
+  }
+
+  @Override
+  public void close() {
+    if (task != null) {
+      task.close();
+    }
+  }
+}

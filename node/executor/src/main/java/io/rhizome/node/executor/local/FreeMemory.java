@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.local;
+
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.store.Manifest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Reports the memory available to this process: Linux's available memory, capped by cgroup limits.
+ * The kernel kills a process that exceeds it.
+ */
+final class FreeMemory {
+  private static final long UNLIMITED = Long.MAX_VALUE;
+
+  /** A model needs an extra tenth of its file size, and relatively more if it is small. */
+  private static final long OVERHEAD_DIVISOR = 10;
+
+  private static final long SMALL_MODEL_BYTES = 32 << 20;
+
+  private final Path proc;
+  private final Path groups;
+
+  /** Reads {@code /proc} and {@code /sys/fs/cgroup}. */
+  FreeMemory() {
+    this(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
+  }
+
+  FreeMemory(Path proc, Path groups) {
+    this.proc = proc;
+    this.groups = groups;
+  }
+
+  /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
+  void requireFor(Manifest model) throws InferenceException {
+    long needed = estimate(model);
+    long left = bytes();
+    if (needed > left) {
+      throw new InferenceException(
+          Code.OUT_OF_MEMORY,
+          "model '%s' takes about %d MiB of memory, but this machine or its control group has %d MiB left; %sunload another model, or load it on a larger node"
+              .formatted(
+                  model.name(),
+                  needed >> 20,
+                  left >> 20,
+                  GgufOptions.isGguf(model)
+                      ? "lower its parameter 'context' or 'parallel', "
+                      : ""));
+    }
+  }
+
+  /** Estimates a model's memory from its file sizes and, for GGUF, its context. */
+  static long estimate(Manifest model) {
+    long files = fileBytes(model);
+    return files
+        + Math.max(files / OVERHEAD_DIVISOR, Math.min(files, SMALL_MODEL_BYTES))
+        + GgufOptions.runtimeBytes(model);
+  }
+
+  static long fileBytes(Manifest model) {
+    return model.files().stream().mapToLong(Manifest.File::bytes).sum();
+  }
+
+  /** Returns this process's anonymous resident memory in bytes, or 0 if unknown. */
+  long usedBytes() {
+    return values(proc.resolve("self/status")).getOrDefault("RssAnon:", 0L) << 10;
+  }
+
+  /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
+  long bytes() {
+    return least("MemAvailable:", true);
+  }
+
+  /**
+   * Returns the bytes of the machine or the tightest cgroup, or {@link Long#MAX_VALUE} if unknown.
+   */
+  long totalBytes() {
+    return least("MemTotal:", false);
+  }
+
+  private long least(String machineKey, boolean lessUsed) {
+    Long kib = values(proc.resolve("meminfo")).get(machineKey);
+    long least = kib == null ? UNLIMITED : kib << 10;
+    for (String line : lines(proc.resolve("self/cgroup"))) {
+      String[] parts = line.split(":", 3);
+      if (parts.length == 3 && parts[1].isEmpty()) {
+        least =
+            Math.min(
+                least, left(groups, parts[2], "memory.max", "memory.current", "file", lessUsed));
+      } else if (parts.length == 3 && List.of(parts[1].split(",")).contains("memory")) {
+        least =
+            Math.min(
+                least,
+                left(
+                    groups.resolve("memory"),
+                    parts[2],
+                    "memory.limit_in_bytes",
+                    "memory.usage_in_bytes",
+                    "cache",
+                    lessUsed));
+      }
+    }
+    return least;
+  }
+
+  /**
+   * Returns the smallest limit or headroom of a cgroup and its ancestors. The page cache counts as
+   * free.
+   */
+  private static long left(
+      Path root, String group, String limit, String usage, String files, boolean lessUsed) {
+    long least = UNLIMITED;
+    Path end = root.resolve(group.substring(1)).normalize();
+    // In a container, the path may belong to another cgroup namespace. Use only the root then.
+    for (Path at = Files.isDirectory(end) ? end : root;
+        at != null && at.startsWith(root);
+        at = at.getParent()) {
+      long most = number(at.resolve(limit));
+      if (!lessUsed) {
+        least = Math.min(least, most);
+      } else if (most != UNLIMITED) {
+        SortedMap<String, Long> use = values(at.resolve("memory.stat"));
+        long freeable = use.getOrDefault(files, 0L) - use.getOrDefault("shmem", 0L);
+        least = Math.min(least, Math.max(0, most - number(at.resolve(usage)) + freeable));
+      }
+    }
+    return least;
+  }
+
+  /** The only number in a file; {@link #UNLIMITED} for none. */
+  private static long number(Path file) {
+    return lines(file).stream()
+        .filter(line -> line.matches("\\d{1,18}"))
+        .map(Long::valueOf)
+        .findFirst()
+        .orElse(UNLIMITED);
+  }
+
+  /** Parses lines of the form {@code key number}. */
+  private static SortedMap<String, Long> values(Path file) {
+    SortedMap<String, Long> values = new TreeMap<>();
+    for (String line : lines(file)) {
+      String[] words = line.split("\\s+", -1);
+      if (words.length > 1 && words[1].matches("\\d{1,18}")) {
+        values.put(words[0], Long.valueOf(words[1]));
+      }
+    }
+    return values;
+  }
+
+  private static List<String> lines(Path file) {
+    try (Stream<String> lines = Files.lines(file)) {
+      return new ArrayList<>(lines.toList());
+    } catch (IOException | RuntimeException e) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,491 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.local;
+
+import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.ExecutorConfig;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.backend.Backend;
+import io.rhizome.node.executor.backend.EchoBackend;
+import io.rhizome.node.executor.backend.GgufBackend;
+import io.rhizome.node.executor.backend.LlamaSupervisor;
+import io.rhizome.node.executor.backend.LoadedModel;
+import io.rhizome.node.executor.backend.OnnxBackend;
+import io.rhizome.node.executor.backend.TimerBackend;
+import io.rhizome.node.executor.backend.TorchBackend;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuMonitor;
+import io.rhizome.node.executor.steps.ImageMemory;
+import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs models in this process, on a fixed pool of workers with a bounded queue. A separate thread
+ * loads and unloads models. The backends are {@code pytorch}, {@code onnx}, {@code gguf} (in child
+ * processes), {@code echo} and {@code timer}.
+ *
+ * <p>At most {@code workers + queueCapacity} requests are in flight; further ones fail immediately
+ * with {@code OVERLOADED}. Deadlines are checked when a worker starts a request, between its parts
+ * and when the model returns. A caller that must respond sooner cancels. {@code echo} runs on the
+ * calling thread unless its manifest declares steps, because only workers decode images.
+ *
+ * <p>Queued requests still run if their model is unloaded. NaN values are not rejected.
+ */
+public final class LocalExecutor implements Executor {
+  private static final Logger log = LoggerFactory.getLogger(LocalExecutor.class);
+
+  /** Image decoding may use a quarter of the heap. */
+  private static final int IMAGE_SHARE = 4;
+
+  private static final Cancellable ENDED = () -> {};
+
+  private final ExecutorConfig config;
+  private final List<Backend> backends;
+  private final ThreadPoolExecutor workers;
+  private final ThreadPoolExecutor loader;
+  private final Map<Digest, Slot> slots = new ConcurrentHashMap<>();
+  private final TaskOwner taskOwner = new TaskOwner();
+  private final ImageMemory imageMemory =
+      new ImageMemory(Runtime.getRuntime().maxMemory() / IMAGE_SHARE);
+  private final GpuMonitor gpus;
+  private final DeviceMemory memory;
+  private final WorkingMemory working;
+  private final TrialResults trials = new TrialResults();
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private volatile boolean closed;
+
+  /** A model that is being loaded or is loaded. */
+  private static final class Slot {
+    final CompletableFuture<Void> ready = new CompletableFuture<>();
+    volatile @Nullable ResidentModel resident;
+  }
+
+  /**
+   * Starts the threads. Backends start lazily, because PyTorch takes 0.6 s during which no other
+   * thread can link a native method.
+   *
+   * <p>If PyTorch's native libraries (432 MB) are not yet in DJL's cache directory, unpacking
+   * starts immediately and loads wait for it. A file lock serializes concurrent processes.
+   *
+   * <p>The environment should set {@code OMP_WAIT_POLICY=PASSIVE}.
+   */
+  public static LocalExecutor start(ExecutorConfig config) {
+    return new LocalExecutor(
+        config,
+        List.of(
+            new TorchBackend(),
+            new OnnxBackend(config.onnxLibraries()),
+            new GgufBackend(config.llamaServer()),
+            new EchoBackend(),
+            new TimerBackend()),
+        GpuMonitor.start(System.getenv()));
+  }
+
+  /**
+   * Starts the backends and tokenizers, unpacking their libraries if necessary. Blocks.
+   *
+   * @throws InferenceException {@code LOCAL_FAULT} if a backend cannot run on this machine
+   */
+  public static void prepare() throws InferenceException {
+    if (TorchBackend.isInstalled()) {
+      new TorchBackend().start();
+    }
+    new OnnxBackend(null).start();
+    TaskType.prepare();
+  }
+
+  /** An executor on a machine without GPUs. */
+  LocalExecutor(ExecutorConfig config, List<Backend> backends) {
+    this(config, backends, GpuMonitor.start(Map.of()));
+  }
+
+  LocalExecutor(ExecutorConfig config, List<Backend> backends, GpuMonitor gpus) {
+    this.config = config;
+    this.gpus = gpus;
+    this.memory = new DeviceMemory(gpus);
+    this.working =
+        new WorkingMemory(
+            () -> memory.free(Device.CPU),
+            new FreeMemory()::totalBytes,
+            this::replaceWaitingWorkers);
+    this.backends = List.copyOf(backends);
+    this.workers = threads(config.workers(), "rhizome-executor-");
+    this.loader = threads(1, "rhizome-loader-");
+    // After close: an unload frees on the calling thread, and a load finds the executor closed.
+    this.loader.setRejectedExecutionHandler((task, pool) -> task.run());
+    this.loader.execute(this::unpack);
+  }
+
+  /** Adds a thread for each worker that waits for memory, so that other requests still run. */
+  private void replaceWaitingWorkers(int waiting) {
+    int size = config.workers() + waiting;
+    // The core size must never exceed the maximum.
+    workers.setMaximumPoolSize(Math.max(size, workers.getCorePoolSize()));
+    workers.setCorePoolSize(size);
+    workers.setMaximumPoolSize(size);
+  }
+
+  private void unpack() {
+    for (Backend backend : backends) {
+      try {
+        backend.unpack();
+      } catch (InferenceException | RuntimeException | Error e) {
+        log.warn("engine '{}' cannot run here; its models will not load", backend.name(), e);
+      }
+    }
+  }
+
+  private static ThreadPoolExecutor threads(int count, String name) {
+    AtomicInteger number = new AtomicInteger();
+    ThreadFactory factory =
+        task -> {
+          Thread thread = new Thread(task, name + number.incrementAndGet());
+          thread.setDaemon(true);
+          return thread;
+        };
+    // The queue is bounded by the limit on inFlight.
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(
+            count, count, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
+    pool.prestartAllCoreThreads();
+    return pool;
+  }
+
+  /** The available backends by the names that manifests use. */
+  public List<String> backends() {
+    return backends.stream().filter(Backend::isAvailable).map(Backend::name).toList();
+  }
+
+  @Override
+  public List<Gpu> gpus() {
+    return gpus.latest();
+  }
+
+  @Override
+  public CompletionStage<Void> load(Digest id, Manifest manifest, Path directory, Device device) {
+    Slot fresh = new Slot();
+    Slot known = slots.putIfAbsent(id, fresh);
+    if (known != null) {
+      return known.ready;
+    }
+    loader.execute(() -> loadIntoSlot(fresh, id, manifest, directory, device));
+    return fresh.ready;
+  }
+
+  private void loadIntoSlot(
+      Slot slot, Digest id, Manifest manifest, Path directory, Device device) {
+    try {
+      ResidentModel resident = loadAndWarmUp(id, manifest, directory, device);
+      slot.resident = resident;
+      slot.ready.complete(null);
+    } catch (InferenceException e) {
+      discard(id, slot, e);
+    } catch (OutOfMemoryError e) {
+      discard(id, slot, outOfMemory(manifest, e));
+    } catch (RuntimeException | Error e) {
+      log.error(
+          "engine '{}' failed while loading model '{}'", manifest.engine(), manifest.name(), e);
+      String message = "engine '" + manifest.engine() + "' failed while loading: " + e;
+      discard(id, slot, new InferenceException(Code.UNLOADABLE, message, e));
+    }
+  }
+
+  private ResidentModel loadAndWarmUp(Digest id, Manifest manifest, Path directory, Device device)
+      throws InferenceException {
+    if (closed) {
+      throw closedFailure();
+    }
+    Backend backend = backend(manifest.engine());
+    backend.start();
+    memory.requireFor(manifest, device);
+    long before = memory.usedBytes(device);
+    DeclaredSteps steps = DeclaredSteps.of(manifest, directory, imageMemory);
+    LoadedModel model = null;
+    boolean good = false;
+    try {
+      model = backend.load(manifest, directory, device);
+      boolean inline = backend.runsInline() && steps.isEmpty();
+      ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device, working);
+      if (!(model instanceof ModelServer)) {
+        WarmUp.run(resident);
+        long taken = memory.usedBytes(device) - before;
+        OptionalInt known = trials.mostRows(id, device);
+        int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident);
+        resident.setMaxBatchRows(mostRows);
+        trials.add(id, manifest, device, taken, mostRows);
+      }
+      good = true;
+      return resident;
+    } finally {
+      if (!good) {
+        steps.close();
+        if (model != null) {
+          model.close();
+        }
+      }
+    }
+  }
+
+  private Backend backend(String name) throws InferenceException {
+    for (Backend backend : backends) {
+      if (backend.name().equals(name)) {
+        return backend;
+      }
+    }
+    throw new InferenceException(
+        Code.LOCAL_FAULT, "unknown engine '" + name + "'; this node has " + backends());
+  }
+
+  private void discard(Digest id, Slot slot, InferenceException failure) {
+    slots.remove(id, slot);
+    slot.ready.completeExceptionally(failure);
+  }
+
+  @Override
+  public DeviceChoice.Placement place(Digest id, Manifest manifest, DeviceChoice choice)
+      throws InferenceException {
+    long needed = trials.neededMemory(id, manifest, new Device(0)) + DeviceMemory.GPU_RESERVE_BYTES;
+    try {
+      return choice.place(gpus.read(), backend(manifest.engine()).gpuObstacle(), needed);
+    } catch (IllegalArgumentException e) {
+      throw new InferenceException(
+          Code.LOCAL_FAULT,
+          "model '%s' cannot run on %s: %s".formatted(manifest.name(), choice, e.getMessage()),
+          e);
+    }
+  }
+
+  @Override
+  public Device device(Digest id) {
+    Slot slot = slots.get(id);
+    ResidentModel resident = slot == null ? null : slot.resident;
+    return resident == null ? Device.CPU : resident.device();
+  }
+
+  @Override
+  public ModelServer server(Digest id) throws InferenceException {
+    Slot slot = slots.get(id);
+    ResidentModel resident = slot == null ? null : slot.resident;
+    return resident != null && resident.model() instanceof ModelServer server
+        ? server
+        : Executor.super.server(id);
+  }
+
+  @Override
+  public long neededMemory(Digest id, Manifest manifest, Device device) {
+    return trials.neededMemory(id, manifest, device);
+  }
+
+  @Override
+  public long freeMemory(Device device) {
+    return memory.free(device);
+  }
+
+  @Override
+  public CompletionStage<Void> unload(Digest id) {
+    Slot slot = slots.remove(id);
+    if (slot == null) {
+      return CompletableFuture.completedStage(null);
+    }
+    return slot.ready.handle((none, failure) -> slot.resident).thenCompose(this::free);
+  }
+
+  private CompletionStage<Void> free(@Nullable ResidentModel resident) {
+    return resident == null
+        ? CompletableFuture.completedStage(null)
+        : resident.retire().thenRunAsync(resident::close, loader);
+  }
+
+  @Override
+  public Cancellable infer(Inference request, Responses responses) {
+    Task task;
+    try {
+      task = admit(request, responses);
+    } catch (InferenceException refusal) {
+      Task.fail(responses, refusal);
+      return ENDED;
+    }
+    if (task.resident().inline()) {
+      task.run();
+      return ENDED;
+    }
+    execute(task, List.of(task));
+    return task;
+  }
+
+  @Override
+  public Optional<Batch> batch(Inference request) {
+    Slot slot = slots.get(request.model());
+    ResidentModel resident = slot == null ? null : slot.resident;
+    if (resident == null || resident.mostRows() == 1 || request.inputs().isEmpty()) {
+      return Optional.empty();
+    }
+    OptionalLong costClass = resident.steps().costClass(request.inputs());
+    if (costClass.isEmpty()) {
+      return Optional.empty();
+    }
+    List<Object> kind = new ArrayList<>();
+    kind.add(request.model());
+    kind.add(costClass.getAsLong());
+    kind.add(request.outputs());
+    List<Long> first = request.inputs().get(0).shape();
+    for (Tensor input : request.inputs()) {
+      if (input.shape().isEmpty() || !input.shape().get(0).equals(first.get(0))) {
+        return Optional.empty();
+      }
+      kind.add(input.name());
+      kind.add(input.datatype());
+      kind.add(input.shape().subList(1, input.shape().size()));
+    }
+    long rows = first.get(0);
+    return rows < 1 || rows >= resident.mostRows()
+        ? Optional.empty()
+        : Optional.of(new Batch(kind, (int) rows, resident.mostRows()));
+  }
+
+  @Override
+  public List<Cancellable> inferTogether(List<Call> calls) {
+    List<Cancellable> handles = new ArrayList<>();
+    List<Task> tasks = new ArrayList<>();
+    for (Call call : calls) {
+      try {
+        Task task = admit(call.request(), call.responses());
+        tasks.add(task);
+        handles.add(task);
+      } catch (InferenceException refusal) {
+        Task.fail(call.responses(), refusal);
+        handles.add(ENDED);
+      }
+    }
+    execute(new TaskGroup(tasks), tasks);
+    return handles;
+  }
+
+  private void execute(Runnable work, List<Task> tasks) {
+    try {
+      workers.execute(work);
+    } catch (RejectedExecutionException e) {
+      tasks.forEach(task -> task.drop(Code.CLOSED, "the executor is closed"));
+    }
+  }
+
+  private Task admit(Inference request, Responses responses) throws InferenceException {
+    if (closed) {
+      throw closedFailure();
+    }
+    Slot slot = slots.get(request.model());
+    ResidentModel resident = slot == null ? null : slot.resident;
+    if (resident == null || !resident.acquire()) {
+      throw new InferenceException(
+          Code.NOT_LOADED, "model " + request.model().shortName() + " is not loaded here");
+    }
+    boolean admitted = false;
+    int now = inFlight.incrementAndGet();
+    try {
+      if (now > config.limit()) {
+        throw new InferenceException(
+            Code.OVERLOADED, "the queue is full: " + config.limit() + " requests are in flight");
+      }
+      if (resident.model() instanceof ModelServer) {
+        throw LlamaSupervisor.rejectTensors(resident.manifest().name());
+      }
+      DeclaredSteps steps = resident.steps();
+      List<Tensor> inputs = Tensors.inputs(steps.inputs(request.inputs()), request.inputs());
+      Tensors.requireOutputs(steps.outputs(request.inputs()), request.outputs());
+      admitted = true;
+      return new Task(taskOwner, resident, request, inputs, responses);
+    } finally {
+      if (!admitted) {
+        inFlight.decrementAndGet();
+        resident.release();
+      }
+    }
+  }
+
+  /** Requests running and queued. */
+  int inFlight() {
+    return inFlight.get();
+  }
+
+  /**
+   * {@inheritDoc}
+   *
+   * <p>Must not be called from a callback. If interrupted, restores the interrupt flag and returns;
+   * running models then keep their memory until the process exits.
+   */
+  @Override
+  public void close() {
+    closed = true;
+    gpus.close();
+    workers.shutdown();
+    List<Runnable> queued = new ArrayList<>();
+    workers.getQueue().drainTo(queued);
+    for (Runnable waiting : queued) {
+      List<Task> tasks =
+          waiting instanceof TaskGroup group ? group.tasks() : List.of((Task) waiting);
+      tasks.forEach(task -> task.drop(Code.CLOSED, "the executor closed before the request ran"));
+    }
+    try {
+      workers.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      for (Digest id : List.copyOf(slots.keySet())) {
+        unload(id).toCompletableFuture().get();
+      }
+      loader.shutdown();
+      loader.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      backends.forEach(Backend::close);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("a model could not be freed", e.getCause());
+    }
+  }
+
+  /** Releases the queue slots and model references of tasks. */
+  private final class TaskOwner implements Task.Owner {
+    @Override
+    public void dequeue(Task task) {
+      workers.remove(task);
+    }
+
+    @Override
+    public void ended(Task task) {
+      inFlight.decrementAndGet();
+      task.resident().release();
+    }
+  }
+
+  private static InferenceException closedFailure() {
+    return new InferenceException(Code.CLOSED, "the executor is closed");
+  }
+
+  private static InferenceException outOfMemory(Manifest manifest, OutOfMemoryError cause) {
+    return new InferenceException(
+        Code.OUT_OF_MEMORY, "not enough memory to load model '" + manifest.name() + "'", cause);
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.local;
+
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.backend.LoadedModel;
+import io.rhizome.node.executor.devices.Device;
+import io.rhizome.store.Manifest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * A reference-counted loaded model. Holds one reference until retired, plus one per request in
+ * flight. A count of 0 is final.
+ */
+final class ResidentModel {
+  private final Manifest manifest;
+  private final DeclaredSteps steps;
+  private final LoadedModel model;
+  private final boolean inline;
+  private final Device device;
+  private final WorkingMemory memory;
+  private volatile int mostRows = 1;
+  private final AtomicInteger references = new AtomicInteger(1);
+  private final CompletableFuture<Void> idle = new CompletableFuture<>();
+
+  ResidentModel(
+      Manifest manifest,
+      DeclaredSteps steps,
+      LoadedModel model,
+      boolean inline,
+      Device device,
+      WorkingMemory memory) {
+    this.memory = memory;
+    this.manifest = manifest;
+    this.steps = steps;
+    this.model = model;
+    this.inline = inline;
+    this.device = device;
+  }
+
+  Manifest manifest() {
+    return manifest;
+  }
+
+  DeclaredSteps steps() {
+    return steps;
+  }
+
+  LoadedModel model() {
+    return model;
+  }
+
+  boolean inline() {
+    return inline;
+  }
+
+  Device device() {
+    return device;
+  }
+
+  /** Returns the largest worthwhile batch size. */
+  int mostRows() {
+    return mostRows;
+  }
+
+  void setMaxBatchRows(int rows) {
+    mostRows = rows;
+  }
+
+  /** Acquires a reference. Returns false if the model is retired and idle. */
+  boolean acquire() {
+    int count = references.get();
+    while (count > 0) {
+      if (references.compareAndSet(count, count + 1)) {
+        return true;
+      }
+      count = references.get();
+    }
+    return false;
+  }
+
+  /** Releases a reference. */
+  void release() {
+    if (references.decrementAndGet() == 0) {
+      idle.complete(null);
+    }
+  }
+
+  /** Releases the initial reference; call only once. Completes when all requests have ended. */
+  CompletableFuture<Void> retire() {
+    release();
+    return idle;
+  }
+
+  /**
+   * Runs a validated request with the declared steps, and validates the model's outputs.
+   *
+   * @param wanted the names of the requested outputs; empty for all
+   */
+  List<Tensor> run(List<Tensor> inputs, List<String> wanted, StopSignal stop)
+      throws InferenceException {
+    return steps.run(inputs, wanted, new RequestCalls(this, memory, stop));
+  }
+
+  /** Frees the model. No request may run during or after this call. */
+  void close() {
+    model.close();
+    steps.close();
+  }
+}

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.backend;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.devices.Device;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class GgufBackendTest {
+  @Test
+  void givesEachParallelRequestTheWholeContext() throws Exception {
+    GgufOptions options =
+        GgufOptions.of(Map.of("context", "1024", "parallel", "3", "threads", "5"));
+
+    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1))))
+        .contains("--ctx-size 3072", "--parallel 3", "--threads 5", "--device CUDA1");
+  }
+
+  @Test
+  void rejectsUnknownAndInvalidParameters() {
+    assertThatThrownBy(() -> GgufOptions.validate(Map.of("ctx", "1")))
+        .hasMessageContainingAll("'ctx'", "context");
+    assertThatThrownBy(() -> GgufOptions.validate(Map.of("context", "8k")))
+        .hasMessageContainingAll("'context'", "whole number", "'8k'");
+  }
+
+  @Test
+  void isUnavailableWithoutTheProgram(@TempDir Path empty) {
+    assertThat(new GgufBackend(empty.resolve("llama-server")).isAvailable()).isFalse();
+  }
+
+  @Test
+  void reportsTheErrorOfAServerThatDoesNotStart() {
+    List<String> command =
+        List.of("sh", "-c", "echo loading; echo error: bad tensor; echo bye; exit 3");
+
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
+        .hasMessageContaining("status 3: error: bad tensor");
+  }
+
+  @Test
+  void doesNotBlameAnEarlierErrorForAKill() {
+    List<String> command = List.of("sh", "-c", "echo error: earlier; kill -9 $$");
+
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
+        .hasMessageContaining("was killed")
+        .hasMessageNotContaining("earlier");
+  }
+
+  @Test
+  void triesAnotherPortIfTheFirstWasTaken(@TempDir Path directory) {
+    String script =
+        "mkdir \"$0/tried\" 2>/dev/null && echo \"couldn't bind\" || echo second start; exit 1";
+    List<String> command = List.of("sh", "-c", script, directory.toString());
+
+    assertThatThrownBy(() -> LlamaSupervisor.start("m", command, 1, 1))
+        .hasMessageContaining("second start");
+  }
+
+  /** The messages are those of llama.cpp's build 9222, and of the system. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          UNLOADABLE    |   1 | error loading model: missing tensor 'output_norm.weight'
+          UNLOADABLE    | 134 | GGML_ASSERT(n_head > 0) failed
+          OUT_OF_MEMORY | 137 | loading model
+          OUT_OF_MEMORY |   1 | error loading model: unable to allocate CUDA0 buffer
+          OUT_OF_MEMORY | 134 | what():  std::bad_alloc
+          LOCAL_FAULT   |   1 | error loading model: unknown model architecture: 'next'
+          LOCAL_FAULT   |   1 | couldn't bind HTTP server socket, hostname: 127.0.0.1, port: 1
+          LOCAL_FAULT   |   1 | error: invalid argument: --cache-ram
+          LOCAL_FAULT   | 127 | error while loading shared libraries: libllama.so.0
+          LOCAL_FAULT   | 132 | Illegal instruction
+          """)
+  void blamesTheFileOnlyIfOtherNodesWouldFailToo(Code code, int status, String output) {
+    assertThat(LlamaFailure.ofExit(status, output).toException().code()).isEqualTo(code);
+  }
+
+  @Test
+  void turnsOffFileMappingInAWayThatOldAndNewBuildsAccept() throws Exception {
+    Map<String, String> environment = new HashMap<>();
+    LlamaEnvironment.prepare(environment, "k");
+
+    assertThat(GgufBackend.arguments(GgufOptions.of(Map.of()), Device.CPU))
+        .doesNotContain("--no-mmap", "--load-mode");
+    assertThat(environment)
+        .containsEntry("LLAMA_ARG_NO_MMAP", "1")
+        .containsEntry("LLAMA_ARG_LOAD_MODE", "none");
+  }
+
+  @Test
+  void withholdsTheNodesSecretsFromTheServer() {
+    List<String> secrets =
+        List.of("HF_TOKEN", "OPENAI_API_KEY", "OTEL_EXPORTER_OTLP_HEADERS", "https_proxy");
+    List<String> needed = List.of("PATH", "CUDA_VISIBLE_DEVICES", "LLAMA_ARG_IMAGE_MAX_TOKENS");
+    Map<String, String> environment = new HashMap<>();
+    Stream.concat(secrets.stream(), needed.stream()).forEach(name -> environment.put(name, "x"));
+
+    LlamaEnvironment.prepare(environment, "k");
+
+    assertThat(environment.keySet()).containsAll(needed).doesNotContainAnyElementsOf(secrets);
+    assertThat(environment).containsEntry("LLAMA_API_KEY", "k");
+  }
+
+  @Test
+  void doublesTheRestartDelayUntilAServerStaysHealthy() {
+    RestartBackoff backoff = new RestartBackoff();
+
+    assertThat(Stream.generate(() -> backoff.nextDelayMillis(0)).limit(10))
+        .startsWith(250L, 500L, 1_000L)
+        .endsWith(60_000L, 60_000L);
+    assertThat(backoff.nextDelayMillis(TimeUnit.MINUTES.toNanos(1))).isEqualTo(250);
+  }
+}
