@@ -53,7 +53,7 @@ function sampleNode(index, size) {
     report_error: "",
     report: {
       status: {
-        version: "0.1.0",
+        version: "0.3.0",
         uptime_millis: 5e8,
         in_flight: inFlight,
         limit: 8,
