@@ -40,6 +40,7 @@ final class AntiEntropy {
   /** Time to wait for the reply to a challenge. */
   private static final long CHALLENGE_TIMEOUT_NANOS = 2_000_000_000L;
 
+  /** A member that was challenged this recently gets no follow-up to a further challenge. */
   private static final long FRESH_NANOS = 60_000_000_000L;
 
   private static final long LOWEST = 0;

@@ -17,9 +17,9 @@ import io.rhizome.node.identity.BootEpoch;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Signing;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.InitialAdmissions;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.InitialEnrollments;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.LinkTraffic;
@@ -51,9 +51,9 @@ final class ClusterWiring {
   final Identity identity;
   final NodeId id;
   final String meshId;
-  final AdmissionFile admissionFile;
-  final InitialAdmissions admissions;
-  final PolicyAdmittedMembers admitted;
+  final EnrollmentFile enrollmentFile;
+  final InitialEnrollments enrollments;
+  final PolicyEnrolledMembers enrolled;
   final OwnAddress address;
   final NodeAdvertisement advertisement;
   final PortCertificates certificates;
@@ -71,15 +71,15 @@ final class ClusterWiring {
     this.config = config;
     this.shutdown = shutdown;
     identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"));
-    admissionFile = new AdmissionFile(config.data().resolve("policy"));
-    admissions =
-        InitialAdmissions.load(
-            admissionFile, config.identity().roster(), config.identity().meshKey());
-    admitted = new PolicyAdmittedMembers(admissions.known());
+    enrollmentFile = new EnrollmentFile(config.data().resolve("policy"));
+    enrollments =
+        InitialEnrollments.load(
+            enrollmentFile, config.identity().roster(), config.identity().meshKey());
+    enrolled = new PolicyEnrolledMembers(enrollments.known());
     id = identity.nodeId();
-    if (!admitted.isNode(id)) {
+    if (!enrolled.isNode(id)) {
       String why =
-          admitted
+          enrolled
               .current()
               .revocation(id)
               .orElse(
@@ -88,21 +88,21 @@ final class ClusterWiring {
     }
     address = shutdown.add(new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6()));
     advertisement =
-        new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, admitted));
+        new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
     LogFormat.name(name());
     certificates = new PortCertificates(config, identity, advertisement);
-    signing = new Signing(identity, admitted);
-    tls = new MeshTls(identity, admitted);
+    signing = new Signing(identity, enrolled);
+    tls = new MeshTls(identity, enrolled);
     loops = shutdown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));
     blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
-    proofs = new OperatorProofs(id, admitted, System::nanoTime);
-    membership = new Membership(id, admitted);
+    proofs = new OperatorProofs(id, enrolled, System::nanoTime);
+    membership = new Membership(id, enrolled);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
     channels =
         shutdown.add(
             new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
     peers = new PeerCalls(channels::to);
-    meshId = admissions.known().mesh().orElseThrow();
+    meshId = enrollments.known().mesh().orElseThrow();
   }
 
   /** The node's name, or the start of its id if it has none. */
@@ -121,7 +121,7 @@ final class ClusterWiring {
   }
 
   private String siteOf(NodeId node) {
-    return admitted.labels(node).getOrDefault("site", "");
+    return enrolled.labels(node).getOrDefault("site", "");
   }
 
   /** True if the node never ran before. Valid only before gossip starts. */
@@ -150,7 +150,7 @@ final class ClusterWiring {
         id,
         new Endpoint(config.mesh().bind(), config.mesh().port()),
         GossipConfig.defaults(),
-        admissions.known().meshKey().orElseThrow(),
+        enrollments.known().meshKey().orElseThrow(),
         signing,
         BootEpoch.next(epochFile()),
         advertisement.state(),

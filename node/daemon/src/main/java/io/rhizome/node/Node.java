@@ -17,7 +17,7 @@ import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
-import io.rhizome.node.identity.admission.JoinHandler;
+import io.rhizome.node.identity.enrollment.JoinHandler;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PeerService;
@@ -89,7 +89,7 @@ public final class Node implements AutoCloseable {
     // Models open before gossip starts, because gossip advertises them.
     ServingWiring.LocalModels models = ServingWiring.openModels(cluster, executor);
     streams =
-        shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.admitted));
+        shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.enrolled));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(context());
@@ -98,7 +98,7 @@ public final class Node implements AutoCloseable {
     api = ports.startGrpc();
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
-    policy.followAdmissions(gossip, mesh, revocation);
+    policy.followEnrollments(gossip, mesh, revocation);
     for (Feature feature : features) {
       feature.start();
     }
@@ -143,7 +143,7 @@ public final class Node implements AutoCloseable {
         cluster.id,
         cluster.advertisement,
         cluster.membership,
-        cluster.admitted,
+        cluster.enrolled,
         cluster.tls,
         cluster.channels,
         cluster.peers,
@@ -172,13 +172,13 @@ public final class Node implements AutoCloseable {
     JoinService join =
         new JoinService(
             new JoinHandler(cluster.id, policy.store(), System::nanoTime),
-            cluster.admitted,
+            cluster.enrolled,
             policy.store());
     return shutdown.add(
         MeshServer.start(
             address(config.mesh()),
             cluster.tls,
-            cluster.admitted,
+            cluster.enrolled,
             cluster.traffic,
             requests.inFlight,
             services,

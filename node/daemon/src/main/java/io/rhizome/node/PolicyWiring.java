@@ -3,13 +3,13 @@ package io.rhizome.node;
 
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.access.Access;
-import io.rhizome.node.cluster.AdmissionsWriter;
+import io.rhizome.node.cluster.EnrollmentsWriter;
 import io.rhizome.node.cluster.MeshKeys;
 import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.MeshKeySeeker;
 import io.rhizome.node.feature.Feature;
-import io.rhizome.node.identity.admission.Founding;
-import io.rhizome.node.identity.admission.MeshRules;
+import io.rhizome.node.identity.enrollment.Founding;
+import io.rhizome.node.identity.enrollment.MeshRules;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.Epochs;
@@ -22,8 +22,8 @@ import io.rhizome.node.quorum.BootstrapProposer;
 import io.rhizome.node.quorum.PolicyCopyFile;
 import io.rhizome.node.quorum.PolicyFeature;
 import io.rhizome.node.quorum.QuorumConfig;
+import io.rhizome.node.quorum.QuorumDependencies;
 import io.rhizome.node.quorum.QuorumMember;
-import io.rhizome.node.quorum.QuorumPorts;
 import io.rhizome.node.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
@@ -50,7 +50,7 @@ final class PolicyWiring {
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     quorum = cluster.shutdown.add(openQuorum());
-    boolean joinedPolicy = cluster.admissions.known().policy().version() > 0;
+    boolean joinedPolicy = cluster.enrollments.known().policy().version() > 0;
     access =
         cluster.shutdown.add(
             Access.watching(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
@@ -65,8 +65,8 @@ final class PolicyWiring {
     return new Epochs(
         cluster.meshId,
         epoch ->
-            cluster.admitted.isOperator(epoch.operator())
-                && cluster.admitted.verify(
+            cluster.enrolled.isOperator(epoch.operator())
+                && cluster.enrolled.verify(
                     epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray()),
         new PolicyCopyFile(cluster.config.data().resolve("policy/epoch")));
   }
@@ -76,10 +76,10 @@ final class PolicyWiring {
     MeshRules rules =
         new MeshRules(
             cluster.meshId,
-            cluster.admissions.founding(),
+            cluster.enrollments.founding(),
             resources::check,
             System::currentTimeMillis);
-    QuorumPorts.VoterOpening opening =
+    QuorumDependencies.VoterOpening opening =
         (directory, label, otherVoters, welcome, gone, thread) ->
             AtomixPolicyStore.start(
                 VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone),
@@ -91,27 +91,27 @@ final class PolicyWiring {
         new QuorumConfig(
             cluster.config.data().resolve("policy"),
             cluster.id,
-            cluster.admissions.known().founder().orElseThrow(),
+            cluster.enrollments.known().founder().orElseThrow(),
             new BootstrapDecision(
-                cluster.id, cluster.isFirstStart(), cluster.admissions.known().nodes().size() > 1),
+                cluster.id, cluster.isFirstStart(), cluster.enrollments.known().nodes().size() > 1),
             cluster.config.policy().replaceVoterAfter()),
-        new QuorumPorts(
+        new QuorumDependencies(
             new GrpcPolicySource(cluster.channels, epochs, blocking),
             opening,
             voters::invite,
             new GrpcEpochExchange(cluster.peers, epochs, blocking)::ask,
             epochs,
             cluster.membership,
-            cluster.admitted),
+            cluster.enrolled),
         blocking);
   }
 
   /** Applies the admissions, revocations and gossip keys of policy from now on. */
-  void followAdmissions(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
+  void followEnrollments(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
       throws SSLException {
     MeshKeys keys =
         new MeshKeys(
-            gossip::rekey, gossip::view, cluster.admitted.current(), cluster.config.seeds());
+            gossip::rekey, gossip::view, cluster.enrolled.current(), cluster.config.seeds());
     MeshKeySeeker seeker =
         new MeshKeySeeker(
             cluster.loops,
@@ -121,24 +121,24 @@ final class PolicyWiring {
               keys.offer(version, key);
             },
             revocation::onRevoked);
-    cluster.admitted.onChange(keys::onAdmissions);
-    cluster.admitted.onChange(now -> mesh.closeRevoked());
-    cluster.admitted.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
-    AdmissionsWriter writer =
-        new AdmissionsWriter(cluster.admissionFile, cluster.admitted::current, blocking);
-    cluster.admitted.onChange(now -> writer.update());
-    cluster.admitted.watchPolicy(quorum.store());
+    cluster.enrolled.onChange(keys::onEnrollments);
+    cluster.enrolled.onChange(now -> mesh.closeRevoked());
+    cluster.enrolled.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
+    EnrollmentsWriter writer =
+        new EnrollmentsWriter(cluster.enrollmentFile, cluster.enrolled::current, blocking);
+    cluster.enrolled.onChange(now -> writer.update());
+    cluster.enrolled.watchPolicy(quorum.store());
     quorum.repeat(RECONCILE_MILLIS, writer::update);
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }
 
   Feature feature() {
-    Founding founding = cluster.admissions.founding();
+    Founding founding = cluster.enrollments.founding();
     BootstrapProposer founder =
         founding == null
             ? null
             : new BootstrapProposer(
-                founding, cluster.identity, store(), cluster.admitted, quorum.thread());
+                founding, cluster.identity, store(), cluster.enrolled, quorum.thread());
     return new PolicyFeature(cluster.id, cluster.meshId, quorum, epochs, voters, founder);
   }
 }

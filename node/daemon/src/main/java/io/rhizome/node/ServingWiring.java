@@ -5,7 +5,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.config.HeapShares;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.engines.LocalEngines;
+import io.rhizome.node.engines.EngineRegistry;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
@@ -59,7 +59,7 @@ final class ServingWiring {
   }
 
   final LocalModels local;
-  final LocalEngines engines;
+  final EngineRegistry engines;
   final InFlightBytes inFlight;
   final GrpcForwarder forwarder;
   final PolicyRouting routing;
@@ -172,7 +172,7 @@ final class ServingWiring {
                 ModelsConfig.DEFAULT
                     .withMaxBytesPerSecond(config.transfer().maxRate())
                     .withDevice(config.executor().device()),
-                new Models.Ports(
+                new Models.Dependencies(
                     executor,
                     source,
                     cluster.signing,
@@ -182,13 +182,13 @@ final class ServingWiring {
     return new LocalModels(executor, admission, source, models);
   }
 
-  private static LocalEngines openEngines(
+  private static EngineRegistry openEngines(
       ClusterWiring cluster, LocalModels local, PolicyRouting routing) throws IOException {
     return cluster.shutdown.add(
-        LocalEngines.open(
+        EngineRegistry.open(
             cluster.config.engines(),
             cluster.config.data().resolve("engines.json"),
-            new LocalEngines.Ports(
+            new EngineRegistry.Dependencies(
                 new ParserThreads(cluster.loops, cluster.blocking),
                 cluster.membership,
                 () -> cluster.advertisement.mesh().host(),
@@ -196,7 +196,7 @@ final class ServingWiring {
                 local.executor()::gpus,
                 local::hasRequestOnGpu,
                 routing::hasLocationRules,
-                () -> cluster.admitted.current().meshKey().orElseThrow(),
+                () -> cluster.enrolled.current().meshKey().orElseThrow(),
                 System::nanoTime)));
   }
 

@@ -10,8 +10,8 @@ import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.PacketSeal;
 import io.rhizome.gossip.transport.StreamTransport;
-import io.rhizome.node.identity.AdmissionFixtures;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.Signing;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
@@ -53,7 +53,7 @@ public final class GossipMembers implements AutoCloseable {
   private final List<Identity> identities = new ArrayList<>();
   private final List<GossipLoop> loops = new ArrayList<>();
   private final List<SwimEvent> events = new CopyOnWriteArrayList<>();
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
 
   /** Creates admitted nodes with keys in the directory. Gossip is not started. */
   public GossipMembers(Path dir, int nodes) throws IOException {
@@ -63,7 +63,7 @@ public final class GossipMembers implements AutoCloseable {
       identities.add(identity);
       entries.add(Roster.Entry.of("n" + node, identity, new TreeMap<>()));
     }
-    admitted = AdmissionFixtures.of(new Roster(entries, List.of()));
+    enrolled = EnrollmentFixtures.of(new Roster(entries, List.of()));
   }
 
   public Identity identity(int node) {
@@ -74,8 +74,8 @@ public final class GossipMembers implements AutoCloseable {
     return identities.get(node).nodeId();
   }
 
-  public AdmittedMembers admitted() {
-    return admitted;
+  public EnrolledMembers enrolled() {
+    return enrolled;
   }
 
   /** Starts a node's gossip on a UDP socket bound to {@code bind}. */
@@ -89,7 +89,7 @@ public final class GossipMembers implements AutoCloseable {
                 bind,
                 QUICK,
                 KEY,
-                new Signing(identities.get(node), admitted),
+                new Signing(identities.get(node), enrolled),
                 1,
                 state,
                 seeds,

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.admission.AdmissionFile;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.manifest.ManifestJson;
@@ -60,7 +60,7 @@ class StoredFormatsTest {
               "digits"));
 
   private static int admittedNodes(Path file) throws IOException {
-    return new AdmissionFile(file.resolveSibling("")).load().orElseThrow().nodes().size();
+    return new EnrollmentFile(file.resolveSibling("")).load().orElseThrow().nodes().size();
   }
 
   @BeforeAll

@@ -21,8 +21,8 @@ import io.rhizome.node.batch.JobService;
 import io.rhizome.node.batch.TenantJobs;
 import io.rhizome.node.engines.EngineService;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.identity.AdmissionFixtures;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.Signing;
 import io.rhizome.node.keys.Identity;
@@ -102,7 +102,7 @@ public final class FakeNode {
   public final String address;
   private final Server server;
   private final Identity identity;
-  private final AdmittedMembers roster;
+  private final EnrolledMembers roster;
   private final OperatorProofs proofs;
   private final PolicyStore policy;
   private volatile @Nullable EpochStatement epoch;
@@ -116,7 +116,7 @@ public final class FakeNode {
     identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Identity operator = Identity.loadOrCreate(dir.resolve("operator.key"));
     roster =
-        AdmissionFixtures.of(
+        EnrollmentFixtures.of(
             new Roster(
                 List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())),
                 List.of(Roster.Entry.of("operator", operator, new TreeMap<>()))));

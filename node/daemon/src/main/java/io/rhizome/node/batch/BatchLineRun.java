@@ -2,7 +2,7 @@
 package io.rhizome.node.batch;
 
 import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
@@ -34,7 +34,7 @@ final class BatchLineRun implements StreamReply {
   }
 
   /** Requests the whole response. */
-  void read(EngineCall call) {
+  void read(StreamHandle call) {
     call.request(Integer.MAX_VALUE);
     var unused = outcome.whenComplete((done, failure) -> call.cancel());
   }

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.batch;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.node.engines.EngineErrors;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
 import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.reply.StreamReply;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {
-  
 
   private ItemOutcomes() {}
 
@@ -27,7 +26,8 @@ final class ItemOutcomes {
               : new Later(why);
       case DEADLINE_EXCEEDED ->
           why.contains(StreamReply.SILENT_ENGINE) ? new Faulted(why, true) : new Later(why);
-      case OVERLOADED -> why.contains(InferenceException.LONG_INPUT) ? new Faulted(why, true) : new Later(why);
+      case OVERLOADED ->
+          why.contains(InferenceException.LONG_INPUT) ? new Faulted(why, true) : new Later(why);
       default -> new Later(why);
     };
   }

@@ -6,9 +6,9 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.transport.GossipLoop;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView emptyView;
-  private final PolicyAdmittedMembers admitted;
+  private final PolicyEnrolledMembers enrolled;
   private volatile @Nullable GossipLoop gossip;
   private volatile @Nullable Latest latest;
 
-  private record Latest(long gossiped, long admitted, MembershipView view) {}
+  private record Latest(long gossiped, long enrolled, MembershipView view) {}
 
-  public Membership(NodeId self, PolicyAdmittedMembers admitted) {
+  public Membership(NodeId self, PolicyEnrolledMembers enrolled) {
     this.emptyView = new MembershipView(self, 0, new TreeMap<>());
-    this.admitted = admitted;
+    this.enrolled = enrolled;
   }
 
   public void attachGossip(GossipLoop started) {
@@ -47,7 +47,7 @@ public final class Membership implements Supplier<MembershipView> {
   /** Registers a listener, which runs on the thread that changed the view and must not block. */
   public void onChange(GossipLoop started, Consumer<MembershipView> listener) {
     started.onChange(view -> listener.accept(get()));
-    admitted.onChange(admissions -> listener.accept(get()));
+    enrolled.onChange(enrollments -> listener.accept(get()));
   }
 
   @Override
@@ -57,11 +57,11 @@ public final class Membership implements Supplier<MembershipView> {
       return emptyView;
     }
     MembershipView gossiped = running.view();
-    Admissions now = admitted.current();
+    Enrollments now = enrolled.current();
     Latest known = latest;
     if (known != null
         && known.gossiped() == gossiped.version()
-        && known.admitted() == now.policy().version()) {
+        && known.enrolled() == now.policy().version()) {
       return known.view();
     }
     Latest made =
@@ -71,7 +71,7 @@ public final class Membership implements Supplier<MembershipView> {
   }
 
   /** The gossip and policy versions only increase, so their sum identifies the view. */
-  static MembershipView admittedOnly(MembershipView gossiped, Admissions now) {
+  static MembershipView admittedOnly(MembershipView gossiped, Enrollments now) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped
         .members()

@@ -6,7 +6,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.transport.PacketSeal;
-import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.policy.PolicyStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -57,7 +57,7 @@ public final class MeshKeys {
   public MeshKeys(
       Consumer<Bytes> rekey,
       Supplier<MembershipView> gossip,
-      Admissions known,
+      Enrollments known,
       List<Endpoint> seeds) {
     this.rekey = rekey;
     this.gossip = gossip;
@@ -67,7 +67,7 @@ public final class MeshKeys {
   }
 
   /** Applies the key of a new policy version. */
-  public void onAdmissions(Admissions now) {
+  public void onEnrollments(Enrollments now) {
     now.meshKey().ifPresent(key -> onPolicyKey(now.meshKeyVersion(), key));
   }
 

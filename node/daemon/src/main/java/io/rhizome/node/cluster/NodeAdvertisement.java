@@ -9,7 +9,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.discovery.LanDiscovery;
 import io.rhizome.node.discovery.OwnAddress;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,11 +39,11 @@ public final class NodeAdvertisement {
 
   /** Merges the configured labels, the admission's labels, which override them, and the name. */
   public static SortedMap<String, String> labels(
-      NodeConfig config, NodeId id, PolicyAdmittedMembers admitted) {
+      NodeConfig config, NodeId id, PolicyEnrolledMembers enrolled) {
     SortedMap<String, String> all = new TreeMap<>(config.labels());
-    all.putAll(admitted.labels(id));
+    all.putAll(enrolled.labels(id));
     String name =
-        config.name().isEmpty() ? admitted.name(id).orElse(id.shortName()) : config.name();
+        config.name().isEmpty() ? enrolled.name(id).orElse(id.shortName()) : config.name();
     all.put("name", name);
     return all;
   }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineModel;
 import io.rhizome.node.engines.call.EnginePaths;
-import io.rhizome.node.engines.call.EngineReply;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
 import java.util.Collections;
@@ -145,8 +145,8 @@ final class AttachedEngine {
   }
 
   /** Sends a request for a model that it serves, when the engine has a slot for it. */
-  EngineCall send(
-      EngineModel model, EngineRequest request, Requester requester, EngineReply reply) {
+  StreamHandle send(
+      EngineModel model, EngineRequest request, Requester requester, EngineListener reply) {
     if (!EnginePaths.runsModel(request)) {
       return sendNow(request, reply);
     }
@@ -156,7 +156,7 @@ final class AttachedEngine {
         .offer(model, requester, queued -> sendNow(request, queued), reply);
   }
 
-  private EngineCall sendNow(EngineRequest request, EngineReply reply) {
+  private StreamHandle sendNow(EngineRequest request, EngineListener reply) {
     boolean full;
     synchronized (this) {
       full = running >= MAX_RUNNING;
@@ -170,10 +170,10 @@ final class AttachedEngine {
   }
 
   /** Forwards a response, and takes it as a sign of the engine's health. */
-  private final class WatchedReply implements EngineReply {
-    private final EngineReply reply;
+  private final class WatchedReply implements EngineListener {
+    private final EngineListener reply;
 
-    WatchedReply(EngineReply reply) {
+    WatchedReply(EngineListener reply) {
       this.reply = reply;
     }
 

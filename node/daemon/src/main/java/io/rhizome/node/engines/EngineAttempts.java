@@ -2,13 +2,13 @@
 package io.rhizome.node.engines;
 
 import io.grpc.SynchronizationContext;
-import io.rhizome.node.engines.LocalEngines.Offer;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.EngineRegistry.Offer;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineFailure.Kind;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.ParserThreads;
 import java.util.Iterator;
@@ -22,19 +22,19 @@ import org.slf4j.LoggerFactory;
  * Gives one request to the engines of this node, one after the other, until one begins to answer.
  * The state changes in the {@link SynchronizationContext} only.
  */
-final class EngineAttempts implements EngineCall {
+final class EngineAttempts implements StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(EngineAttempts.class);
 
   private final Iterator<Offer> offers;
   private final EngineRequest request;
   private final Requester requester;
   private final ParserThreads threads;
-  private final EngineReply reply;
+  private final EngineListener reply;
   private final SynchronizationContext context =
       new SynchronizationContext(
           (thread, error) -> log.error("unexpected error in an engine attempt", error));
 
-  private EngineCall current = EngineCall.NONE;
+  private StreamHandle current = StreamHandle.NONE;
   private int allowed;
   private boolean answering;
   private boolean cancelled;
@@ -45,7 +45,7 @@ final class EngineAttempts implements EngineCall {
       EngineRequest request,
       Requester requester,
       ParserThreads threads,
-      EngineReply reply) {
+      EngineListener reply) {
     this.threads = threads;
     this.offers = offers.iterator();
     this.request = request;
@@ -59,7 +59,7 @@ final class EngineAttempts implements EngineCall {
 
   private void next() {
     Offer offer = offers.next();
-    current = EngineCall.NONE;
+    current = StreamHandle.NONE;
     try {
       threads.execute(request.isLarge(), () -> rename(offer));
     } catch (RejectedExecutionException e) {
@@ -108,7 +108,7 @@ final class EngineAttempts implements EngineCall {
   }
 
   /** Passes on the answer of one engine, or lets the next one try. */
-  private final class Attempt implements EngineReply {
+  private final class Attempt implements EngineListener {
     @Override
     public void onHead(int status, Map<String, String> headers) {
       context.execute(

@@ -17,9 +17,9 @@ import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.Exceptions;
 import io.netty.channel.EventLoopGroup;
-import io.rhizome.node.engines.call.EngineCall;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -83,13 +83,13 @@ final class EngineHttp implements AutoCloseable {
    *
    * @param key the engine's API key; empty for none
    */
-  EngineCall send(EngineAddress engine, String key, EngineRequest request, EngineReply reply) {
+  StreamHandle send(EngineAddress engine, String key, EngineRequest request, EngineListener reply) {
     RequestHeadersBuilder headers =
         RequestHeaders.builder(
             HttpMethod.valueOf(request.method()), engine.path() + request.path());
     request.headers().forEach(headers::set);
     HttpResponse response = execute(engine, key, headers, request.body(), Duration.ZERO, 0);
-    EngineStream stream = new EngineStream(engine.toString(), response, reply);
+    EngineResponseReader stream = new EngineResponseReader(engine.toString(), response, reply);
     response.subscribe(stream);
     return stream;
   }
@@ -128,7 +128,7 @@ final class EngineHttp implements AutoCloseable {
       return new EnginePage(EngineState.SILENT, 0, why);
     }
     if (cause instanceof UnprocessedRequestException) {
-      return new EnginePage(EngineState.UNREACHABLE, 0, EngineStream.reason(cause));
+      return new EnginePage(EngineState.UNREACHABLE, 0, EngineResponseReader.reason(cause));
     }
     return new EnginePage(
         EngineState.UNSUPPORTED, 0, "it does not speak HTTP there; is that the right port?");

@@ -3,12 +3,12 @@ package io.rhizome.node.engines;
 
 import io.grpc.SynchronizationContext;
 import io.rhizome.node.engines.call.DeferredCall;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineFailure.Kind;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineModel;
-import io.rhizome.node.engines.call.EngineReply;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.EngineSlots;
@@ -70,11 +70,11 @@ final class EngineQueue {
    *
    * @param send gives the request to the engine, when its turn has come
    */
-  EngineCall offer(
+  StreamHandle offer(
       EngineModel model,
       Requester requester,
-      Function<EngineReply, EngineCall> send,
-      EngineReply reply) {
+      Function<EngineListener, StreamHandle> send,
+      EngineListener reply) {
     Run run = new Run(model, requester, send, reply);
     synchronized (this) {
       slots.declare(model.slots());
@@ -134,10 +134,10 @@ final class EngineQueue {
   }
 
   /** One request. The lock of the queue guards its state. */
-  private final class Run implements EngineCall, EngineReply {
+  private final class Run implements StreamHandle, EngineListener {
     private final Ticket<Run> ticket;
-    private final Function<EngineReply, EngineCall> send;
-    private final EngineReply reply;
+    private final Function<EngineListener, StreamHandle> send;
+    private final EngineListener reply;
     private final DeferredCall call = new DeferredCall();
 
     /** False if the time of the answer says nothing about the model: it loads, or has failed. */
@@ -159,8 +159,8 @@ final class EngineQueue {
     Run(
         EngineModel model,
         Requester requester,
-        Function<EngineReply, EngineCall> send,
-        EngineReply reply) {
+        Function<EngineListener, StreamHandle> send,
+        EngineListener reply) {
       this.ticket =
           new Ticket<>(
               model.ownName(),

@@ -24,9 +24,9 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, EngineServiceGrpc.getListEnginesMethod());
 
-  private final LocalEngines engines;
+  private final EngineRegistry engines;
 
-  public EngineService(LocalEngines engines) {
+  public EngineService(EngineRegistry engines) {
     this.engines = engines;
   }
 

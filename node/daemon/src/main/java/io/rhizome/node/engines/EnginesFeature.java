@@ -10,9 +10,9 @@ import java.util.List;
 /** Lets operators attach, detach and watch the engines that the request path calls. */
 public final class EnginesFeature implements Feature {
   private final FeatureContext node;
-  private final LocalEngines engines;
+  private final EngineRegistry engines;
 
-  public EnginesFeature(FeatureContext node, LocalEngines engines) {
+  public EnginesFeature(FeatureContext node, EngineRegistry engines) {
     this.node = node;
     this.engines = engines;
   }

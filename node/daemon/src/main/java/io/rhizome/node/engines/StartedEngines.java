@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.rhizome.node.engines.LocalEngines.Offer;
+import io.rhizome.node.engines.EngineRegistry.Offer;
 import io.rhizome.node.engines.call.EngineModel;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Engines attached to this node: servers such as Ollama, llama.cpp or vLLM that it reaches by HTTP.
- * Start reading at {@link io.rhizome.node.engines.LocalEngines}, which implements the port in
+ * Start reading at {@link io.rhizome.node.engines.EngineRegistry}, which implements the port in
  * {@code engines.call}.
  */
 @NullMarked

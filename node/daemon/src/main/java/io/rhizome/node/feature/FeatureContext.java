@@ -10,7 +10,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
@@ -46,7 +46,7 @@ public record FeatureContext(
     NodeId id,
     NodeAdvertisement advertisement,
     Membership membership,
-    PolicyAdmittedMembers admitted,
+    PolicyEnrolledMembers enrolled,
     MeshTls tls,
     MeshChannels channels,
     PeerCalls peers,

@@ -38,12 +38,12 @@ public final class MeshTls {
 
   private final Identity self;
   private final X509Certificate certificate;
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
 
-  public MeshTls(Identity self, AdmittedMembers admitted) {
+  public MeshTls(Identity self, EnrolledMembers enrolled) {
     this.self = self;
     this.certificate = self.certificate();
-    this.admitted = admitted;
+    this.enrolled = enrolled;
   }
 
   /** Creates the mesh port's context, which requires a client key. */
@@ -64,7 +64,7 @@ public final class MeshTls {
 
   /** Creates a client context that accepts any admitted node. */
   public SslContext clientOfAny() throws SSLException {
-    return client(PinnedKeys.where(admitted::isNode, "node %s is not admitted to this mesh"));
+    return client(PinnedKeys.where(enrolled::isNode, "node %s is not admitted to this mesh"));
   }
 
   private SslContext client(PinnedKeys keys) throws SSLException {

@@ -12,12 +12,12 @@ import java.util.function.LongSupplier;
  */
 public final class OperatorProofs {
   private final NodeId self;
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
   private final Nonces nonces;
 
-  public OperatorProofs(NodeId self, AdmittedMembers admitted, LongSupplier nanoClock) {
+  public OperatorProofs(NodeId self, EnrolledMembers enrolled, LongSupplier nanoClock) {
     this.self = self;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.nonces = new Nonces(nanoClock);
   }
 
@@ -46,7 +46,7 @@ public final class OperatorProofs {
 
   /** True if an operator of this mesh has the key of that id. */
   public boolean isOperator(byte[] id) {
-    return id.length == NodeId.BYTES && admitted.isOperator(NodeId.of(id));
+    return id.length == NodeId.BYTES && enrolled.isOperator(NodeId.of(id));
   }
 
   /**
@@ -71,7 +71,7 @@ public final class OperatorProofs {
   /** Checks that an operator of this mesh signed a {@link ProofFormat#message}. */
   Status verifySignature(byte[] operator, byte[] message, byte[] signature) {
     Status status = checkOperator(operator);
-    if (status.isOk() && !admitted.verify(NodeId.of(operator), message, signature)) {
+    if (status.isOk() && !enrolled.verify(NodeId.of(operator), message, signature)) {
       return Status.UNAUTHENTICATED.withDescription(
           "the operator's signature does not match this call on this node");
     }

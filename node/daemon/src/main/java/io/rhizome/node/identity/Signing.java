@@ -19,17 +19,17 @@ public final class Signing implements RecordAuthority, Signers {
   private static final byte[] RECORD = domain("rhizome-record-v1");
 
   private final Identity self;
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
 
   /** Signs with this node's key and checks against the admitted set. */
-  public Signing(Identity self, AdmittedMembers admitted) {
+  public Signing(Identity self, EnrolledMembers enrolled) {
     this.self = self;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
   }
 
   @Override
   public boolean admits(NodeId sender) {
-    return admitted.isNode(sender);
+    return enrolled.isNode(sender);
   }
 
   @Override
@@ -41,8 +41,8 @@ public final class Signing implements RecordAuthority, Signers {
   public boolean verify(NodeId owner, byte[] record, byte[] signature) {
     byte[] der = PlainSignatures.toDer(signature);
     return der.length > 0
-        && admitted.isNode(owner)
-        && admitted.verify(owner, join(RECORD, record), der);
+        && enrolled.isNode(owner)
+        && enrolled.verify(owner, join(RECORD, record), der);
   }
 
   /** Returns whether {@code signer}, a 32-byte key id, is an operator who signed the manifest. */
@@ -52,8 +52,8 @@ public final class Signing implements RecordAuthority, Signers {
       return false;
     }
     NodeId id = NodeId.of(signer);
-    return admitted.isOperator(id)
-        && admitted.verify(id, SignedManifest.signedBytes(manifestId), signature);
+    return enrolled.isOperator(id)
+        && enrolled.verify(id, SignedManifest.signedBytes(manifestId), signature);
   }
 
   private static byte[] domain(String name) {

@@ -2,8 +2,8 @@
 /**
  * Authenticates nodes and operators by their keys, which {@code io.rhizome.node.keys} reads.
  *
- * <p>Start reading at {@link io.rhizome.node.identity.AdmittedMembers}, the membership port. {@code
- * identity.admission} implements that port from policy, which is bootstrapped from the {@link
+ * <p>Start reading at {@link io.rhizome.node.identity.EnrolledMembers}, the membership port. {@code
+ * identity.enrollment} implements that port from policy, which is bootstrapped from the {@link
  * io.rhizome.node.keys.Roster}. {@link io.rhizome.node.identity.MeshTls} authenticates nodes, and
  * {@link io.rhizome.node.api.grpc.AdminGuard} operators.
  */

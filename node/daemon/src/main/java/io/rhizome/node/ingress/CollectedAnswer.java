@@ -3,7 +3,7 @@ package io.rhizome.node.ingress;
 
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 /** Collects an engine's whole response in accounted memory. An error status fails the result. */
 final class CollectedAnswer implements StreamReply {
   /** The call to read from. */
-  final EngineCall call;
+  final StreamHandle call;
 
   /** The body; fails with a {@link RefusedException}. */
   final CompletableFuture<byte[]> body = new CompletableFuture<>();
@@ -34,7 +34,7 @@ final class CollectedAnswer implements StreamReply {
   private int status;
 
   /** Creates the collector. It reads from {@code call} as long as {@code hold} can grow. */
-  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, EngineCall call) {
+  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, StreamHandle call) {
     this.call = call;
     this.hold = hold;
     this.maxBytes = maxBytes;

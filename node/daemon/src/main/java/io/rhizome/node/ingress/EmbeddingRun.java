@@ -6,8 +6,8 @@ import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.openai.Embeddings;
 import io.rhizome.node.engines.call.DeferredCall;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * the vectors is several times their size, so it is written in pieces, as the client takes them.
  * All state changes in the {@link SynchronizationContext}.
  */
-final class EmbeddingRun implements Reply, EngineCall {
+final class EmbeddingRun implements Reply, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(EmbeddingRun.class);
 
   private final Ingress.Dependencies parts;
@@ -104,7 +104,7 @@ final class EmbeddingRun implements Reply, EngineCall {
 
   /** A request that is ready to run. */
   record Parsed(Ingress.Dependencies parts, Embeddings embeddings, InboundRequest inbound) {
-    EngineCall start(StreamReply reply) {
+    StreamHandle start(StreamReply reply) {
       EmbeddingRun run = new EmbeddingRun(parts, embeddings, reply);
       run.running.set(parts.serving().serve(inbound, run));
       return run;

@@ -8,8 +8,8 @@ import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.openai.TextGeneration;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
@@ -229,7 +229,7 @@ public final class Ingress {
    * Serves a request in an engine's protocol. An engine answers it, or a model of the mesh's own if
    * it asks for embeddings.
    */
-  public EngineCall stream(Sender sender, StreamBody body, StreamReply reply) {
+  public StreamHandle stream(Sender sender, StreamBody body, StreamReply reply) {
     EnteringRequest request = new EnteringRequest(parts, sender, body, reply::fail);
     request.admit(
         body.usesTokens(),

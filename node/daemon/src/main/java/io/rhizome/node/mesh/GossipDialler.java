@@ -37,7 +37,7 @@ final class GossipDialler {
   /**
    * Creates a dialler.
    *
-   * @param tls accepts any admitted node as the server
+   * @param tls accepts any enrolled node as the server
    * @param streams receives the events of the opened streams
    */
   GossipDialler(EventLoops loops, SslContext tls, GossipStreams streams) {

@@ -48,7 +48,7 @@ final class GossipStream {
   /**
    * Creates an outbound stream that is not open yet.
    *
-   * @param wanted the expected peer; null for any admitted node
+   * @param wanted the expected peer; null for any enrolled node
    */
   static GossipStream dialled(Call call, Endpoint at, @Nullable NodeId wanted) {
     return new GossipStream(call, at, true, wanted, wanted);

@@ -12,7 +12,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
 import java.net.InetSocketAddress;
@@ -48,7 +48,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private static final Receiver NO_RECEIVER = (peer, from, packet) -> {};
 
   private final NodeId self;
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
   private final LongSupplier nanoClock;
   private final GossipDialler dialler;
   private final java.util.concurrent.Future<?> sweep;
@@ -61,16 +61,16 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private record Backoff(long untilNanos, long nanos) {}
 
   /** Creates the transport. Throws {@link SSLException} if TLS cannot be set up. */
-  public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, AdmittedMembers admitted)
+  public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled)
       throws SSLException {
-    this(self, loops, tls, admitted, System::nanoTime);
+    this(self, loops, tls, enrolled, System::nanoTime);
   }
 
   GossipStreams(
-      NodeId self, EventLoops loops, MeshTls tls, AdmittedMembers admitted, LongSupplier nanoClock)
+      NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled, LongSupplier nanoClock)
       throws SSLException {
     this.self = self;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.nanoClock = nanoClock;
     this.dialler = new GossipDialler(loops, tls.clientOfAny(), this);
     this.sweep =
@@ -87,7 +87,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
 
   @Override
   public synchronized void send(NodeId to, Endpoint at, byte[] packet) {
-    if (admitted.isNode(to) && !to.equals(self)) {
+    if (enrolled.isNode(to) && !to.equals(self)) {
       latest(stream -> stream.isTo(to))
           .or(() -> dial(at, to))
           .ifPresent(stream -> send(stream, packet));
@@ -167,7 +167,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
 
   void onPacket(GossipStream stream, NodeId peer, GossipPacket packet) {
     synchronized (this) {
-      if (packet.getSealed().size() > MAX_PACKET_BYTES || !admitted.isNode(peer)) {
+      if (packet.getSealed().size() > MAX_PACKET_BYTES || !enrolled.isNode(peer)) {
         drop(stream);
         return;
       }

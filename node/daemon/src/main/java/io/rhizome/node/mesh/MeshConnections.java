@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,7 +23,7 @@ final class MeshConnections {
   private static final int MAX_UNADMITTED = 64;
   private static final long UNADMITTED_SECONDS = 30;
 
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
   private final LinkTraffic traffic;
   private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
   private final AtomicInteger unadmitted = new AtomicInteger();
@@ -40,8 +40,8 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(AdmittedMembers admitted, LinkTraffic traffic) {
-    this.admitted = admitted;
+  MeshConnections(EnrolledMembers enrolled, LinkTraffic traffic) {
+    this.enrolled = enrolled;
     this.traffic = traffic;
   }
 
@@ -98,7 +98,7 @@ final class MeshConnections {
     endHandshake(from, connection);
     connection.peer = peer;
     connection.known = true;
-    if (admitted.isNode(peer)) {
+    if (enrolled.isNode(peer)) {
       traffic.to(peer).ifPresent(link -> LinkMeter.install(connection.channel, link));
       return;
     }
@@ -116,7 +116,7 @@ final class MeshConnections {
   }
 
   private void closeUnlessAdmitted(Connection connection) {
-    if (!admitted.isNode(connection.peer)) {
+    if (!enrolled.isNode(connection.peer)) {
       var unused = connection.channel.close();
     }
   }

@@ -5,7 +5,7 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
@@ -43,7 +43,7 @@ public final class MeshServer implements AutoCloseable {
   /**
    * Starts the server.
    *
-   * @param admitted the nodes that may call services other than {@code join}
+   * @param enrolled the nodes that may call services other than {@code join}
    * @param inFlight the memory budget for forwarded requests and joins
    * @param join open to any caller that completes the TLS handshake
    * @throws IOException if the port cannot be bound
@@ -51,7 +51,7 @@ public final class MeshServer implements AutoCloseable {
   public static MeshServer start(
       InetSocketAddress address,
       MeshTls tls,
-      AdmittedMembers admitted,
+      EnrolledMembers enrolled,
       LinkTraffic traffic,
       InFlightBytes inFlight,
       List<PeerService> services,
@@ -59,8 +59,8 @@ public final class MeshServer implements AutoCloseable {
       EventLoops loops,
       int maxMessageBytes)
       throws IOException {
-    MeshConnections connections = new MeshConnections(admitted, traffic);
-    AdmittedPeerInterceptor admittedOnly = new AdmittedPeerInterceptor(admitted);
+    MeshConnections connections = new MeshConnections(enrolled, traffic);
+    EnrolledPeerInterceptor admittedOnly = new EnrolledPeerInterceptor(enrolled);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .channelFactory(() -> connections.watched(loops.newServerChannel()))

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class Models implements ReadyModels, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Models.class);
 
-  private final Ports ports;
+  private final Dependencies ports;
   private final FileModelStore store;
   private final Inventory inventory;
   private final ModelFetcher fetcher;
@@ -75,7 +75,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param advertise receives this node's models after each change, on the models thread
    * @param requestsWait true while requests are queued for the executor
    */
-  public record Ports(
+  public record Dependencies(
       Executor executor,
       ModelSource source,
       Signers signers,
@@ -83,7 +83,8 @@ public final class Models implements ReadyModels, AutoCloseable {
       Consumer<List<Residency>> advertise,
       BooleanSupplier requestsWait) {}
 
-  private Models(ModelsConfig config, Ports ports, FileModelStore store, Inventory inventory) {
+  private Models(
+      ModelsConfig config, Dependencies ports, FileModelStore store, Inventory inventory) {
     this.ports = ports;
     this.store = store;
     this.inventory = inventory;
@@ -111,7 +112,8 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
-  public static Models open(Path directory, ModelsConfig config, Ports ports) throws IOException {
+  public static Models open(Path directory, ModelsConfig config, Dependencies ports)
+      throws IOException {
     FileModelStore store =
         FileModelStore.open(directory, ManifestJson::parse, config.maxFileBytes(), LOG::warn);
     ServedSet served = new ServedSet(directory, System::nanoTime);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
-import io.rhizome.node.identity.admission.Founding;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
+import io.rhizome.node.identity.enrollment.Founding;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
@@ -24,7 +24,7 @@ public final class BootstrapProposer {
   private final Founding founding;
   private final Identity self;
   private final PolicyStore store;
-  private final PolicyAdmittedMembers admitted;
+  private final PolicyEnrolledMembers enrolled;
   private final ScheduledExecutorService thread;
   private final SecureRandom random = new SecureRandom();
   private boolean proposing;
@@ -33,12 +33,12 @@ public final class BootstrapProposer {
       Founding founding,
       Identity self,
       PolicyStore store,
-      PolicyAdmittedMembers admitted,
+      PolicyEnrolledMembers enrolled,
       ScheduledExecutorService thread) {
     this.founding = founding;
     this.self = self;
     this.store = store;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.thread = thread;
   }
 
@@ -48,7 +48,7 @@ public final class BootstrapProposer {
   }
 
   private void tick() {
-    if (admitted.current().policy().version() > 0) {
+    if (enrolled.current().policy().version() > 0) {
       return;
     }
     start(); // Reschedule first, so that an exception below does not stop the checks.

@@ -9,7 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.grpc.AccessGuard;
 import io.rhizome.node.api.grpc.MethodPermissions;
-import io.rhizome.node.identity.admission.AdmissionKind;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyCodec;
@@ -52,7 +52,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
           .allow(Permission.READ_POLICY, PolicyServiceGrpc.getGetPolicyMethod());
 
   /** The kind whose bodies are secret. */
-  private static final String SECRET_KIND = AdmissionKind.MESH_KEY.text();
+  private static final String SECRET_KIND = EnrollmentKind.MESH_KEY.text();
 
   private static final String HIDDEN = "{}";
 
@@ -81,7 +81,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private void check(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
-      if (AdmissionKind.of(change.key().kind()).isEmpty()) {
+      if (EnrollmentKind.of(change.key().kind()).isEmpty()) {
         rules.check(change);
       }
     }

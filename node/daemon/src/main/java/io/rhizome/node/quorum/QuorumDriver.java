@@ -44,7 +44,7 @@ final class QuorumDriver {
   private static final long PROMOTION_POLL_MILLIS = 100;
 
   private final NodeId self;
-  private final QuorumPorts ports;
+  private final QuorumDependencies ports;
   private final Epochs epochs;
   private final VoterPlanner planner;
   private final Executor blocking;
@@ -70,7 +70,7 @@ final class QuorumDriver {
 
   QuorumDriver(
       QuorumConfig config,
-      QuorumPorts ports,
+      QuorumDependencies ports,
       PolicyStores stores,
       VoterPlanner planner,
       EpochExchange exchange,

@@ -40,7 +40,7 @@ public final class QuorumMember implements AutoCloseable {
   private static final long TICK_MILLIS = 1_000;
 
   private final NodeId self;
-  private final QuorumPorts ports;
+  private final QuorumDependencies ports;
   private final ScheduledExecutorService thread;
   private final PolicyStores stores;
   private final PolicySnapshotWriter snapshots;
@@ -53,7 +53,7 @@ public final class QuorumMember implements AutoCloseable {
    *
    * @param blocking where work on disk is done; may reject tasks
    */
-  public QuorumMember(QuorumConfig config, QuorumPorts ports, Executor blocking)
+  public QuorumMember(QuorumConfig config, QuorumDependencies ports, Executor blocking)
       throws IOException {
     this(
         config,
@@ -67,7 +67,7 @@ public final class QuorumMember implements AutoCloseable {
 
   QuorumMember(
       QuorumConfig config,
-      QuorumPorts ports,
+      QuorumDependencies ports,
       Executor blocking,
       ScheduledExecutorService thread,
       LongSupplier nanoTime,
@@ -80,7 +80,7 @@ public final class QuorumMember implements AutoCloseable {
     PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"));
     stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos);
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
-    planner = new VoterPlanner(ports.admitted(), config.replaceVoterAfter().toNanos(), nanoTime);
+    planner = new VoterPlanner(ports.enrolled(), config.replaceVoterAfter().toNanos(), nanoTime);
     EpochExchange exchange = new EpochExchange(ports.exchange());
     reconciler = new VoterReconciler(planner, exchange, ports);
     driver = new QuorumDriver(config, ports, stores, planner, exchange, blocking, thread, nanoTime);

@@ -2,7 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.policy.VoterChoice;
 import io.rhizome.node.policy.VoterChoice.Candidate;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class VoterPlanner {
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long CHANGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private final AdmittedMembers admitted;
+  private final EnrolledMembers enrolled;
   private final long goneNanos;
   private final LongSupplier nanoTime;
   private final SortedMap<NodeId, Long> usableSince = new TreeMap<>();
@@ -52,8 +52,8 @@ final class VoterPlanner {
    *
    * @param goneNanos how long a voter must be unreachable before it is replaced
    */
-  VoterPlanner(AdmittedMembers admitted, long goneNanos, LongSupplier nanoTime) {
-    this.admitted = admitted;
+  VoterPlanner(EnrolledMembers enrolled, long goneNanos, LongSupplier nanoTime) {
+    this.enrolled = enrolled;
     this.goneNanos = goneNanos;
     this.nanoTime = nanoTime;
     this.changedAtNanos = nanoTime.getAsLong() - CHANGE_INTERVAL_NANOS;
@@ -77,7 +77,7 @@ final class VoterPlanner {
    * Returns whether a voter was revoked, or has been unreachable from here long enough to replace.
    */
   boolean isGone(NodeId id) {
-    if (!admitted.isNode(id)) {
+    if (!enrolled.isNode(id)) {
       return true;
     }
     Long since = goneSince.get(id);
@@ -86,7 +86,7 @@ final class VoterPlanner {
 
   /** Returns whether an admitted node was invited or is already a voter. */
   boolean mayJoin(NodeId node, Collection<NodeId> voters) {
-    return admitted.isNode(node) && (Objects.equals(invited, node) || voters.contains(node));
+    return enrolled.isNode(node) && (Objects.equals(invited, node) || voters.contains(node));
   }
 
   /**
@@ -104,7 +104,7 @@ final class VoterPlanner {
     usableSince.forEach(
         (id, since) ->
             nodes.add(
-                new Candidate(id, admitted.labels(id).getOrDefault("site", ""), now - since)));
+                new Candidate(id, enrolled.labels(id).getOrDefault("site", ""), now - since)));
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.removeIf(this::isGone);
     Optional<NodeId> next = VoterChoice.next(staying, nodes, wanted, STABLE_NANOS);

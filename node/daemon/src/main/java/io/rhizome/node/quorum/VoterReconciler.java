@@ -19,9 +19,9 @@ final class VoterReconciler {
 
   private final VoterPlanner planner;
   private final EpochExchange exchange;
-  private final QuorumPorts ports;
+  private final QuorumDependencies ports;
 
-  VoterReconciler(VoterPlanner planner, EpochExchange exchange, QuorumPorts ports) {
+  VoterReconciler(VoterPlanner planner, EpochExchange exchange, QuorumDependencies ports) {
     this.planner = planner;
     this.exchange = exchange;
     this.ports = ports;
@@ -46,7 +46,7 @@ final class VoterReconciler {
 
   /** The node's name and the start of its id. */
   private String name(NodeId node) {
-    return ports.admitted().name(node).orElse("node") + " (" + node.shortName() + ")";
+    return ports.enrolled().name(node).orElse("node") + " (" + node.shortName() + ")";
   }
 
   private void remove(NodeId gone, VotingPolicyStore leading) {

@@ -4,7 +4,7 @@
  * promotion, replacement and recovery.
  *
  * <p>Start reading at {@link io.rhizome.node.quorum.QuorumMember}, which reaches other nodes
- * through {@link io.rhizome.node.quorum.QuorumPorts} only. {@link
+ * through {@link io.rhizome.node.quorum.QuorumDependencies} only. {@link
  * io.rhizome.node.quorum.PolicyFeature} offers it to peers and operators.
  */
 @NullMarked

@@ -49,7 +49,7 @@ public final class RolloutDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RolloutDriver.class);
   private static final int MAX_ROLLOUTS = 256;
 
-  private final Ports ports;
+  private final Dependencies ports;
   private final RolloutFile file;
   private final RoundDriver thread = new RoundDriver("rollouts", new RolloutRounds());
   private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
@@ -62,12 +62,12 @@ public final class RolloutDriver implements AutoCloseable {
   /**
    * The components that rollouts depend on.
    *
-   * @param admitted the number of nodes in the mesh, living or not
+   * @param enrolled the number of nodes in the mesh, living or not
    * @param obstacles gives the reason why this node must not load a model
    */
-  public record Ports(
+  public record Dependencies(
       Supplier<MembershipView> membership,
-      IntSupplier admitted,
+      IntSupplier enrolled,
       Models models,
       Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
@@ -76,7 +76,7 @@ public final class RolloutDriver implements AutoCloseable {
   private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
 
   /** Reads the stored progress, which blocks. Nothing runs before {@link #watch}. */
-  public RolloutDriver(Path file, Ports ports) {
+  public RolloutDriver(Path file, Dependencies ports) {
     this.file = new RolloutFile(file);
     this.ports = ports;
   }
@@ -123,7 +123,7 @@ public final class RolloutDriver implements AutoCloseable {
     }
     MembershipView members = ports.membership().get();
     if (members.member(members.self()).isPresent()) {
-      runRound(new RolloutViews(members, ports.admitted().getAsInt(), rollouts.keySet()));
+      runRound(new RolloutViews(members, ports.enrolled().getAsInt(), rollouts.keySet()));
     }
   }
 

@@ -18,9 +18,9 @@ public final class RolloutFeature implements Feature {
             .add(
                 new RolloutDriver(
                     node.config().data().resolve("rollouts"),
-                    new RolloutDriver.Ports(
+                    new RolloutDriver.Dependencies(
                         node.membership(),
-                        () -> node.admitted().current().nodes().size(),
+                        () -> node.enrolled().current().nodes().size(),
                         node.models(),
                         placement::obstacleToLoad,
                         node.names(),

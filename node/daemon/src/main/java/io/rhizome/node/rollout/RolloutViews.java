@@ -16,14 +16,14 @@ import java.util.stream.Collectors;
 /** Builds the views of rollouts from one snapshot of membership. */
 final class RolloutViews {
   private final NodeId self;
-  private final int admitted;
+  private final int enrolled;
   private final List<Indexed> living;
 
   private record Indexed(Member member, Map<String, List<Residency>> copies) {}
 
-  RolloutViews(MembershipView members, int admitted, Set<String> models) {
+  RolloutViews(MembershipView members, int enrolled, Set<String> models) {
     this.self = members.self();
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     living =
         members.members().values().stream()
             .filter(member -> member.status().usable() || member.id().equals(members.self()))
@@ -45,7 +45,7 @@ final class RolloutViews {
     return new RolloutView(
         hosts.stream().filter(host -> host.id().equals(self)).findFirst().orElseThrow(),
         hosts,
-        admitted,
+        enrolled,
         retained);
   }
 

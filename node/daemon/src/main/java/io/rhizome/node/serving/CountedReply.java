@@ -2,7 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.node.engines.call.EngineFailure;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.stats.ModelCounters;
 import java.util.Map;
@@ -10,11 +10,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards the response of an attached engine or a model server, and counts its outcome. */
-final class CountedReply implements EngineReply {
+final class CountedReply implements EngineListener {
   private static final int FIRST_CLIENT_ERROR = 400;
   private static final int FIRST_SERVER_ERROR = 500;
 
-  private final EngineReply reply;
+  private final EngineListener reply;
   private final ModelCounters counters;
   private final LongSupplier clock;
   private final Runnable release;
@@ -22,7 +22,7 @@ final class CountedReply implements EngineReply {
   private @Nullable ErrorCode statusError;
 
   /** Starts measuring. {@code release} runs before the end of the response is forwarded. */
-  CountedReply(EngineReply reply, ModelCounters counters, LongSupplier clock, Runnable release) {
+  CountedReply(EngineListener reply, ModelCounters counters, LongSupplier clock, Runnable release) {
     this.reply = reply;
     this.counters = counters;
     this.clock = clock;

@@ -2,8 +2,8 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopMetadata;
@@ -34,7 +34,7 @@ public interface Forwarder {
    *
    * @return a handle that requests response chunks or cancels the attempt
    */
-  EngineCall stream(
+  StreamHandle stream(
       NodeId to,
       HopMetadata hop,
       EngineRequest request,

@@ -3,11 +3,11 @@ package io.rhizome.node.serving;
 
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.engines.call.DeferredCall;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineFailure.Kind;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.models.ModelUse;
@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
  *
  * <p>All state is confined to the synchronization context of the {@link StreamExecution}.
  */
-final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
+final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
   private static final long RETRY_NANOS = 1_000_000_000L;
 
   private final ServingContext node;
@@ -34,7 +34,7 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
   private final String model;
   private final Step.RunHere step;
   private final Executor context;
-  private final EngineReply reply;
+  private final EngineListener reply;
   private final DeferredCall call = new DeferredCall();
   private boolean cancelled;
 
@@ -44,7 +44,7 @@ final class ModelServerRun implements EngineCall, ColdLoads.Waiter {
       Requester requester,
       Step.RunHere step,
       Executor context,
-      EngineReply reply) {
+      EngineListener reply) {
     this.node = node;
     this.inbound = inbound;
     this.model = inbound.request().model();

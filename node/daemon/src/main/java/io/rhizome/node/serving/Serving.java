@@ -7,7 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.engines.call.AttachedEngines;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.memory.InFlightBytes;
@@ -230,7 +230,7 @@ public final class Serving {
    *
    * @return a handle that requests response chunks or cancels the request
    */
-  public EngineCall stream(InboundStream inbound, StreamReply reply) {
+  public StreamHandle stream(InboundStream inbound, StreamReply reply) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     int bytes = inbound.message().body().length + STREAM_BYTES;
     Request request = inbound.request();
@@ -243,7 +243,7 @@ public final class Serving {
     if (refusal != null) {
       counters.addFailed(refusal.code());
       reply.fail(refusal);
-      return EngineCall.NONE;
+      return StreamHandle.NONE;
     }
     domains.onStream(inbound.request().model(), membership.get());
     RouteLimits limits = limits(inbound.request());

@@ -2,10 +2,10 @@
 package io.rhizome.node.serving;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
@@ -21,7 +21,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Executes a request for an engine's model and streams the response. */
-final class StreamExecution extends RequestExecution implements EngineCall {
+final class StreamExecution extends RequestExecution implements StreamHandle {
   private final InboundStream inbound;
   private final StreamReply reply;
 
@@ -31,7 +31,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   private final Requester requester;
 
   /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
-  private EngineCall call = EngineCall.NONE;
+  private StreamHandle call = StreamHandle.NONE;
 
   /** The number of chunks that the client is ready to take. */
   private int wanted;
@@ -126,7 +126,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
     }
   }
 
-  private void begun(EngineCall begun) {
+  private void begun(StreamHandle begun) {
     call = begun;
     if (wanted > 0) {
       begun.request(wanted);
@@ -167,9 +167,9 @@ final class StreamExecution extends RequestExecution implements EngineCall {
   }
 
   /** An attempt at an engine of this node. */
-  private final class Local extends Attempt implements EngineReply {
+  private final class Local extends Attempt implements EngineListener {
     private final Step.RunHere step;
-    private EngineCall engine = EngineCall.NONE;
+    private StreamHandle engine = StreamHandle.NONE;
 
     Local(Step.RunHere step) {
       super(step);
@@ -185,7 +185,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
         run.begin();
       } else {
         ModelCounters counters = node.counters().model(model, step.version());
-        EngineReply counted = new CountedReply(this, counters, node.clock(), () -> {});
+        EngineListener counted = new CountedReply(this, counters, node.clock(), () -> {});
         engine = node.engines().call(model, inbound.message(), requester, counted);
       }
       begun(engine);
@@ -234,7 +234,7 @@ final class StreamExecution extends RequestExecution implements EngineCall {
 
     @Override
     Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
-      EngineCall sent = node.forwarder().stream(to, hop, inbound.message(), trace, this);
+      StreamHandle sent = node.forwarder().stream(to, hop, inbound.message(), trace, this);
       begun(sent);
       return sent::cancel;
     }

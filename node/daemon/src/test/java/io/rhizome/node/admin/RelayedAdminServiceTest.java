@@ -10,7 +10,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.LoadModelRequest;
 import io.rhizome.v1.UnloadModelRequest;
@@ -21,7 +21,7 @@ class RelayedAdminServiceTest {
   @Test
   void aPeerNeedsAProofAndReachesNoOtherAdminCall() throws IOException {
     OperatorProofs proofs =
-        new OperatorProofs(NodeId.ofPublicKey(new byte[1]), Admissions.NONE, () -> 0);
+        new OperatorProofs(NodeId.ofPublicKey(new byte[1]), Enrollments.NONE, () -> 0);
     var relayed = new RelayedAdminService(new AdminServiceGrpc.AdminServiceImplBase() {}, proofs);
     String name = InProcessServerBuilder.generateName();
     Server server = InProcessServerBuilder.forName(name).addService(relayed).build().start();

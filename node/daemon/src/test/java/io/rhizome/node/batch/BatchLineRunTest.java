@@ -4,7 +4,7 @@ package io.rhizome.node.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ class BatchLineRunTest {
   void endsTheCallOnceAnAnswerIsTooLong() {
     int[] cancelled = {0};
     run.read(
-        new EngineCall() {
+        new StreamHandle() {
           @Override
           public void request(int chunks) {}
 

@@ -15,20 +15,20 @@ import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.api.json.BatchLine;
 import io.rhizome.node.engines.call.AttachedEngines;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.ingress.Ingress;
-import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
@@ -301,7 +301,7 @@ class InferenceItemRunnerTest {
     }
 
     @Override
-    public EngineCall stream(
+    public StreamHandle stream(
         NodeId to,
         HopMetadata hop,
         EngineRequest request,

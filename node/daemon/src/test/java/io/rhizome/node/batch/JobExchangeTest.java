@@ -98,21 +98,21 @@ class JobExchangeTest {
   }
 
   private Endpoint start(int node, FakeJobs known) throws Exception {
-    MeshTls tls = new MeshTls(nodes.identity(node), nodes.admitted());
+    MeshTls tls = new MeshTls(nodes.identity(node), nodes.enrolled());
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(tls.server())
-            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.enrolled()))
             .directExecutor()
             .callExecutor(BlockingCalls.of(JobExchangeGrpc.getServiceDescriptor(), blocking))
             .addService(
                 ServerInterceptors.intercept(
                     new JobExchangeService(known, () -> members),
                     new CallingPeer(),
-                    PeerAuthentication.interceptor(nodes.admitted())))
+                    PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
             .start();
     servers.add(server);
@@ -128,7 +128,7 @@ class JobExchangeTest {
   }
 
   private MeshChannels channels(int node) {
-    MeshTls tls = new MeshTls(nodes.identity(node), nodes.admitted());
+    MeshTls tls = new MeshTls(nodes.identity(node), nodes.enrolled());
     return new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
   }
 

@@ -29,7 +29,7 @@ class JobPortsTest {
       NodeId neighbour = nodes.id(1);
       try (SSLServerSocket server =
           (SSLServerSocket)
-              new MeshTls(nodes.identity(0), nodes.admitted())
+              new MeshTls(nodes.identity(0), nodes.enrolled())
                   .among(neighbour::equals)
                   .getServerSocketFactory()
                   .createServerSocket(0, 2, InetAddress.getLoopbackAddress())) {
@@ -61,7 +61,7 @@ class JobPortsTest {
   private static int greeting(GossipMembers nodes, int node, int port) throws IOException {
     try (SSLSocket socket =
         (SSLSocket)
-            new MeshTls(nodes.identity(node), nodes.admitted())
+            new MeshTls(nodes.identity(node), nodes.enrolled())
                 .among(nodes.id(0)::equals)
                 .getSocketFactory()
                 .createSocket(InetAddress.getLoopbackAddress(), port)) {

@@ -23,7 +23,7 @@ import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.grpc.AccessGuard;
-import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.jobs.DailyWindow;
 import io.rhizome.node.jobs.JobException;
@@ -95,7 +95,7 @@ class JobServiceTest {
     Access access =
         Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
-        new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
+        new OperatorProofs(identity.nodeId(), EnrollmentFixtures.of(roster), System::nanoTime);
     Timers manual =
         (task, delayNanos) -> {
           timers.add(task);

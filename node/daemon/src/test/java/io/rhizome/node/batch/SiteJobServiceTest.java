@@ -14,8 +14,8 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
@@ -72,19 +72,19 @@ class SiteJobServiceTest {
             .channelFactory(loops::newServerChannel)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .sslContext(new MeshTls(nodes.identity(1), nodes.admitted()).server())
-            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
+            .sslContext(new MeshTls(nodes.identity(1), nodes.enrolled()).server())
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.enrolled()))
             .directExecutor()
             .callExecutor(SiteJobService.blockingOn(siteThreads))
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(journal, () -> part, () -> 7, node -> true),
                     new CallingPeer(),
-                    PeerAuthentication.interceptor(nodes.admitted())))
+                    PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
             .start();
     members = membership(new Endpoint("127.0.0.1", server.getPort()));
-    MeshTls tls = new MeshTls(nodes.identity(0), nodes.admitted());
+    MeshTls tls = new MeshTls(nodes.identity(0), nodes.enrolled());
     channels = new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
     peers = new GrpcSitePeers(channels, () -> members, "north");
     other = nodes.id(1).toString();

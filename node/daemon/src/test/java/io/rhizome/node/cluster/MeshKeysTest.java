@@ -12,7 +12,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.gossip.transport.PacketSeal;
-import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.policy.PolicyStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,7 +35,7 @@ class MeshKeysTest {
   private final List<Set<Endpoint>> asked = new ArrayList<>();
   private int members = 1;
   private final MeshKeys keys =
-      new MeshKeys(sealedWith::add, this::view, Admissions.NONE, List.of(SEED));
+      new MeshKeys(sealedWith::add, this::view, Enrollments.NONE, List.of(SEED));
 
   @BeforeEach
   void policyHasTheFirstKey() {

@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -33,7 +33,7 @@ class EngineHttpTest {
     var unused = LOOPS.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 
-  private EngineCall send(ScriptedServer server) {
+  private StreamHandle send(ScriptedServer server) {
     EngineRequest request =
         new EngineRequest(
             "POST",
@@ -52,7 +52,7 @@ class EngineHttpTest {
               write(out, chunk("one"));
               self.clientLeft.get(10, TimeUnit.SECONDS);
             })) {
-      EngineCall call = send(server);
+      StreamHandle call = send(server);
 
       assertThat(reply.next()).isEqualTo("head 200 text/event-stream");
       assertThat(reply.events).isEmpty();
@@ -84,7 +84,7 @@ class EngineHttpTest {
   void closesTheConnectionOfACancelledRequestBeforeItsFirstByte() throws Exception {
     try (ScriptedServer server =
         new ScriptedServer((out, self) -> self.clientLeft.get(10, TimeUnit.SECONDS))) {
-      EngineCall call = send(server);
+      StreamHandle call = send(server);
       server.requests.take();
 
       call.cancel();
@@ -102,7 +102,7 @@ class EngineHttpTest {
               write(out, STREAM_HEAD + chunk("one"));
               self.clientLeft.get(10, TimeUnit.SECONDS);
             })) {
-      EngineCall call = send(server);
+      StreamHandle call = send(server);
       reply.next();
 
       call.cancel();
@@ -191,7 +191,7 @@ class EngineHttpTest {
                 written.release();
               }
             })) {
-      EngineCall call = send(server);
+      StreamHandle call = send(server);
       reply.next();
 
       // The engine can write what the buffers of both sockets take, then it has to wait.

@@ -6,11 +6,11 @@ import static io.rhizome.scheduler.Priority.INTERACTIVE;
 import static io.rhizome.scheduler.Priority.STANDARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineModel;
-import io.rhizome.node.engines.call.EngineReply;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Priority;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,23 +30,23 @@ class EngineQueueTest {
   private final List<Client> sent = new ArrayList<>();
 
   /** A request, with the engine's side of it. */
-  private final class Client implements EngineCall {
+  private final class Client implements StreamHandle {
     final RecordedReply reply = new RecordedReply();
-    final EngineCall call;
-    private @Nullable EngineReply engine;
+    final StreamHandle call;
+    private @Nullable EngineListener engine;
 
     Client(String tenant, Priority priority, long deadlineNanos) {
       Requester requester = new FakeRequester(tenant, Set.of(), Set.of(), priority, deadlineNanos);
       call = queue.offer(ONE_SLOT, requester, this::onSent, reply);
     }
 
-    private EngineCall onSent(EngineReply answer) {
+    private StreamHandle onSent(EngineListener answer) {
       engine = answer;
       sent.add(this);
       return this;
     }
 
-    EngineReply engine() {
+    EngineListener engine() {
       return Objects.requireNonNull(engine, "the request was not sent");
     }
 

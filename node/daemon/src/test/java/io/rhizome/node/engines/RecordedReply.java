@@ -2,7 +2,7 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.node.engines.call.EngineFailure;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -10,7 +10,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Records what an engine answers, as one line for each call. */
-final class RecordedReply implements EngineReply {
+final class RecordedReply implements EngineListener {
   final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
   @Override

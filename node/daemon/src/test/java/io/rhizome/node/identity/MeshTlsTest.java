@@ -49,7 +49,7 @@ class MeshTlsTest {
   private Identity serving;
   private Identity calling;
   private Identity stranger;
-  private AdmittedMembers roster;
+  private EnrolledMembers roster;
   private Server server;
   private @Nullable ManagedChannel channel;
   private final AtomicReference<@Nullable SSLSession> session = new AtomicReference<>();
@@ -60,7 +60,7 @@ class MeshTlsTest {
     calling = Identity.loadOrCreate(dir.resolve("calling.key"));
     stranger = Identity.loadOrCreate(dir.resolve("stranger.key"));
     roster =
-        AdmissionFixtures.of(
+        EnrollmentFixtures.of(
             new Roster(
                 List.of(
                     Roster.Entry.of("serving", serving, new TreeMap<>()),

@@ -27,7 +27,7 @@ class RosterTest {
   private Identity operator;
   private Identity stranger;
   private Path file;
-  private AdmittedMembers roster;
+  private EnrolledMembers roster;
 
   @BeforeEach
   void writeAndReadARoster() throws Exception {
@@ -41,7 +41,7 @@ class RosterTest {
             List.of(Roster.Entry.of("node-1", node, labels)),
             List.of(Roster.Entry.of("alice", operator, new TreeMap<>())))
         .write(file);
-    roster = AdmissionFixtures.of(Roster.load(file));
+    roster = EnrollmentFixtures.of(Roster.load(file));
   }
 
   @Test

@@ -10,8 +10,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.StreamTransport;
-import io.rhizome.node.identity.AdmissionFixtures;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
@@ -66,30 +66,30 @@ class GossipStreamsTest {
         entries.add(Roster.Entry.of(name, identity, new TreeMap<>()));
       }
     }
-    AdmittedMembers admitted = AdmissionFixtures.of(new Roster(entries, List.of()));
+    EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries, List.of()));
     entries.add(Roster.Entry.of("stranger", identities.get(3), new TreeMap<>()));
-    AdmittedMembers all = AdmissionFixtures.of(new Roster(entries, List.of()));
-    one = start(identities.get(0), admitted);
-    two = start(identities.get(1), admitted);
-    three = start(identities.get(2), admitted);
+    EnrolledMembers all = EnrollmentFixtures.of(new Roster(entries, List.of()));
+    one = start(identities.get(0), enrolled);
+    two = start(identities.get(1), enrolled);
+    three = start(identities.get(2), enrolled);
     stranger = start(identities.get(3), all);
   }
 
-  private Side start(Identity identity, AdmittedMembers admitted) throws Exception {
-    MeshTls tls = new MeshTls(identity, admitted);
+  private Side start(Identity identity, EnrolledMembers enrolled) throws Exception {
+    MeshTls tls = new MeshTls(identity, enrolled);
     GossipStreams streams =
         new GossipStreams(
-            identity.nodeId(), loops, tls, admitted, () -> System.nanoTime() + ahead.get());
+            identity.nodeId(), loops, tls, enrolled, () -> System.nanoTime() + ahead.get());
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .sslContext(tls.server())
-            .addTransportFilter(PeerAuthentication.transportFilter(admitted))
+            .addTransportFilter(PeerAuthentication.transportFilter(enrolled))
             .directExecutor()
             .addService(
-                ServerInterceptors.intercept(streams, new AdmittedPeerInterceptor(admitted)))
+                ServerInterceptors.intercept(streams, new EnrolledPeerInterceptor(enrolled)))
             .build()
             .start();
     servers.add(server);

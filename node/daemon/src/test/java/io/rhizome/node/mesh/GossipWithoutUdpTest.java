@@ -154,8 +154,8 @@ class GossipWithoutUdpTest {
   }
 
   private GossipStreams streamsOf(int node) throws IOException {
-    MeshTls tls = new MeshTls(nodes.identity(node), nodes.admitted());
-    GossipStreams made = new GossipStreams(nodes.id(node), loops, tls, nodes.admitted());
+    MeshTls tls = new MeshTls(nodes.identity(node), nodes.enrolled());
+    GossipStreams made = new GossipStreams(nodes.id(node), loops, tls, nodes.enrolled());
     streams.add(made);
     return made;
   }
@@ -167,11 +167,11 @@ class GossipWithoutUdpTest {
             .channelFactory(loops::newServerChannel)
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .sslContext(new MeshTls(nodes.identity(node), nodes.admitted()).server())
-            .addTransportFilter(PeerAuthentication.transportFilter(nodes.admitted()))
+            .sslContext(new MeshTls(nodes.identity(node), nodes.enrolled()).server())
+            .addTransportFilter(PeerAuthentication.transportFilter(nodes.enrolled()))
             .directExecutor()
             .addService(
-                ServerInterceptors.intercept(made, new AdmittedPeerInterceptor(nodes.admitted())))
+                ServerInterceptors.intercept(made, new EnrolledPeerInterceptor(nodes.enrolled())))
             .build()
             .start());
     return made;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.AdmissionFixtures;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.keys.Roster;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,7 +22,7 @@ class MeshConnectionsTest {
   private static final int STRANGERS = 64;
   private static final NodeId STRANGER = NodeId.of(new byte[NodeId.BYTES]);
 
-  private final AdmittedMembers nobody = AdmissionFixtures.of(new Roster(List.of(), List.of()));
+  private final EnrolledMembers nobody = EnrollmentFixtures.of(new Roster(List.of(), List.of()));
   private final MeshConnections connections =
       new MeshConnections(nobody, new LinkTraffic("", any -> ""));
   private final Listening socket = connections.watched(new Listening());

@@ -3,17 +3,17 @@ package io.rhizome.node.mesh;
 
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 
 /** The checks of the mesh port, for test servers in other packages. */
 public final class PeerAuthentication {
   private PeerAuthentication() {}
 
-  public static ServerTransportFilter transportFilter(AdmittedMembers admitted) {
-    return new PeerIdentity(new MeshConnections(admitted, new LinkTraffic("", any -> "")));
+  public static ServerTransportFilter transportFilter(EnrolledMembers enrolled) {
+    return new PeerIdentity(new MeshConnections(enrolled, new LinkTraffic("", any -> "")));
   }
 
-  public static ServerInterceptor interceptor(AdmittedMembers admitted) {
-    return new AdmittedPeerInterceptor(admitted);
+  public static ServerInterceptor interceptor(EnrolledMembers enrolled) {
+    return new EnrolledPeerInterceptor(enrolled);
   }
 }

@@ -50,7 +50,7 @@ class ModelDevicesTest {
     return Models.open(
         directory,
         ModelsConfig.DEFAULT.withDevice(standard),
-        new Models.Ports(
+        new Models.Dependencies(
             engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
   }
 

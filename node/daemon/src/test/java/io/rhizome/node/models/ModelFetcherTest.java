@@ -207,6 +207,7 @@ class ModelFetcherTest {
     return Models.open(
         directory,
         config,
-        new Models.Ports(engine, from, Fakes::trusted, membership::view, held -> {}, () -> false));
+        new Models.Dependencies(
+            engine, from, Fakes::trusted, membership::view, held -> {}, () -> false));
   }
 }

@@ -524,7 +524,7 @@ class ModelsTest {
     return Models.open(
         directory,
         config,
-        new Models.Ports(
+        new Models.Dependencies(
             engine, from, Fakes::trusted, membership::view, advertised::add, () -> false));
   }
 

@@ -38,7 +38,7 @@ class NamedModelsTest {
         Models.open(
             directory,
             ModelsConfig.DEFAULT,
-            new Models.Ports(
+            new Models.Dependencies(
                 new Fakes.Engine(),
                 new Fakes.Source(),
                 Fakes::trusted,

@@ -70,7 +70,7 @@ class QuorumMemberTest {
 
   private QuorumMember policies(Epochs epochs, Executor executor, Runnable onOpening)
       throws IOException {
-    QuorumPorts.VoterOpening opening =
+    QuorumDependencies.VoterOpening opening =
         (path, label, beside, welcome, gone, thread) -> {
           openedIn.add(label);
           onOpening.run();

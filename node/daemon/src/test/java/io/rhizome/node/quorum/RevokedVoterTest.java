@@ -111,7 +111,7 @@ class RevokedVoterTest {
             STAYS,
             new BootstrapDecision(STAYS, true, false),
             Duration.ofMinutes(1));
-    QuorumPorts ports =
+    QuorumDependencies ports =
         VirtualMember.ports(
             epochs,
             (path, epoch, beside, mayJoin, isGone, any) -> open(STAYS, path, List.copyOf(beside)));

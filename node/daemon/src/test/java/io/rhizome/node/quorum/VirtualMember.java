@@ -9,7 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.coordinate.Coordinate;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicySource;
@@ -104,7 +104,7 @@ final class VirtualMember {
   }
 
   /** Returns the ports of an isolated node. */
-  static QuorumPorts ports(Epochs epochs, QuorumPorts.VoterOpening voters) {
+  static QuorumDependencies ports(Epochs epochs, QuorumDependencies.VoterOpening voters) {
     return ports(
         new Others(new TreeMap<>()),
         epochs,
@@ -113,13 +113,13 @@ final class VirtualMember {
         () -> new MembershipView(SELF, 1, new TreeMap<>()));
   }
 
-  private static QuorumPorts ports(
+  private static QuorumDependencies ports(
       PolicySource source,
       Epochs epochs,
-      QuorumPorts.VoterOpening voters,
+      QuorumDependencies.VoterOpening voters,
       BiConsumer<NodeId, SortedSet<NodeId>> invite,
       Supplier<MembershipView> membership) {
-    return new QuorumPorts(
+    return new QuorumDependencies(
         source,
         voters,
         invite,
@@ -164,7 +164,7 @@ final class VirtualMember {
     return new MembershipView(SELF, 1, members);
   }
 
-  private static final class AllAdmitted implements AdmittedMembers {
+  private static final class AllAdmitted implements EnrolledMembers {
     @Override
     public boolean isNode(NodeId id) {
       return true;

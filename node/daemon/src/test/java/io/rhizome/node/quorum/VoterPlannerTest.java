@@ -4,8 +4,8 @@ package io.rhizome.node.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.AdmissionFixtures;
-import io.rhizome.node.identity.AdmittedMembers;
+import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -41,8 +41,8 @@ final class VoterPlannerTest {
       nodes.add(identity.nodeId());
     }
     // The last is not admitted any more.
-    AdmittedMembers admitted = AdmissionFixtures.of(new Roster(entries.subList(0, 4), List.of()));
-    planner = new VoterPlanner(admitted, GONE_NANOS, now::get);
+    EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries.subList(0, 4), List.of()));
+    planner = new VoterPlanner(enrolled, GONE_NANOS, now::get);
   }
 
   private SortedSet<NodeId> first(int count) {

@@ -3,10 +3,10 @@ package io.rhizome.node.serving;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.AttachedEngines;
-import io.rhizome.node.engines.call.EngineCall;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,9 +22,9 @@ final class FakeEngines implements AttachedEngines {
     final String model;
     final EngineRequest request;
     final Requester requester;
-    final EngineReply reply;
+    final EngineListener reply;
 
-    private Call(String model, EngineRequest request, Requester requester, EngineReply reply) {
+    private Call(String model, EngineRequest request, Requester requester, EngineListener reply) {
       this.model = model;
       this.request = request;
       this.requester = requester;
@@ -48,8 +48,8 @@ final class FakeEngines implements AttachedEngines {
   }
 
   @Override
-  public EngineCall call(
-      String model, EngineRequest request, Requester requester, EngineReply reply) {
+  public StreamHandle call(
+      String model, EngineRequest request, Requester requester, EngineListener reply) {
     Call call = new Call(model, request, requester, reply);
     calls.add(call);
     return call;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 
 /** Records what a client asks of its stream. */
-abstract class RecordedCall implements EngineCall {
+abstract class RecordedCall implements StreamHandle {
   int requested;
   boolean cancelled;
 

@@ -10,8 +10,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
@@ -333,7 +333,7 @@ final class ServingFixture {
     }
 
     @Override
-    public EngineCall stream(
+    public StreamHandle stream(
         NodeId to,
         HopMetadata hop,
         EngineRequest request,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.reply.StreamReply;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +16,7 @@ final class StreamClient implements StreamReply {
   final List<String> told = new ArrayList<>();
 
   Map<String, String> headers = Map.of();
-  EngineCall call = EngineCall.NONE;
+  StreamHandle call = StreamHandle.NONE;
   private @Nullable ServingError error;
 
   @Override

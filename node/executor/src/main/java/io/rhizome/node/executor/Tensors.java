@@ -27,7 +27,8 @@ public final class Tensors {
    * Validates the inputs and returns them in the order of {@code specs}. Fails with {@code
    * INVALID_ARGUMENT}, naming the mismatched input.
    */
-  public static List<Tensor> inputs(List<TensorSpec> specs, List<Tensor> given) throws InferenceException {
+  public static List<Tensor> inputs(List<TensorSpec> specs, List<Tensor> given)
+      throws InferenceException {
     List<Tensor> ordered = order(specs, given);
     long batch = -1;
     String batchOf = "";

@@ -20,8 +20,10 @@ import java.util.concurrent.TimeoutException;
 
 /** Manifests, tensors and requests shared by this module's tests. */
 public final class ModelFixtures {
-  public static final Path DEPLOYED = Path.of("..", "..", "deploy", "models").toAbsolutePath().normalize();
-  public static final Path RESOURCES = Path.of("src", "test", "resources", "models").toAbsolutePath();
+  public static final Path DEPLOYED =
+      Path.of("..", "..", "deploy", "models").toAbsolutePath().normalize();
+  public static final Path RESOURCES =
+      Path.of("src", "test", "resources", "models").toAbsolutePath();
 
   private ModelFixtures() {}
 

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Durable batch jobs of a site: their values, the client interface {@link io.rhizome.node.jobs.Jobs}, and the port {@link io.rhizome.node.jobs.JobStore}. Start reading at {@code Jobs}.
+/**
+ * Durable batch jobs of a site: their values, the client interface {@link
+ * io.rhizome.node.jobs.Jobs}, and the port {@link io.rhizome.node.jobs.JobStore}. Start reading at
+ * {@code Jobs}.
  *
- * <p>The {@code journal} holds each job's items, forced to disk on a majority of the site before the job is accepted. The store holds progress and results, and can be rebuilt from the journals; only {@code ignite} depends on Ignite. The package {@code site} accepts and runs jobs.
+ * <p>The {@code journal} holds each job's items, forced to disk on a majority of the site before
+ * the job is accepted. The store holds progress and results, and can be rebuilt from the journals;
+ * only {@code ignite} depends on Ignite. The package {@code site} accepts and runs jobs.
  *
- * <p>An item may run more than once, for example after a crash. Only its first result is kept. */
+ * <p>An item may run more than once, for example after a crash. Only its first result is kept.
+ */
 @NullMarked
 package io.rhizome.node.jobs;
 

@@ -9,8 +9,8 @@ import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -129,7 +129,7 @@ public final class CertifyCommand implements Callable<Integer> {
       throw new ConfigException("--host is for one node: name it, as in: rhizome certify node-1");
     }
     PolicyNames known = new PolicyNames(view);
-    return wanted.stream().map(name -> known.admitted(AdmissionKind.NODE, name)).toList();
+    return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();
   }
 
   private Set<String> hosts(Roster.Entry node, List<NodeInfo> up) {

@@ -8,11 +8,11 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.identity.Proposals;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.SuccessionRules;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.SuccessionRules;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.FollowerPolicyStore;
@@ -65,8 +65,8 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
     DirectoryLock lock = DirectoryLock.acquire(dir);
     try (NodeClient client = node.connect()) {
       Identity old = Identity.load(keyFile);
-      AdmissionFile file = new AdmissionFile(dir.resolve("policy"));
-      Admissions known =
+      EnrollmentFile file = new EnrollmentFile(dir.resolve("policy"));
+      Enrollments known =
           file.load()
               .orElseThrow(
                   () -> new ConfigException(dir + ": the node has not been in a mesh yet; run it"));
@@ -91,7 +91,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
       resetToFollower(dir.resolve("policy"), voters);
       Files.move(nextFile, keyFile, StandardCopyOption.ATOMIC_MOVE);
       CommittedLine.print(
-          AdmissionKind.NODE.key(next.nodeId()),
+          EnrollmentKind.NODE.key(next.nodeId()),
           "replaces " + old.nodeId().shortName(),
           version,
           false,
@@ -125,8 +125,8 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
     }
   }
 
-  private static Proposal proposal(Admissions known, long basis, Identity old, Identity next) {
-    Resource resource = known.policy().resources().get(AdmissionKind.NODE.key(old.nodeId()));
+  private static Proposal proposal(Enrollments known, long basis, Identity old, Identity next) {
+    Resource resource = known.policy().resources().get(EnrollmentKind.NODE.key(old.nodeId()));
     if (resource == null) {
       throw new ConfigException(
           "node %s is not admitted according to its local copy of policy"

@@ -6,9 +6,9 @@ import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.RevokedBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.RevokedBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -48,10 +48,10 @@ public final class RevokeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    AdmissionKind kind = operator ? AdmissionKind.OPERATOR : AdmissionKind.NODE;
+    EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
     try (PolicyView view = policy.open()) {
       PolicyNames names = new PolicyNames(view);
-      Resource entry = names.admitted(kind, name);
+      Resource entry = names.enrolled(kind, name);
       RevokedBody revoked;
       try {
         String admitted = EntryBody.parse(entry.key(), entry.body()).name();
@@ -62,7 +62,8 @@ public final class RevokeCommand implements Callable<Integer> {
       List<Change> changes = new ArrayList<>();
       changes.add(Change.delete(entry.key(), entry.version()));
       changes.add(
-          Change.put(AdmissionKind.REVOKED.key(entry.key().name()), revoked.text(), Change.ABSENT));
+          Change.put(
+              EnrollmentKind.REVOKED.key(entry.key().name()), revoked.text(), Change.ABSENT));
       view.find(new ResourceKey(NodeCertificate.KIND, entry.key().name()))
           .ifPresent(issued -> changes.add(Change.delete(issued.key(), issued.version())));
       view.propose(changes);

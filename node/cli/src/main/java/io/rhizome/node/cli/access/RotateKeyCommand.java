@@ -4,8 +4,8 @@ package io.rhizome.node.cli.access;
 import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.MeshKeyBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
@@ -27,7 +27,7 @@ public final class RotateKeyCommand implements Callable<Integer> {
     try (PolicyView view = policy.open()) {
       long version = rotate(view);
       CommittedLine.print(
-          AdmissionKind.MESH_KEY.only(),
+          EnrollmentKind.MESH_KEY.only(),
           "rotated",
           version,
           policy.json,
@@ -38,7 +38,7 @@ public final class RotateKeyCommand implements Callable<Integer> {
 
   /** Commits a new random mesh key and returns the policy version. */
   static long rotate(PolicyView view) {
-    ResourceKey key = AdmissionKind.MESH_KEY.only();
+    ResourceKey key = EnrollmentKind.MESH_KEY.only();
     return view.propose(List.of(Change.put(key, MeshKeyBody.random(), view.version(key))));
   }
 }

@@ -13,10 +13,10 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.JoinText;
-import io.rhizome.node.identity.admission.TokenBody;
-import io.rhizome.node.identity.admission.TokenKey;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.JoinText;
+import io.rhizome.node.identity.enrollment.TokenBody;
+import io.rhizome.node.identity.enrollment.TokenKey;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
@@ -93,7 +93,7 @@ final class TokenCreateCommand implements Callable<Integer> {
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
       view.propose(
-          List.of(Change.put(AdmissionKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
+          List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
       print(key.id(), until, JoinText.of(token.build()));
     }
     return 0;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.access;
 
 import io.rhizome.node.cli.policy.DeleteCommand;
 import io.rhizome.node.cli.policy.PolicyOption;
-import io.rhizome.node.identity.admission.AdmissionKind;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -25,7 +25,7 @@ final class TokenDeleteCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     DeleteCommand.delete(
         policy,
-        AdmissionKind.TOKEN.text() + "/" + id,
+        EnrollmentKind.TOKEN.text() + "/" + id,
         "there is no token " + id + "; see: rhizome token list",
         spec);
     return 0;

@@ -7,8 +7,8 @@ import io.rhizome.node.cli.policy.PolicyLines;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.TokenBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.TokenBody;
 import io.rhizome.node.policy.Resource;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -30,7 +30,7 @@ final class TokenListCommand implements Callable<Integer> {
     var root = Json.MAPPER.createArrayNode();
     try (PolicyView view = policy.open()) {
       PolicyNames names = new PolicyNames(view);
-      for (Resource resource : view.snapshot().list(AdmissionKind.TOKEN.text()).values()) {
+      for (Resource resource : view.snapshot().list(EnrollmentKind.TOKEN.text()).values()) {
         TokenBody token = TokenBody.parse(resource.key(), resource.body());
         String until = PolicyLines.formatTime(token.expiresMillis());
         String labels =

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.RevokedBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.RevokedBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyRecord;
 import java.io.PrintWriter;
@@ -95,7 +95,7 @@ public record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, P
   /** The reason that was given for a revocation; empty if none was. */
   private static String reason(Change change) {
     String body = change.body();
-    return body != null && change.key().kind().equals(AdmissionKind.REVOKED.text())
+    return body != null && change.key().kind().equals(EnrollmentKind.REVOKED.text())
         ? RevokedBody.parse(change.key(), body).reason()
         : "";
   }

@@ -4,9 +4,9 @@ package io.rhizome.node.cli.policy;
 import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.RevokedBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.RevokedBody;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.Kind;
@@ -46,7 +46,7 @@ public final class PolicyNames {
         .forEach(each -> add(each.key(), nameIn(each.key(), each.body())));
     // A node's configured name may differ from the name it was admitted with.
     for (NodeInfo node : view.nodes()) {
-      add(AdmissionKind.NODE.key(node.getNodeId()), node.getLabelsOrDefault("name", ""));
+      add(EnrollmentKind.NODE.key(node.getNodeId()), node.getLabelsOrDefault("name", ""));
     }
   }
 
@@ -64,7 +64,7 @@ public final class PolicyNames {
     if (key.kind().equals(ApiKey.KIND)) {
       return ApiKey.parse(key.name(), body).name();
     }
-    Optional<AdmissionKind> kind = AdmissionKind.of(key.kind());
+    Optional<EnrollmentKind> kind = EnrollmentKind.of(key.kind());
     if (kind.isEmpty()) {
       return "";
     }
@@ -83,13 +83,15 @@ public final class PolicyNames {
 
   /** Returns {@code KIND/NAME}, replacing the long id of a node or operator by its name. */
   public String text(ResourceKey key) {
-    return AdmissionKind.of(key.kind()).isPresent() ? key.kind() + "/" + name(key) : key.toString();
+    return EnrollmentKind.of(key.kind()).isPresent()
+        ? key.kind() + "/" + name(key)
+        : key.toString();
   }
 
   /** The author of a change, such as {@code operator:alice} for {@code operator:ID}. */
   public String author(String author) {
     int colon = author.indexOf(':');
-    return Stream.of(AdmissionKind.OPERATOR, AdmissionKind.NODE)
+    return Stream.of(EnrollmentKind.OPERATOR, EnrollmentKind.NODE)
         .filter(kind -> author.substring(0, Math.max(colon, 0)).equalsIgnoreCase(kind.text()))
         .findFirst()
         .map(kind -> kind.key(author.substring(colon + 1)))
@@ -138,7 +140,7 @@ public final class PolicyNames {
   }
 
   /** The node or operator of that name or id; {@link ConfigException} if none is admitted. */
-  public Resource admitted(AdmissionKind kind, String text) {
+  public Resource enrolled(EnrollmentKind kind, String text) {
     if (view.snapshot().list(kind.text()).isEmpty()) {
       throw new ConfigException(
           "the mesh is still being founded, which takes seconds after its first start; try again");
@@ -170,7 +172,7 @@ public final class PolicyNames {
     List<String> internal =
         Stream.concat(
                 Stream.of(ApiKey.KIND, NodeCertificate.KIND),
-                Stream.of(AdmissionKind.values()).map(AdmissionKind::text))
+                Stream.of(EnrollmentKind.values()).map(EnrollmentKind::text))
             .toList();
     List<String> all = Stream.concat(declared.stream(), internal.stream()).toList();
     if (all.contains(kind)) {

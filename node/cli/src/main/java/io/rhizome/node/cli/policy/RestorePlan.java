@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -67,19 +67,19 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
 
   /** Returns whether the current policy forbids recreating the resource. */
   private static boolean barred(Resource old, PolicySnapshot now) {
-    Optional<AdmissionKind> kind = AdmissionKind.of(old.key().kind());
+    Optional<EnrollmentKind> kind = EnrollmentKind.of(old.key().kind());
     if (kind.isEmpty()) {
       return false;
     }
     String id = old.key().name();
     return switch (kind.get()) {
       case NODE, OPERATOR ->
-          now.resources().containsKey(AdmissionKind.REVOKED.key(id))
+          now.resources().containsKey(EnrollmentKind.REVOKED.key(id))
               || now.list(old.key().kind()).values().stream()
                   .anyMatch(present -> name(present).equals(name(old)));
       case REVOKED ->
-          now.resources().containsKey(AdmissionKind.NODE.key(id))
-              || now.resources().containsKey(AdmissionKind.OPERATOR.key(id));
+          now.resources().containsKey(EnrollmentKind.NODE.key(id))
+              || now.resources().containsKey(EnrollmentKind.OPERATOR.key(id));
       case TOKEN -> false;
       case MESH_KEY, FOUNDING -> true;
     };

@@ -5,8 +5,8 @@ import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.InitialAdmissions;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -51,8 +51,8 @@ final class ConfigCheckCommand implements Callable<Integer> {
   private static Optional<String> identityProblem(NodeConfig config) {
     try {
       var unused =
-          InitialAdmissions.load(
-              new AdmissionFile(config.data().resolve("policy")),
+          InitialEnrollments.load(
+              new EnrollmentFile(config.data().resolve("policy")),
               config.identity().roster(),
               config.identity().meshKey());
       return Optional.empty();

@@ -9,9 +9,9 @@ import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.cluster.join.JoinClient;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.JoinText;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.JoinText;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.PolicyCodec;
@@ -169,14 +169,14 @@ public final class JoinCommand implements Callable<Integer> {
   }
 
   private void saveAdmissions(JoinResponse response, Identity identity) throws IOException {
-    Admissions admissions =
-        Admissions.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
-    if (!admissions.isNode(identity.nodeId())) {
+    Enrollments enrollments =
+        Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
+    if (!enrollments.isNode(identity.nodeId())) {
       throw new IOException(
           "the mesh accepted the join but does not list this node as admitted; try again");
     }
     Path policy = dir.resolve("policy");
-    new AdmissionFile(policy).save(admissions);
+    new EnrollmentFile(policy).save(enrollments);
     FollowerPolicyStore.saveCopy(
         new PolicyCopyFile(policy.resolve("copy")),
         response.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList(),

@@ -152,11 +152,11 @@ public final class NewMeshFiles {
       }
     }
     MeshAuthority authority = onSeparateHosts() ? MeshAuthority.loadOrCreate(dir) : null;
-    List<Roster.Entry> admitted = new ArrayList<>();
+    List<Roster.Entry> enrolled = new ArrayList<>();
     for (int i = 1; i <= hosts.size(); i++) {
       Path home = dir.resolve(nodeName(i));
       Identity identity = Identity.loadOrCreate(home.resolve("identity").resolve("node.key"));
-      admitted.add(Roster.Entry.of(nodeName(i), identity, labels(i)));
+      enrolled.add(Roster.Entry.of(nodeName(i), identity, labels(i)));
       if (authority != null) {
         new NodeCertificate(
                 identity.nodeId(),
@@ -168,7 +168,7 @@ public final class NewMeshFiles {
     Identity operator = Identity.loadOrCreate(dir.resolve(OPERATOR_KEY));
     Roster.Entry owner = Roster.Entry.of("operator", operator, new TreeMap<>());
     MeshKey.create(dir.resolve(MESH_KEY));
-    new Roster(admitted, List.of(owner)).write(dir.resolve(Roster.FILE));
+    new Roster(enrolled, List.of(owner)).write(dir.resolve(Roster.FILE));
     if (onSeparateHosts()) {
       for (int i = 1; i <= hosts.size(); i++) {
         copyInto(dir.resolve(nodeName(i)));

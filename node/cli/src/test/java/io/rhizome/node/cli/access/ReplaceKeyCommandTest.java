@@ -7,10 +7,10 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.Founding;
-import io.rhizome.node.identity.admission.MeshRules;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.Founding;
+import io.rhizome.node.identity.enrollment.MeshRules;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.InMemoryPolicyStore;
@@ -67,7 +67,7 @@ class ReplaceKeyCommandTest {
             new MeshRules(founding.mesh(), founding, change -> {}, () -> 0),
             () -> 0);
     policy.propose(founding.proposal(old, 0, new Random(1))).toCompletableFuture().join();
-    new AdmissionFile(node.resolve("policy")).save(admissions());
+    new EnrollmentFile(node.resolve("policy")).save(admissions());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(
@@ -104,8 +104,8 @@ class ReplaceKeyCommandTest {
                 new PolicyException(PolicyException.Code.UNKNOWN, "the answer is lost")));
   }
 
-  private Admissions admissions() {
-    return Admissions.of(policy.snapshot());
+  private Enrollments admissions() {
+    return Enrollments.of(policy.snapshot());
   }
 
   private CliRun replace() {
@@ -117,7 +117,7 @@ class ReplaceKeyCommandTest {
     assertThat(now.nodeId()).isNotEqualTo(old.nodeId());
     assertThat(admissions().name(now.nodeId())).contains("node-1");
     assertThat(admissions().isNode(old.nodeId())).isFalse();
-    assertThat(new AdmissionFile(node.resolve("policy")).load().orElseThrow().isNode(now.nodeId()))
+    assertThat(new EnrollmentFile(node.resolve("policy")).load().orElseThrow().isNode(now.nodeId()))
         .isTrue();
     assertThat(node.resolve("identity/node.key.next")).doesNotExist();
   }

@@ -8,8 +8,8 @@ import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -127,8 +127,8 @@ class PolicyCommandsTest {
 
   @Test
   void showsAndAcceptsNamesInsteadOfNodeAndOperatorIds() throws Exception {
-    admit("box-7", "node.key", AdmissionKind.NODE);
-    admit("alice", "operator.key", AdmissionKind.OPERATOR);
+    admit("box-7", "node.key", EnrollmentKind.NODE);
+    admit("alice", "operator.key", EnrollmentKind.OPERATOR);
 
     assertThat(proven("get").out())
         .contains("Node/node-1 ")
@@ -142,7 +142,7 @@ class PolicyCommandsTest {
 
   @Test
   void revokesANodeByNameAndAuditsTheReason() throws Exception {
-    admit("box-7", "node.key", AdmissionKind.NODE);
+    admit("box-7", "node.key", EnrollmentKind.NODE);
     String reason = "stolen from the van while it stood in front of the warehouse".repeat(2);
 
     assertThat(proven("revoke", "node-9").err()).contains("no node 'node-9' is admitted");
@@ -172,7 +172,7 @@ class PolicyCommandsTest {
   }
 
   /** Admits the key in the given file of the test directory. */
-  private void admit(String name, String keyFile, AdmissionKind kind) throws IOException {
+  private void admit(String name, String keyFile, EnrollmentKind kind) throws IOException {
     Identity key = Identity.loadOrCreate(dir.resolve(keyFile));
     NodeOption asked = new NodeOption();
     asked.address = node.address;

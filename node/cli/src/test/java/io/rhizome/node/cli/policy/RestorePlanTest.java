@@ -3,9 +3,9 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.identity.admission.AdmissionKind;
-import io.rhizome.node.identity.admission.EntryBody;
-import io.rhizome.node.identity.admission.RevokedBody;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.RevokedBody;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -29,11 +29,11 @@ final class RestorePlanTest {
   void aNodeInTheBackup() throws Exception {
     Identity identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Roster.Entry entry = Roster.Entry.of("node-4", identity, new TreeMap<>());
-    node = AdmissionKind.NODE.key(entry.id());
+    node = EnrollmentKind.NODE.key(entry.id());
     body = EntryBody.of(entry);
     put(backup, node, body);
-    put(backup, AdmissionKind.MESH_KEY.only(), "{}");
-    put(backup, AdmissionKind.FOUNDING.only(), "{}");
+    put(backup, EnrollmentKind.MESH_KEY.only(), "{}");
+    put(backup, EnrollmentKind.FOUNDING.only(), "{}");
   }
 
   private static void put(SortedMap<ResourceKey, Resource> map, ResourceKey key, String body) {
@@ -52,7 +52,7 @@ final class RestorePlanTest {
 
   @Test
   void doesNotRestoreARevokedNode() {
-    put(now, AdmissionKind.REVOKED.key(node.name()), new RevokedBody("node-4", "lost").text());
+    put(now, EnrollmentKind.REVOKED.key(node.name()), new RevokedBody("node-4", "lost").text());
     assertThat(plan(true).steps()).isEmpty();
   }
 
@@ -61,7 +61,7 @@ final class RestorePlanTest {
     Identity other = Identity.loadOrCreate(dir.resolve("other.key"));
     put(
         now,
-        AdmissionKind.NODE.key(other.nodeId()),
+        EnrollmentKind.NODE.key(other.nodeId()),
         EntryBody.of(Roster.Entry.of("node-4", other, new TreeMap<>())));
     assertThat(plan(true).steps()).isEmpty();
   }

@@ -109,7 +109,7 @@ public final class PolicyJson {
     ResourceDocument.requireDistinct(documents);
     ObjectNode root = NODES.objectNode().put("mesh", mesh).put("basis", policy.version());
     ArrayNode changes = root.putArray("changes");
-    
+
     for (ResourceDocument document : documents) {
       document.warnings().forEach(warning -> root.withArrayProperty("warnings").add(warning));
       PlannedChange planned = PlannedChange.of(document, policy);
@@ -121,10 +121,14 @@ public final class PolicyJson {
     return root;
   }
 
-  /** Parses an operator's proposal. Does not verify its signature. Ignores the warnings of a plan, which clients send back with their signature. */
+  /**
+   * Parses an operator's proposal. Does not verify its signature. Ignores the warnings of a plan,
+   * which clients send back with their signature.
+   */
   public static Proposal proposal(JsonNode request) {
     RequestFields fields =
-        new RequestFields(request, "id", "mesh", "basis", "changes", "operator", "signature", "warnings");
+        new RequestFields(
+            request, "id", "mesh", "basis", "changes", "operator", "signature", "warnings");
     ByteBuffer id = ByteBuffer.wrap(fields.hex("id", 2 * Long.BYTES));
     return new Proposal(
         new ProposalId(id.getLong(), id.getLong()),

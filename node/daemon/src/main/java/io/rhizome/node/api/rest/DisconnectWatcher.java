@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.rhizome.node.engines.call.EngineCall;
+import io.rhizome.node.engines.call.StreamHandle;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -23,7 +23,7 @@ final class DisconnectWatcher implements HttpService {
   }
 
   /** Returns the response of a future, and cancels the call if the client leaves before its end. */
-  static HttpResponse cancelling(CompletableFuture<HttpResponse> answer, EngineCall call) {
+  static HttpResponse cancelling(CompletableFuture<HttpResponse> answer, StreamHandle call) {
     HttpResponse response = HttpResponse.of(answer);
     var unused =
         response

@@ -26,7 +26,7 @@ final class EngineEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
-    EngineAnswer answer = new EngineAnswer(this, parts, ctx, http.headers());
+    LanguageModelCall answer = new LanguageModelCall(this, parts, ctx, http.headers());
     var unused = parts.read(ctx, http).whenComplete(answer::received);
     return answer.response();
   }

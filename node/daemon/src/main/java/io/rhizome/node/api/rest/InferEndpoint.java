@@ -77,7 +77,7 @@ final class InferEndpoint implements HttpService {
     // A version in the path is the engine's own, which an alias does not cover.
     String resolved = version.isEmpty() ? parts.served().names().current(model, 0).model() : model;
     if (parts.served().isOfOpenInferenceServer(resolved)) {
-      EngineInference inference = new EngineInference(parts, ctx, http.headers(), model);
+      TensorServerCall inference = new TensorServerCall(parts, ctx, http.headers(), model);
       var unused = parts.read(ctx, http).whenComplete(inference::received);
       return inference.response();
     }

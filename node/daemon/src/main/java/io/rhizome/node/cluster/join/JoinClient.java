@@ -16,8 +16,8 @@ import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.mesh.v1.JoinStatement;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.TokenKey;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.TokenKey;
 import io.rhizome.node.keys.Identity;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public final class JoinClient {
 
   public JoinClient(Identity self, JoinToken token) {
     this.self = self;
-    this.tls = new MeshTls(self, Admissions.NONE);
+    this.tls = new MeshTls(self, Enrollments.NONE);
     this.token = token;
   }
 

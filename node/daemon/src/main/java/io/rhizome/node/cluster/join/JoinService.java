@@ -15,12 +15,12 @@ import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinResponse;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.identity.admission.AdmissionFile;
-import io.rhizome.node.identity.admission.Admissions;
-import io.rhizome.node.identity.admission.JoinHandler;
-import io.rhizome.node.identity.admission.PolicyAdmittedMembers;
-import io.rhizome.node.mesh.AdmittedPeerInterceptor;
+import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.identity.enrollment.Enrollments;
+import io.rhizome.node.identity.enrollment.JoinHandler;
+import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.mesh.CallingPeer;
+import io.rhizome.node.mesh.EnrolledPeerInterceptor;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.quorum.peers.PolicyErrors;
@@ -34,12 +34,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
  */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final JoinHandler handler;
-  private final PolicyAdmittedMembers admitted;
+  private final PolicyEnrolledMembers enrolled;
   private final PolicyStore store;
 
-  public JoinService(JoinHandler handler, PolicyAdmittedMembers admitted, PolicyStore store) {
+  public JoinService(JoinHandler handler, PolicyEnrolledMembers enrolled, PolicyStore store) {
     this.handler = handler;
-    this.admitted = admitted;
+    this.enrolled = enrolled;
     this.store = store;
   }
 
@@ -81,12 +81,12 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
   }
 
-  /** Builds the response from the policy store, because {@link #admitted} may lag behind. */
+  /** Builds the response from the policy store, because {@link #enrolled} may lag behind. */
   private JoinResponse joinResponse() {
     JoinResponse.Builder joinResponse =
         JoinResponse.newBuilder()
             .setAdmissions(
-                ByteString.copyFrom(AdmissionFile.encode(Admissions.of(store.snapshot()))));
+                ByteString.copyFrom(EnrollmentFile.encode(Enrollments.of(store.snapshot()))));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
     return joinResponse.build();
   }
@@ -94,7 +94,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   @Override
   public void getMeshKey(GetMeshKeyRequest request, StreamObserver<GetMeshKeyResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
-    Admissions now = admitted.current();
+    Enrollments now = enrolled.current();
     Optional<Bytes> key = now.meshKey();
     Optional<String> revocation = now.revocation(caller);
     if (revocation.isPresent()) {
@@ -102,7 +102,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       return;
     }
     if (!now.isNode(caller) || key.isEmpty()) {
-      observer.onError(AdmittedPeerInterceptor.refusal(caller).asRuntimeException());
+      observer.onError(EnrolledPeerInterceptor.refusal(caller).asRuntimeException());
       return;
     }
     observer.onNext(

@@ -25,8 +25,8 @@ public interface AttachedEngines {
         }
 
         @Override
-        public EngineCall call(
-            String model, EngineRequest request, Requester requester, EngineReply reply) {
+        public StreamHandle call(
+            String model, EngineRequest request, Requester requester, EngineListener reply) {
           return EngineFailure.noEngine(model).report(reply);
         }
       };
@@ -53,16 +53,16 @@ public interface AttachedEngines {
    *
    * @param model its name in the mesh
    */
-  EngineCall call(String model, EngineRequest request, Requester requester, EngineReply reply);
+  StreamHandle call(String model, EngineRequest request, Requester requester, EngineListener reply);
 
   /** Sends a request to a server that the executor started for a stored model. */
-  default EngineCall callServer(
+  default StreamHandle callServer(
       String model,
       ModelServer server,
       ModelServer.Instance instance,
       EngineRequest request,
       Requester requester,
-      EngineReply reply) {
+      EngineListener reply) {
     return EngineFailure.noEngine(model).report(reply);
   }
 }

@@ -4,13 +4,13 @@ package io.rhizome.node.engines.call;
 import io.rhizome.node.executor.Executor.Cancellable;
 
 /** Keeps the demand and the cancellation of a request until its real call exists. Thread-safe. */
-public final class DeferredCall implements EngineCall {
-  private EngineCall call = EngineCall.NONE;
+public final class DeferredCall implements StreamHandle {
+  private StreamHandle call = StreamHandle.NONE;
   private int earlyChunks;
   private boolean cancelled;
 
   /** Sets the real call, once. */
-  public void set(EngineCall real) {
+  public void set(StreamHandle real) {
     boolean cancel;
     int chunks;
     synchronized (this) {
@@ -28,7 +28,7 @@ public final class DeferredCall implements EngineCall {
   /** Sets the real call of a request whose answer comes in one piece. */
   public void set(Cancellable real) {
     set(
-        new EngineCall() {
+        new StreamHandle() {
           @Override
           public void request(int chunks) {}
 
@@ -41,7 +41,7 @@ public final class DeferredCall implements EngineCall {
 
   @Override
   public void request(int chunks) {
-    EngineCall current;
+    StreamHandle current;
     synchronized (this) {
       earlyChunks = (int) Math.min(Integer.MAX_VALUE, (long) earlyChunks + chunks);
       current = call;
@@ -51,7 +51,7 @@ public final class DeferredCall implements EngineCall {
 
   @Override
   public void cancel() {
-    EngineCall current;
+    StreamHandle current;
     synchronized (this) {
       cancelled = true;
       current = call;

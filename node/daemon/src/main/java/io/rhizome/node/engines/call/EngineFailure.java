@@ -31,8 +31,8 @@ public record EngineFailure(Kind kind, String message, long retryNanos) {
   }
 
   /** Ends a request that no engine has received, and returns its call. */
-  public EngineCall report(EngineReply reply) {
+  public StreamHandle report(EngineListener reply) {
     reply.onFailed(this);
-    return EngineCall.NONE;
+    return StreamHandle.NONE;
   }
 }

@@ -5,11 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.engines.call.DeferredCall;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import java.util.List;
 import java.util.Locale;
@@ -42,12 +42,12 @@ public final class TenantIsolation {
    * @param contextTokens the context of the engine's model; 0 if it is unknown
    * @param send gives a request to the engines
    */
-  public EngineCall call(
+  public StreamHandle call(
       EngineRequest request,
       Requester requester,
       int contextTokens,
-      EngineReply reply,
-      BiFunction<EngineRequest, EngineReply, EngineCall> send) {
+      EngineListener reply,
+      BiFunction<EngineRequest, EngineListener, StreamHandle> send) {
     if (requester.tenant().isEmpty()) {
       return send.apply(request, reply);
     }
@@ -81,13 +81,13 @@ public final class TenantIsolation {
   }
 
   /** Passes on an answer with the tenant's form of its ids. */
-  private static final class FilteredReply implements EngineReply {
-    private final EngineReply reply;
-    private final EngineCall call;
+  private static final class FilteredReply implements EngineListener {
+    private final EngineListener reply;
+    private final StreamHandle call;
     private final UnaryOperator<String> tenantId;
     private @Nullable ResponseIdFilter filter;
 
-    FilteredReply(EngineReply reply, EngineCall call, UnaryOperator<String> tenantId) {
+    FilteredReply(EngineListener reply, StreamHandle call, UnaryOperator<String> tenantId) {
       this.reply = reply;
       this.call = call;
       this.tenantId = tenantId;

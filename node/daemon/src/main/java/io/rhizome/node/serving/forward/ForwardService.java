@@ -14,8 +14,8 @@ import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.mesh.PeerIdentity;
 import io.rhizome.node.mesh.PeerService;
@@ -128,7 +128,7 @@ public final class ForwardService {
     return running::cancel;
   }
 
-  private EngineCall stream(
+  private StreamHandle stream(
       EngineRequest message, Metadata headers, ServerCall<StreamRequest, StreamResponse> call) {
     long arrived = System.nanoTime();
     HopMetadata hop;
@@ -136,7 +136,7 @@ public final class ForwardService {
       hop = check(headers, PeerIdentity.of(call));
     } catch (MalformedException e) {
       refuse(call, e, arrived);
-      return EngineCall.NONE;
+      return StreamHandle.NONE;
     }
     // For a stream without a deadline, the caller sends the maximum budget.
     long budget = TimeUnit.MICROSECONDS.toNanos(hop.budgetMicros());

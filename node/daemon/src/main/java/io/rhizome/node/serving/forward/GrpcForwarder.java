@@ -12,8 +12,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.mesh.MeshChannels;
@@ -90,7 +90,7 @@ public final class GrpcForwarder implements Forwarder {
   }
 
   @Override
-  public EngineCall stream(
+  public StreamHandle stream(
       NodeId to,
       HopMetadata hop,
       EngineRequest request,
@@ -99,7 +99,7 @@ public final class GrpcForwarder implements Forwarder {
     ManagedChannel channel = channels.to(to);
     if (channel == null) {
       result.onBroken("left the mesh", false);
-      return EngineCall.NONE;
+      return StreamHandle.NONE;
     }
     Context previous = Context.ROOT.attach();
     try {

@@ -9,8 +9,8 @@ import io.rhizome.mesh.v1.HttpHead;
 import io.rhizome.mesh.v1.HttpRequest;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.serving.Forwarder.StreamResult;
 
 /**
@@ -19,7 +19,7 @@ import io.rhizome.node.serving.Forwarder.StreamResult;
  * <p>Flow control credit is sent once the unsent credit reaches the peer's remaining credit. That
  * keeps the peer sending, with few messages.
  */
-final class StreamCaller extends ClientCall.Listener<StreamResponse> implements EngineCall {
+final class StreamCaller extends ClientCall.Listener<StreamResponse> implements StreamHandle {
   private final ClientCall<StreamRequest, StreamResponse> call;
   private final StreamResult result;
   private final PeerFailures failures;

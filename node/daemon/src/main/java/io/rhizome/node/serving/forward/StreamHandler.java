@@ -7,8 +7,8 @@ import io.grpc.ServerCallHandler;
 import io.rhizome.mesh.v1.HttpRequest;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
   @FunctionalInterface
   interface Body {
     /** Begins to serve a request, and ends the call itself, with a {@link GrpcStreamReply}. */
-    EngineCall serve(
+    StreamHandle serve(
         EngineRequest request, Metadata headers, ServerCall<StreamRequest, StreamResponse> call);
   }
 
@@ -40,7 +40,7 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
     private final ServerCall<StreamRequest, StreamResponse> call;
     private final Metadata headers;
     private final InFlightBytes.Hold memory = CallMemory.hold();
-    private @Nullable EngineCall running;
+    private @Nullable StreamHandle running;
 
     Listener(ServerCall<StreamRequest, StreamResponse> call, Metadata headers) {
       this.call = call;
@@ -51,7 +51,7 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
     public void onMessage(StreamRequest message) {
       // Serving counts the memory of the request from now on.
       memory.release();
-      EngineCall engine = running;
+      StreamHandle engine = running;
       if (engine == null) {
         HttpRequest http = message.getRequest();
         EngineRequest request =

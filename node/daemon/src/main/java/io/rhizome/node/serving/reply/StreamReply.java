@@ -28,7 +28,7 @@ public interface StreamReply {
 
   /**
    * The next bytes of the body. Comes only as often as {@link
-   * io.rhizome.node.engines.call.EngineCall#request} allowed.
+   * io.rhizome.node.engines.call.StreamHandle#request} allowed.
    */
   void onChunk(byte[] bytes);
 

@@ -22,7 +22,7 @@ import io.rhizome.node.access.Role;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.admin.AdminService;
 import io.rhizome.node.api.LastResponse;
-import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
@@ -80,7 +80,7 @@ class AccessGuardTest {
     Access access =
         Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
     OperatorProofs proofs =
-        new OperatorProofs(identity.nodeId(), AdmissionFixtures.of(roster), System::nanoTime);
+        new OperatorProofs(identity.nodeId(), EnrollmentFixtures.of(roster), System::nanoTime);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Inference())

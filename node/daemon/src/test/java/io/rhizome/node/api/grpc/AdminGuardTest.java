@@ -13,7 +13,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.admin.AdminService;
-import io.rhizome.node.identity.AdmissionFixtures;
+import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.OperatorProof;
@@ -63,7 +63,7 @@ class AdminGuardTest {
             List.of(Roster.Entry.of("node-1", node, new TreeMap<>())),
             List.of(Roster.Entry.of("operator", operator, new TreeMap<>())));
     OperatorProofs proofs =
-        new OperatorProofs(node.nodeId(), AdmissionFixtures.of(roster), now::get);
+        new OperatorProofs(node.nodeId(), EnrollmentFixtures.of(roster), now::get);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Admin(proofs))
@@ -154,7 +154,7 @@ class AdminGuardTest {
     Roster roster =
         new Roster(List.of(), List.of(Roster.Entry.of("operator", operator, new TreeMap<>())));
     OperatorProofs proofs =
-        new OperatorProofs(node.nodeId(), AdmissionFixtures.of(roster), now::get);
+        new OperatorProofs(node.nodeId(), EnrollmentFixtures.of(roster), now::get);
     byte[] own = proofs.issueNonce();
 
     for (byte[] message :

@@ -21,8 +21,8 @@ import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.openai.LanguageModels;
 import io.rhizome.node.batch.JobEndpoints;
 import io.rhizome.node.batch.TenantJobs;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
@@ -31,7 +31,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.identity.admission.Admissions;
+import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ManifestResolver;
@@ -187,7 +187,7 @@ final class RestFixture implements AutoCloseable {
             access,
             served.names(),
             new LanguageModels(served, access, serving.engineNames())::meshName);
-    OperatorProofs proofs = new OperatorProofs(SELF, Admissions.NONE, System::nanoTime);
+    OperatorProofs proofs = new OperatorProofs(SELF, Enrollments.NONE, System::nanoTime);
     try {
       server =
           RestServer.start(
@@ -301,7 +301,7 @@ final class RestFixture implements AutoCloseable {
     }
 
     @Override
-    public EngineCall stream(
+    public StreamHandle stream(
         NodeId to,
         HopMetadata hop,
         EngineRequest request,

@@ -3,10 +3,10 @@ package io.rhizome.node.api.rest;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.AttachedEngines;
-import io.rhizome.node.engines.call.EngineCall;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -33,13 +33,13 @@ final class ScriptedEngines implements AttachedEngines {
   private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
 
   /** A request at the engine. */
-  static final class Call implements EngineCall {
+  static final class Call implements StreamHandle {
     final EngineRequest request;
-    final EngineReply reply;
+    final EngineListener reply;
     final Semaphore wanted = new Semaphore(0);
     final CountDownLatch cancelled = new CountDownLatch(1);
 
-    Call(EngineRequest request, EngineReply reply) {
+    Call(EngineRequest request, EngineListener reply) {
       this.request = request;
       this.reply = reply;
     }
@@ -87,8 +87,8 @@ final class ScriptedEngines implements AttachedEngines {
   }
 
   @Override
-  public EngineCall call(
-      String model, EngineRequest request, Requester requester, EngineReply reply) {
+  public StreamHandle call(
+      String model, EngineRequest request, Requester requester, EngineListener reply) {
     Call call = new Call(request, reply);
     calls.add(call);
     return call;

@@ -9,11 +9,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.engines.FakeRequester;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineFailure;
-import io.rhizome.node.engines.call.EngineReply;
+import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -40,12 +40,12 @@ class TenantIsolationTest {
   private int chunkBytes = 1 << 20;
 
   /** One request through the isolation, at an engine that honours the demand for chunks. */
-  private final class Exchange implements EngineReply, EngineCall {
+  private final class Exchange implements EngineListener, StreamHandle {
     EngineRequest sent = new EngineRequest("", "", Map.of(), new byte[0]);
-    EngineReply engine = this;
+    EngineListener engine = this;
     String refusal = "";
     final ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    final EngineCall call;
+    final StreamHandle call;
     int demand;
 
     Exchange(Requester from, String path, String body) {

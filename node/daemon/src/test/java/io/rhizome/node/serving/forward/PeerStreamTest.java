@@ -11,8 +11,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
-import io.rhizome.node.engines.call.EngineCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.serving.Forwarder;
@@ -98,7 +98,7 @@ class PeerStreamTest {
             (request, headers, call) -> {
               requests.add(request);
               reply = new GrpcStreamReply(call, error -> trailers());
-              return new EngineCall() {
+              return new StreamHandle() {
                 @Override
                 public void request(int chunks) {
                   asked.add(chunks);

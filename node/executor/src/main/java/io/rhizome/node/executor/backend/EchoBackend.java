@@ -2,8 +2,8 @@
 package io.rhizome.node.executor.backend;
 
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;

@@ -2,9 +2,9 @@
 package io.rhizome.node.executor.backend;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.backend.LlamaFailure.Cause;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.StopSignal;
-import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.Tensors;
 import ai.onnxruntime.NodeInfo;
 import ai.onnxruntime.OnnxJavaType;
 import ai.onnxruntime.OnnxTensor;
@@ -13,7 +9,11 @@ import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.TensorInfo;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.Tensor;
 import ai.onnxruntime.OnnxJavaType;
 import ai.onnxruntime.OnnxTensor;
 import ai.onnxruntime.OnnxValue;
 import ai.onnxruntime.OrtEnvironment;
 import ai.onnxruntime.OrtException;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,9 +2,9 @@
 package io.rhizome.node.executor.backend;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;

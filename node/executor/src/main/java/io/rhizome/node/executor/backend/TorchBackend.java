@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import io.rhizome.node.executor.InferenceException;
 import ai.djl.MalformedModelException;
 import ai.djl.Model;
 import ai.djl.engine.EngineException;
 import ai.djl.ndarray.types.DataType;
 import ai.djl.util.Platform;
 import ai.djl.util.Utils;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Datatype;

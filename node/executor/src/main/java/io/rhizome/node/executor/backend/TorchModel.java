@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.Tensor;
 import ai.djl.Model;
 import ai.djl.engine.EngineException;
 import ai.djl.ndarray.NDArray;
@@ -14,7 +12,9 @@ import ai.djl.pytorch.engine.PtNDManager;
 import ai.djl.pytorch.engine.PtSymbolBlock;
 import ai.djl.pytorch.jni.IValue;
 import ai.djl.pytorch.jni.JniUtils;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;

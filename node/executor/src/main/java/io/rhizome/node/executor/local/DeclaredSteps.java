@@ -2,9 +2,9 @@
 package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.tasks.Classifier;

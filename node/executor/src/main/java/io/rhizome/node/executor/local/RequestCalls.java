@@ -3,11 +3,11 @@ package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.RowCost;
 import io.rhizome.store.TensorSpec;

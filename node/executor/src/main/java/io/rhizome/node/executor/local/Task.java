@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.StopSignal;
-import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.Executor.Responses;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.StopSignal;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;

@@ -2,10 +2,10 @@
 package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;

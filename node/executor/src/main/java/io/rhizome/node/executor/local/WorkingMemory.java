@@ -2,8 +2,8 @@
 package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.StopSignal;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.IntConsumer;
@@ -62,8 +62,9 @@ final class WorkingMemory {
     if (bytes > total) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
-          InferenceException.LONG_INPUT + "%d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
-              .formatted(bytes >> 20, total >> 20));
+          InferenceException.LONG_INPUT
+              + "%d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
+                  .formatted(bytes >> 20, total >> 20));
     }
     try {
       awaitTurn(stop);
@@ -71,8 +72,9 @@ final class WorkingMemory {
       if (bytes > free) {
         throw new InferenceException(
             Code.OUT_OF_MEMORY,
-            InferenceException.LONG_INPUT + "%d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
-                .formatted(bytes >> 20, Math.max(0, free >> 20)));
+            InferenceException.LONG_INPUT
+                + "%d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
+                    .formatted(bytes >> 20, Math.max(0, free >> 20)));
       }
       return call.run();
     } finally {

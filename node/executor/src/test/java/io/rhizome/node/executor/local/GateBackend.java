@@ -2,11 +2,11 @@
 package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.backend.Backend;
 import io.rhizome.node.executor.backend.LoadedModel;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;

@@ -9,11 +9,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
 import io.rhizome.node.executor.backend.Backend;
 import io.rhizome.node.executor.backend.EchoBackend;
 import io.rhizome.node.executor.backend.LoadedModel;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.GpuMonitor;

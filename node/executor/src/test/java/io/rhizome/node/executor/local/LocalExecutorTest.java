@@ -9,17 +9,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
+import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.backend.EchoBackend;
 import io.rhizome.node.executor.backend.TimerBackend;
-import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.executor.Executor.Inference;
-import io.rhizome.node.executor.Executor.Responses;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Digest;
 import java.nio.file.Path;
@@ -298,7 +298,8 @@ class LocalExecutorTest {
     assertThatThrownBy(
             () ->
                 await(
-                    executor.load(ModelFixtures.id("b"), GateBackend.MANIFEST, NOWHERE, Device.CPU)))
+                    executor.load(
+                        ModelFixtures.id("b"), GateBackend.MANIFEST, NOWHERE, Device.CPU)))
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.CLOSED);
   }

@@ -10,15 +10,15 @@ import static io.rhizome.node.executor.ModelFixtures.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.executor.backend.EchoBackend;
-import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.backend.EchoBackend;
+import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;

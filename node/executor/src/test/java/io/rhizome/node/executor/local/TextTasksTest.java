@@ -11,13 +11,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.node.executor.ByteStrings;
-import io.rhizome.node.executor.ExecutorConfig;
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.RecordingListener;
-import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Executor.Call;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.ExecutorConfig;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.RecordingListener;
+import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;

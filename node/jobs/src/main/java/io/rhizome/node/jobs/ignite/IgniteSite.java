@@ -49,8 +49,13 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(work -> new JobThread(work, "jobs-site"));
 
   private volatile Current current = Current.closed(0, JobException.STARTING);
+
+  /** True once this node or a neighbour has had a job. Until then the store is not started. */
   private volatile boolean used;
+
+  /** True until the first attempt to open the store has ended. */
   private volatile boolean opening = true;
+
   private SitePlan plan;
   private @Nullable Cluster cluster;
   private long generation;

@@ -3,17 +3,17 @@ package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobException.Code;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
+import io.rhizome.node.jobs.JobStatus.State;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Jobs;
+import io.rhizome.node.jobs.Jobs.Upload;
 import io.rhizome.node.jobs.journal.ItemsFile;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.journal.JournalRoom;
-import io.rhizome.node.jobs.JobException.Code;
-import io.rhizome.node.jobs.JobStatus.State;
-import io.rhizome.node.jobs.Jobs.Upload;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import java.io.IOException;
 import java.util.List;
@@ -168,8 +168,6 @@ final class JobAcceptor {
       throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
     }
   }
-
-  
 
   /** A repeated submission of an accepted or sealed job. Its items are counted and discarded. */
   private final class RepeatedUpload implements Upload {

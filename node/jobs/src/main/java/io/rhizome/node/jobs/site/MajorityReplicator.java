@@ -2,11 +2,11 @@
 package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobException.Code;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
-import io.rhizome.node.jobs.JobException.Code;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

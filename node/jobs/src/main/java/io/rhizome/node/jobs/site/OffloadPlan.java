@@ -2,9 +2,9 @@
 package io.rhizome.node.jobs.site;
 
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.journal.JournalEntry;
-import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.site.OtherSites.Offer;
 import java.util.Comparator;
 import java.util.List;

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class SliceRun {
   private static final long RENEW_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int TRIES = 3;
-  private static final int AT_ONCE = 2;
+  private static final int MAX_ITEMS_IN_FLIGHT = 2;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** The numbers of lost claims after which items run one by one, and after which one fails. */
@@ -179,7 +179,7 @@ final class SliceRun {
       }
     }
     reservedKib += share;
-    if (inFlight >= AT_ONCE) {
+    if (inFlight >= MAX_ITEMS_IN_FLIGHT) {
       awaitOutcome(PAUSE_NANOS);
     }
     inFlight++;

@@ -92,7 +92,8 @@ public final class TestNode implements AutoCloseable {
   }
 
   /** All items of a slice. */
-  public static List<byte[]> items(Journal journal, JournalEntry entry, int slice) throws IOException {
+  public static List<byte[]> items(Journal journal, JournalEntry entry, int slice)
+      throws IOException {
     List<byte[]> all = new ArrayList<>();
     try (SliceItems items = journal.items(entry, slice)) {
       for (int i = 0; i < entry.job().slice(slice).count(); i++) {

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.rest;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.stream.ClosedStreamException;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.api.openai.AnswerRelay;
+import io.rhizome.node.api.openai.ApiRoute;
+import io.rhizome.node.engines.call.EnginePaths;
+import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.JsonRequestBody;
+import io.rhizome.node.engines.call.RequestBody;
+import io.rhizome.node.engines.call.StreamHandle;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.ingress.StreamBody;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.Timers;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.reply.StreamReply;
+import io.rhizome.text.Excerpt;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A request for an engine, and the answer on its way to the client. All state is touched in its
+ * {@link SynchronizationContext} only.
+ */
+final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
+  private static final Logger log = LoggerFactory.getLogger(LanguageModelCall.class);
+
+  /** The number of chunks that may be on their way to the client. */
+  private static final int WINDOW = 16;
+
+  /** Proxies close connections on which nothing came for a minute, some after half of that. */
+  private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  /** The headers that are forwarded between clients and engines. */
+  private static final Set<String> PASSED =
+      Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
+
+  /** Prefixes of further forwarded headers. */
+  private static final List<String> PASSED_FAMILIES =
+      List.of("openai-", "anthropic-", "x-ratelimit-", "rhizome-");
+
+  private final EngineEndpoint endpoint;
+  private final InferEndpoint.Dependencies parts;
+  private final ServiceRequestContext ctx;
+  private final RequestHeaders headers;
+  private final String path;
+  private final ApiRoute route;
+  private final HttpResponseWriter out = HttpResponse.streaming();
+  private final SynchronizationContext context =
+      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final Timers timers;
+  private Cancellable timer = () -> {};
+  private AnswerRelay relay;
+  private StreamHandle call = StreamHandle.NONE;
+  private boolean ended;
+
+  LanguageModelCall(
+      EngineEndpoint endpoint,
+      InferEndpoint.Dependencies parts,
+      ServiceRequestContext ctx,
+      RequestHeaders headers) {
+    this.endpoint = endpoint;
+    this.parts = parts;
+    this.ctx = ctx;
+    this.headers = headers;
+    this.timers = parts.threads().loops().timers();
+    this.path = ctx.path().replaceFirst("/$", "");
+    this.route = ApiRoute.of(path);
+    this.relay = new AnswerRelay(route, false, this);
+    var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));
+  }
+
+  /** The answer, which begins when the engine's does. */
+  HttpResponse response() {
+    return out;
+  }
+
+  /** Starts the request once its body is read, or fails it. */
+  void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+    context.execute(
+        () -> {
+          if (ended && body != null) {
+            body.release();
+          } else if (body == null) {
+            relay.fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+          } else {
+            start(body);
+          }
+        });
+  }
+
+  private void start(BodyReader.Body body) {
+    // A stream has no total time limit, only the idle timeout of the serving layer.
+    ctx.clearRequestTimeout();
+    call =
+        parts.ingress().stream(
+            parts.sender(RestGuard.credentials(ctx), headers), new LanguageBody(body), this);
+    call.request(WINDOW);
+  }
+
+  /** A body that names its model, as JSON or as a form. */
+  private final class LanguageBody implements StreamBody {
+    private final BodyReader.Body body;
+    private final Map<String, String> passed = passed(headers);
+    private @Nullable RequestBody fields;
+
+    LanguageBody(BodyReader.Body body) {
+      this.body = body;
+    }
+
+    @Override
+    public boolean isLarge() {
+      return body.isLarge();
+    }
+
+    @Override
+    public Name name() throws MalformedException {
+      if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
+        throw new MalformedException("engines get no requests for " + Excerpt.of(path));
+      }
+      fields = RequestBody.read(passed, body.bytes());
+      String asked =
+          fields
+              .model()
+              .filter(model -> !model.isBlank())
+              .orElseThrow(
+                  () ->
+                      new MalformedException(
+                          "field 'model' is missing or empty; GET /v1/models has all"));
+      return new Name(endpoint.meshName(asked), 0);
+    }
+
+    @Override
+    public EngineRequest message() throws RefusedException {
+      boolean streamed = Objects.requireNonNull(fields).isStreamed(route.streamedByDefault());
+      byte[] bytes = body.bytes();
+      boolean usageAdded = false;
+      if (streamed
+          && route.offersUsage()
+          && fields instanceof JsonRequestBody json
+          && !json.wantsUsage()) {
+        RefusedException.reserveOrThrow(body.hold(), bytes.length);
+        bytes = json.withUsage();
+        usageAdded = true;
+      }
+      awaitAnswer(streamed, usageAdded);
+      return new EngineRequest(
+          headers.method().name(),
+          ctx.query() == null ? path : path + "?" + ctx.query(),
+          passed,
+          bytes);
+    }
+
+    @Override
+    public void release() {
+      fields = null;
+      body.release();
+    }
+  }
+
+  private void awaitAnswer(boolean streamed, boolean usageAdded) {
+    context.execute(
+        () -> {
+          relay = new AnswerRelay(route, usageAdded, this);
+          if (streamed && !ended) {
+            keepAlive();
+          }
+        });
+  }
+
+  private static Map<String, String> passed(RequestHeaders headers) {
+    Map<String, String> passed = new HashMap<>();
+    headers.forEach(
+        (name, value) -> {
+          if (isPassed(name.toString())) {
+            passed.putIfAbsent(name.toString(), value);
+          }
+        });
+    return passed;
+  }
+
+  private static boolean isPassed(String header) {
+    return PASSED.contains(header) || PASSED_FAMILIES.stream().anyMatch(header::startsWith);
+  }
+
+  /** Sends keep-alive lines until the response begins. */
+  private void keepAlive() {
+    timer =
+        timers.schedule(
+            () ->
+                context.execute(
+                    () -> {
+                      if (!ended && relay.isWaiting()) {
+                        relay.keepAlive();
+                        keepAlive();
+                      }
+                    }),
+            KEEP_ALIVE_NANOS);
+  }
+
+  @Override
+  public void onHead(int status, Map<String, String> engineHeaders) {
+    Map<String, String> passed = new HashMap<>(engineHeaders);
+    passed.keySet().removeIf(name -> !isPassed(name));
+    context.execute(() -> relay.begin(status, passed));
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    context.execute(() -> relay.add(bytes));
+  }
+
+  @Override
+  public void onCompleted() {
+    context.execute(() -> relay.end());
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    context.execute(() -> relay.fail(error));
+  }
+
+  @Override
+  public void begin(int status, Map<String, String> answerHeaders) {
+    ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.valueOf(status));
+    answerHeaders.forEach(head::add);
+    parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
+    var unused = out.tryWrite(head.build());
+  }
+
+  @Override
+  public void send(byte[] bytes) {
+    if (bytes.length == 0) {
+      call.request(1);
+    } else if (out.tryWrite(HttpData.wrap(bytes))) {
+      var unused = out.whenConsumed().thenRun(() -> call.request(1));
+    }
+  }
+
+  @Override
+  public void end() {
+    out.close();
+  }
+
+  @Override
+  public void reset() {
+    out.close(ClosedStreamException.get());
+  }
+
+  /** Releases the request after the response ended or the client disconnected. */
+  private void close() {
+    if (!ended) {
+      ended = true;
+      timer.cancel();
+      call.cancel();
+    }
+  }
+
+  private void onDefect(Throwable error) {
+    log.error("unexpected error in a request for an engine", error);
+    context.execute(() -> relay.fail(new ServingError(ErrorCode.INTERNAL, "internal error")));
+  }
+}
