@@ -10,11 +10,13 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.AttachEngineRequest;
 import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.AttachedModel;
+import io.rhizome.v1.ListEnginesRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -88,15 +90,40 @@ final class EngineAddCommand implements Callable<Integer> {
             .setKey(keyFile == null ? "" : ApiKeyFile.read("--key-file", keyFile))
             .build();
     try (NodeClient client = target.connect()) {
+      List<AttachedEngine> before =
+          client
+              .engines(operator)
+              .listEngines(ListEnginesRequest.getDefaultInstance())
+              .getEnginesList();
       AttachedEngine engine = client.engines(operator).attachEngine(request).getEngine();
       if (engine.getOnlyCount() != only.size()) {
         throw new IOException(
             "%s runs a release without --only and now offers all models of %s; upgrade it and repeat this command, or detach the engine with `rhizome engine rm`"
                 .formatted(client.address(), engine.getUrl()));
       }
+      before.stream()
+          .filter(earlier -> earlier.getUrl().equals(engine.getUrl()))
+          .flatMap(earlier -> dropped(earlier, engine).stream())
+          .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
       spec.commandLine().getOut().println(describe(engine, client.address()));
       return 0;
     }
+  }
+
+  /** Returns a warning if a repeated command left out limits or paths that the engine had. */
+  static Optional<String> dropped(AttachedEngine earlier, AttachedEngine now) {
+    List<String> options = new ArrayList<>();
+    if (now.getOnlyCount() == 0) {
+      earlier.getOnlyList().forEach(model -> options.add("--only " + model));
+    }
+    earlier.getPathsList().stream()
+        .filter(path -> !now.getPathsList().contains(path))
+        .forEach(path -> options.add("--path " + path));
+    return options.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "this replaced the engine's earlier options; to keep them, repeat the command with "
+                + String.join(" ", options));
   }
 
   /** The line for an engine that was just attached, which may still be loading its model. */

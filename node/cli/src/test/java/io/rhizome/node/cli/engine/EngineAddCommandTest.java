@@ -14,6 +14,15 @@ class EngineAddCommandTest {
       AttachedEngine.newBuilder().setUrl("http://a:8080").setProblem("it is loading").build();
 
   @Test
+  void warnsOfTheOptionsThatARepeatedCommandDropped() {
+    AttachedEngine earlier = AttachedEngine.newBuilder().addOnly("m1").addPaths("/v1/a").build();
+
+    assertThat(EngineAddCommand.dropped(earlier, earlier)).isEmpty();
+    assertThat(EngineAddCommand.dropped(earlier, AttachedEngine.getDefaultInstance()).orElseThrow())
+        .endsWith("repeat the command with --only m1 --path /v1/a");
+  }
+
+  @Test
   void saysThatAnEngineIsStillLoading() {
     assertThat(EngineAddCommand.describe(LOADING, NODE))
         .isEqualTo("attached http://a:8080 to n:8001: it is loading");
