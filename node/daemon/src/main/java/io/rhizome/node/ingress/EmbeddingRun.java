@@ -67,7 +67,7 @@ final class EmbeddingRun implements Reply, StreamHandle {
   static void requirePath(EngineRequest message, Target target) throws MalformedException {
     if (!message.path().startsWith("/v1/embeddings")) {
       throw new MalformedException(
-          "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer"
+          "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer, or at /v1/embeddings if it makes embeddings"
               .formatted(target.model()));
     }
   }

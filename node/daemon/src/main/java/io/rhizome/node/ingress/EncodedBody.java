@@ -63,7 +63,13 @@ final class EncodedBody implements TensorBody {
           : ModelNames.renamed(message, target);
     }
     InferMessage parsed = InferMessage.parse(message);
-    RefusedException.reserveOrThrow(hold, Math.min(maxBytes, parsed.convertedBytes()));
+    long bytes = parsed.convertedBytes();
+    if (bytes > maxBytes) {
+      throw RefusedException.tooLarge(
+          "the inputs' contents take %d bytes as tensors, more than %d (request.maxBytes)"
+              .formatted(bytes, maxBytes));
+    }
+    RefusedException.reserveOrThrow(hold, bytes);
     return TensorBody.encode(parsed.toRaw(maxBytes).toBuilder(), target, maxBytes, hold);
   }
 

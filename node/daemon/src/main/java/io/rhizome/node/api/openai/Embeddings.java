@@ -39,6 +39,9 @@ public record Embeddings(String model, boolean base64, long tokens) {
 
   private static final int CHARACTERS_PER_TOKEN = 4;
 
+  /** Models cut longer texts, and the rest must not be charged. Few read more than this. */
+  private static final int MAX_TOKENS_OF_TEXT = 8_192;
+
   /** A piece of the answer ends after the vector that passes this size. */
   private static final int PIECE_BYTES = 64 << 10;
 
@@ -129,7 +132,7 @@ public record Embeddings(String model, boolean base64, long tokens) {
       // A string of the text would be one more copy of it.
       ByteString.Output utf8 = ByteString.newOutput();
       try (Writer writer = new OutputStreamWriter(utf8, StandardCharsets.UTF_8)) {
-        tokens += 1 + json.getText(writer) / CHARACTERS_PER_TOKEN;
+        tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + json.getText(writer) / CHARACTERS_PER_TOKEN);
       }
       ByteBuffer length =
           ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(utf8.size());

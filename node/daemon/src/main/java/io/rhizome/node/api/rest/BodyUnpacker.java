@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.encoding.StreamDecoder;
 import com.linecorp.armeria.common.encoding.StreamDecoderFactory;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.codec.compression.DecompressionException;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.MalformedException;
@@ -91,7 +92,11 @@ public final class BodyUnpacker implements AutoCloseable {
   public void close() {
     if (decoder != null && !ended) {
       ended = true;
-      decoder.finish().close();
+      try {
+        decoder.finish().close();
+      } catch (DecompressionException alreadyReported) {
+        // The decoder repeats the fault for which the body was refused.
+      }
     }
   }
 }

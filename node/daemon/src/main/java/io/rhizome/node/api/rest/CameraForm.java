@@ -70,11 +70,15 @@ record CameraForm(@Nullable ByteBuffer image, String key, double minConfidence) 
   }
 
   private static double number(String text) throws MalformedException {
+    String error = CONFIDENCE + ": expected a number from 0 to 1, got " + Excerpt.of(text);
     try {
-      return Double.parseDouble(text);
+      double number = Double.parseDouble(text);
+      if (number <= 1) {
+        return number;
+      }
     } catch (NumberFormatException e) {
-      throw new MalformedException(
-          CONFIDENCE + ": expected a number from 0 to 1, got " + Excerpt.of(text), e);
+      throw new MalformedException(error, e);
     }
+    throw new MalformedException(error);
   }
 }

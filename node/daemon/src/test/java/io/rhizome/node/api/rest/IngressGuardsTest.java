@@ -67,6 +67,15 @@ class IngressGuardsTest {
   }
 
   @Test
+  void theCutPartOfAnOverlongTextIsNotCharged() throws Exception {
+    String body = "{'model':'minilm','input':'%s'}".formatted("word ".repeat(20_000));
+
+    JsonNode answer = RestFixture.json(node.send(request(EMBEDDINGS, body)));
+
+    assertThat(answer.at("/usage/prompt_tokens").asInt()).isEqualTo(8_192);
+  }
+
+  @Test
   void aRefusedBodyGivesTheTenantsPermitBack() throws Exception {
     node.policy.put("Tenant", "acme", "{\"concurrency\":1}");
 

@@ -57,6 +57,8 @@ class VisionEndpointTest {
     assertRefused(post("/v1/vision/custom/eye", "image", "no JSON"), 400, "object-detection");
     assertRefused(
         post("/v1/vision/custom/eye", "image", THINGS, "min_confidence", "sure"), 400, "'sure'");
+    assertRefused(
+        post("/v1/vision/custom/eye", "image", THINGS, "min_confidence", "60"), 400, "0 to 1");
     byte[] tooLarge = new byte[RestFixture.MAX_BYTES + 1];
     assertRefused(node.post("/v1/vision/custom/eye", tooLarge), 413, "request.maxBytes");
     assertRefused(
