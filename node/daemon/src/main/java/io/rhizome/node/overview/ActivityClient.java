@@ -9,6 +9,7 @@ import io.rhizome.v1.NodeActivity;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Requests activity reports from nodes. Thread-safe and non-blocking. */
@@ -37,14 +38,14 @@ public final class ActivityClient {
     this.ownReport = ownReport;
   }
 
-  /** Returns a node's report, or fails with a gRPC status. */
+  /** Returns a node's report, or fails as {@link PeerCalls#call} does. Always ends in time. */
   public CompletableFuture<NodeActivity> request(NodeId node) {
     return CompletableFuture.completedFuture(node).thenComposeAsync(this::call, loop);
   }
 
   private CompletableFuture<NodeActivity> call(NodeId node) {
     if (node.equals(self)) {
-      return ownReport.get();
+      return ownReport.get().orTimeout(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     }
     return calls.call(
         node,

@@ -8,13 +8,16 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.v1.NodeActivity;
 import io.rhizome.v1.NodeOverview;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -108,7 +111,13 @@ public final class ActivitySurvey {
   }
 
   private static String reason(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     Status.Code code = Status.fromThrowable(failure).getCode();
+    if (cause instanceof TimeoutException) {
+      code = Status.Code.DEADLINE_EXCEEDED;
+    } else if (cause instanceof IOException) {
+      code = Status.Code.UNAVAILABLE;
+    }
     return switch (code) {
       case UNIMPLEMENTED -> "the node runs an older release, which sends no reports";
       case DEADLINE_EXCEEDED -> "the node did not answer in time";
