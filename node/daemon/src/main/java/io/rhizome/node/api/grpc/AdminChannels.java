@@ -45,9 +45,12 @@ public final class AdminChannels implements AutoCloseable {
       throws IOException {
     InProcessServerBuilder builder = InProcessServerBuilder.forName(name).executor(blocking);
     for (PublicService service : services) {
-      builder.addService(
-          ServerInterceptors.intercept(
-              service.definition(), new AdminGuard(proofs, service.permissions())));
+      // The services for clients need a caller, which this channel does not have.
+      if (service.permissions().isForOperators()) {
+        builder.addService(
+            ServerInterceptors.intercept(
+                service.definition(), new AdminGuard(proofs, service.permissions())));
+      }
     }
     server = builder.build().start();
   }

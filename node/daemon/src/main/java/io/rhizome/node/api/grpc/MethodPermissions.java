@@ -46,6 +46,11 @@ public final class MethodPermissions {
     return new MethodPermissions(false, Map.of(), Map.of());
   }
 
+  /** Returns whether the service is one for operators. */
+  boolean isForOperators() {
+    return takesProofs;
+  }
+
   /** Lets callers with a permission call these methods. */
   public MethodPermissions allow(Permission permission, MethodDescriptor<?, ?>... methods) {
     return new MethodPermissions(
