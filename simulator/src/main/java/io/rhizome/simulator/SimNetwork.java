@@ -150,11 +150,6 @@ public final class SimNetwork {
     host(from).cutTo.set(host(to).number);
   }
 
-  /** Restores one direction of a link. */
-  public void restoreLink(String from, String to) {
-    host(from).cutTo.clear(host(to).number);
-  }
-
   /** Cuts all links between two groups of hosts until {@link #heal} is called. */
   public void partition(Collection<String> side, Collection<String> other) {
     for (String one : side) {

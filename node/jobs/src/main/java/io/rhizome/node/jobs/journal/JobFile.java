@@ -79,13 +79,6 @@ final class JobFile {
     return bytes.flip();
   }
 
-  /** Throws {@link IllegalArgumentException} if the trailer is inside an item. */
-  static void requireOwnEnd(JournalEntry entry, FileChannel file) throws IOException {
-    if (endOfItems(file, entry.bytes()) != entry.bytes()) {
-      throw new IllegalArgumentException("the file ends within an item");
-    }
-  }
-
   /** The end of the first item that reaches a position. */
   private static long endOfItems(FileChannel file, long end) throws IOException {
     long at = 0;
