@@ -33,7 +33,7 @@ import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import javax.net.ssl.SSLException;
 
-/** Wires the policy store, and the admission of nodes and clients that policy decides. */
+/** Wires the policy store, and the enrollment of nodes and clients that policy decides. */
 final class PolicyWiring {
   private static final long RECONCILE_MILLIS = 2_000;
 
@@ -106,7 +106,7 @@ final class PolicyWiring {
         blocking);
   }
 
-  /** Applies the admissions, revocations and gossip keys of policy from now on. */
+  /** Applies the enrollments, revocations and gossip keys of policy from now on. */
   void followEnrollments(GossipLoop gossip, MeshServer mesh, RevocationNotice revocation)
       throws SSLException {
     MeshKeys keys =

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Persists the mesh's admissions, one write at a time. Thread-safe. */
+/** Persists the mesh's enrollments, one write at a time. Thread-safe. */
 public final class EnrollmentsWriter {
   private static final Logger log = LoggerFactory.getLogger(EnrollmentsWriter.class);
 
@@ -29,8 +29,8 @@ public final class EnrollmentsWriter {
   }
 
   /**
-   * Writes the latest admissions if they changed. Does not block. Call periodically to retry failed
-   * writes.
+   * Writes the latest enrollments if they changed. Does not block. Call periodically to retry
+   * failed writes.
    */
   public void update() {
     if (saved != newest.get()) {
@@ -46,7 +46,7 @@ public final class EnrollmentsWriter {
       failed = false;
     } catch (IOException e) {
       if (!failed) {
-        log.error("cannot save the mesh's admissions, will retry: {}", e.getMessage());
+        log.error("cannot save the mesh's enrollments, will retry: {}", e.getMessage());
       }
       failed = true;
     }

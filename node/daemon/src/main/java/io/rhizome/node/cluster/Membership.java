@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gossip membership, restricted to admitted nodes. Labels from a node's admission override the
+ * The gossip membership, restricted to admitted nodes. Labels from a node's enrollment override the
  * labels that it advertises. Empty until gossip starts. Thread-safe.
  */
 public final class Membership implements Supplier<MembershipView> {
@@ -85,11 +85,11 @@ public final class Membership implements Supplier<MembershipView> {
         gossiped.self(), gossiped.version() + now.policy().version(), members);
   }
 
-  private static Member labelled(Member member, SortedMap<String, String> admission) {
+  private static Member labelled(Member member, SortedMap<String, String> enrollment) {
     NodeState state = member.state();
     SortedMap<String, String> labels = new TreeMap<>(state.labels());
     labels.keySet().removeAll(EntryBody.LABELS);
-    labels.putAll(admission);
+    labels.putAll(enrollment);
     return labels.equals(state.labels()) ? member : member.withState(state.withLabels(labels));
   }
 }

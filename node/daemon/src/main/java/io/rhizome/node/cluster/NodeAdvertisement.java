@@ -37,7 +37,7 @@ public final class NodeAdvertisement {
     this.labels = labels;
   }
 
-  /** Merges the configured labels, the admission's labels, which override them, and the name. */
+  /** Merges the configured labels, the enrollment's labels, which override them, and the name. */
   public static SortedMap<String, String> labels(
       NodeConfig config, NodeId id, PolicyEnrolledMembers enrolled) {
     SortedMap<String, String> all = new TreeMap<>(config.labels());

@@ -19,7 +19,7 @@ public interface EnrolledMembers {
   /** Returns a node's name; empty if it is not admitted. */
   Optional<String> name(NodeId node);
 
-  /** The labels that were given with admission ({@code region}, {@code site}, {@code tier}). */
+  /** The labels that were given with enrollment ({@code region}, {@code site}, {@code tier}). */
   SortedMap<String, String> labels(NodeId node);
 
   /** Verifies a signature by an admitted node or operator. */

@@ -32,7 +32,7 @@ public final class EnrolledPeerInterceptor implements ServerInterceptor {
     return new ServerCall.Listener<>() {};
   }
 
-  /** Checks the caller's admission before each outbound message. */
+  /** Checks the caller's enrollment before each outbound message. */
   private final class StillAdmitted<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final NodeId caller;
     private boolean closed;

@@ -5,9 +5,7 @@
  * <p>Start reading at {@link io.rhizome.node.models.Models}. {@code ModelImport} accepts pushes,
  * {@code ModelFetcher} downloads from holders through the port {@link
  * io.rhizome.node.models.ModelSource}, and {@link io.rhizome.node.models.ModelExports} serves the
- * downloads of peers. {@link io.rhizome.node.manifest.ManifestJson}, {@link
- * io.rhizome.node.models.ModelFile} and {@link io.rhizome.node.manifest.OnnxFile} are standalone
- * and also used by the CLI. This package does not depend on gRPC.
+ * downloads of peers. This package does not depend on gRPC.
  */
 @NullMarked
 package io.rhizome.node.models;

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome audit}: prints the audit log of policy. */
 @Command(
     name = "audit",
-    description = "Show the last 1024 policy changes and admissions, with author and time.")
+    description = "Show the last 1024 policy changes and enrollments, with author and time.")
 public final class AuditCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 /**
  * The changes that restore policy from a backup.
  *
- * <p>User-declared resources are restored exactly. Internal resources, such as admissions, are
+ * <p>User-declared resources are restored exactly. Internal resources, such as enrollments, are
  * never changed or deleted. They are recreated only if they are missing, were not revoked since,
  * and come from the same mesh. The mesh key and the founding record are never restored.
  *

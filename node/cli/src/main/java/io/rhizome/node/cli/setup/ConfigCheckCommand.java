@@ -47,7 +47,7 @@ final class ConfigCheckCommand implements Callable<Integer> {
     return count == 0 ? 0 : ExitStatus.FAILED;
   }
 
-  /** Returns the error that loading the initial admissions would cause, if any. Writes nothing. */
+  /** Returns the error that loading the initial enrollments would cause, if any. Writes nothing. */
   private static Optional<String> identityProblem(NodeConfig config) {
     try {
       var unused =

@@ -107,7 +107,7 @@ public final class JoinCommand implements Callable<Integer> {
     JoinResponse response =
         new JoinClient(identity, joinToken)
             .join(nodeName, claims(joinToken), line -> err.println(line));
-    saveAdmissions(response, identity);
+    saveEnrollments(response, identity);
     // Written last: the configuration file marks the directory as complete.
     DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
     PrintWriter out = spec.commandLine().getOut();
@@ -168,7 +168,7 @@ public final class JoinCommand implements Callable<Integer> {
     return claims;
   }
 
-  private void saveAdmissions(JoinResponse response, Identity identity) throws IOException {
+  private void saveEnrollments(JoinResponse response, Identity identity) throws IOException {
     Enrollments enrollments =
         Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
     if (!enrollments.isNode(identity.nodeId())) {

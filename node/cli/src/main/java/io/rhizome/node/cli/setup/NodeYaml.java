@@ -93,7 +93,7 @@ record NodeYaml(
         seeds:
         %s
 
-        # Labels of your own; region, security, site and tier come with admission.
+        # Labels of your own; region, security, site and tier come with enrollment.
         # labels:
         #   rack: r12
 

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Requests this node's admission to a mesh. Blocks; not thread-safe. */
+/** Requests this node's enrollment to a mesh. Blocks; not thread-safe. */
 public final class JoinClient {
   private static final int ROUNDS = 4;
   private static final long PAUSE_MILLIS = 500;

@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Helpers for the canonical JSON bodies of admission resources. */
+/** Helpers for the canonical JSON bodies of enrollment resources. */
 final class EnrollmentJson {
   static final JsonMapper MAPPER = JsonMapper.builder().build();
 

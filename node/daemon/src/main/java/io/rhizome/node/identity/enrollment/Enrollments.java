@@ -97,7 +97,7 @@ public final class Enrollments implements EnrolledMembers {
     return of(new PolicySnapshot(policy.version(), resources));
   }
 
-  /** Returns a snapshot with only the admission resources. */
+  /** Returns a snapshot with only the enrollment resources. */
   public PolicySnapshot policy() {
     return policy;
   }

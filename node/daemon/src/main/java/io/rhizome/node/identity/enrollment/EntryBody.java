@@ -12,7 +12,7 @@ import java.util.List;
 
 /** The body of {@code Node} and {@code Operator}: {@code {"key":..,"labels":{..},"name":..}}. */
 public final class EntryBody {
-  /** The labels that can be set only at admission. */
+  /** The labels that can be set only at enrollment. */
   public static final List<String> LABELS = List.of("region", "security", "site", "tier");
 
   private EntryBody() {}
