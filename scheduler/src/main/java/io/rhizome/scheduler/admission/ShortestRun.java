@@ -53,6 +53,6 @@ final class ShortestRun {
 
   /** The estimate; 0 before the first sample. */
   long nanos() {
-    return (long) (MARGIN * Math.pow(evenness, FEW_SAMPLES / (double) seen) * shortestNanos);
+    return (long) (MARGIN * StrictMath.pow(evenness, FEW_SAMPLES / (double) seen) * shortestNanos);
   }
 }
