@@ -141,6 +141,11 @@ final class VoterRound {
       List<String> all = new ArrayList<>(reasons);
       silent.forEach(voter -> all.add(voter.shortName() + ": no answer yet"));
       String why = String.join("; ", all);
+      if (!sawNoQuorum && !maybeCommitted && silent.isEmpty()) {
+        why =
+            "no voter is reachable, so policy cannot change (%s); `rhizome policy status` lists the voters"
+                .formatted(why);
+      }
       verdict =
           maybeCommitted || !silent.isEmpty()
               ? new PolicyException(Code.UNKNOWN, "the change may or may not be committed; " + why)
