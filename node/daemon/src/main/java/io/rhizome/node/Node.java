@@ -237,6 +237,11 @@ public final class Node implements AutoCloseable {
     return new Endpoint(config.http().bind(), rest.port());
   }
 
+  /** The methods and paths that the HTTP port answers, those of all features included. */
+  public List<String> httpOperations() {
+    return rest.operations();
+  }
+
   /**
    * Leaves the mesh and waits at most {@code limit} for running requests. Call {@link #close}
    * afterwards.

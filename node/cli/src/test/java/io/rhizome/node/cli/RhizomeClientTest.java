@@ -12,7 +12,6 @@ import io.rhizome.client.Requests;
 import io.rhizome.client.Responses;
 import io.rhizome.client.RhizomeClient;
 import io.rhizome.node.Node;
-import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -20,8 +19,6 @@ import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.JobResult;
 import io.rhizome.v1.JobSpec;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,27 +50,7 @@ class RhizomeClientTest {
 
   @BeforeAll
   static void startANodeWithAModel() throws Exception {
-    String[] init;
-    try (ServerSocket api = freePort();
-        ServerSocket http = freePort();
-        ServerSocket mesh = freePort()) {
-      init =
-          new String[] {
-            "init",
-            dir.toString(),
-            "--nodes=1",
-            "--api-port=" + api.getLocalPort(),
-            "--http-port=" + http.getLocalPort(),
-            "--mesh-port=" + mesh.getLocalPort()
-          };
-    }
-    assertThat(CliRun.of(init).status()).isZero();
-    node =
-        Node.start(
-            NodeConfig.load(
-                dir.resolve("node-1").resolve(NodeConfig.FILE),
-                new TreeMap<>(),
-                new TreeMap<>(Map.of("api.plaintext", "false"))));
+    node = InProcessNodes.start(dir, Map.of("api.plaintext", "false"));
     address = "tls://" + node.apiEndpoint();
     operator =
         RhizomeClient.to(address)
@@ -84,10 +61,6 @@ class RhizomeClientTest {
         .atMost(PATIENCE)
         .ignoreException(StatusRuntimeException.class)
         .until(() -> operator.push("digits", DIGITS) > 0);
-  }
-
-  private static ServerSocket freePort() throws IOException {
-    return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
   @AfterAll

@@ -5,7 +5,6 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactories;
 import com.linecorp.armeria.server.HttpService;
-import com.linecorp.armeria.server.Route;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceBindingBuilder;
@@ -35,6 +34,7 @@ import java.net.InetSocketAddress;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -212,9 +212,23 @@ public final class RestServer implements AutoCloseable {
         .build(service);
   }
 
-  /** Returns the routes that the server answers. */
-  List<Route> routes() {
-    return server.serviceConfigs().stream().map(ServiceConfig::route).toList();
+  /** Returns the {@linkplain #operation operations} that the server answers. */
+  public List<String> operations() {
+    return server.serviceConfigs().stream()
+        .map(ServiceConfig::route)
+        .flatMap(
+            route ->
+                route.methods().stream()
+                    .filter(method -> method != HttpMethod.HEAD && method != HttpMethod.OPTIONS)
+                    .map(method -> operation(method.name(), route.patternString())))
+        .toList();
+  }
+
+  /** Names a route as {@code GET /v1/jobs/*}: without names of parameters or a trailing slash. */
+  public static String operation(String method, String path) {
+    return method.toUpperCase(Locale.ROOT)
+        + " "
+        + path.replaceAll("/[{:*][^/]*", "/*").replaceAll("(?<=.)/$", "");
   }
 
   /** Returns the bound port. */

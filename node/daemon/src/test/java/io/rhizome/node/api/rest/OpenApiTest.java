@@ -7,8 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.server.Route;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListJobsResponse;
@@ -17,7 +15,6 @@ import io.rhizome.v1.PolicyStatusResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -38,10 +35,10 @@ class OpenApiTest {
     for (var path : document().path("paths").properties()) {
       path.getValue()
           .fieldNames()
-          .forEachRemaining(method -> documented.add(normalize(method, path.getKey())));
+          .forEachRemaining(method -> documented.add(RestServer.operation(method, path.getKey())));
     }
     try (RestFixture node = new RestFixture()) {
-      List<String> served = node.routes().stream().flatMap(OpenApiTest::operations).toList();
+      List<String> served = node.operations();
       assertThat(documented).containsAll(served).containsAll(ENGINE_ROUTES);
       documented.removeAll(ENGINE_ROUTES);
       assertThat(served).containsAll(documented).contains("POST /v1/*");
@@ -75,19 +72,6 @@ class OpenApiTest {
         assertFieldsExist(schemas, field.getMessageType());
       }
     }
-  }
-
-  private static Stream<String> operations(Route route) {
-    return route.methods().stream()
-        .filter(method -> method != HttpMethod.HEAD && method != HttpMethod.OPTIONS)
-        .map(method -> normalize(method.name(), route.patternString()));
-  }
-
-  /** Replaces path parameters and wildcards with an asterisk, and drops a trailing slash. */
-  private static String normalize(String method, String path) {
-    return method.toUpperCase(Locale.ROOT)
-        + " "
-        + path.replaceAll("/[{:*][^/]*", "/*").replaceAll("(?<=.)/$", "");
   }
 
   private static JsonNode document() throws IOException {

@@ -3,7 +3,6 @@ package io.rhizome.node.api.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.linecorp.armeria.server.Route;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -228,8 +227,8 @@ final class RestFixture implements AutoCloseable {
     return serving.counters().tokens();
   }
 
-  List<Route> routes() {
-    return server.routes();
+  List<String> operations() {
+    return server.operations();
   }
 
   int port() {
