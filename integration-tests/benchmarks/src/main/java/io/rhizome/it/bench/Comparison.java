@@ -97,7 +97,8 @@ final class Comparison {
           timing.warmUps(),
           number -> {
             for (Load load : loads) {
-              measure(load, target, Duration.ZERO, WARM_UP.dividedBy(loads.size()));
+              // A cold node may answer nothing in its first window, which has no quantiles then.
+              var unused = send(load, target, Duration.ZERO, WARM_UP.dividedBy(loads.size()));
             }
             return target.name() + " warm-up " + number;
           });
@@ -123,22 +124,26 @@ final class Comparison {
 
   private Measured measure(Load load, Target target, Duration leadIn, Duration window)
       throws IOException, InterruptedException {
-    ModelInferRequest request = Echo.request(load.bytes());
-    LoadClient client = Objects.requireNonNull(clients.get(target));
-    Echo.verify(request, client.call(request, CALL_LIMIT));
-    LoadClient.Window seen =
-        client.run(
-            request.toByteArray(),
-            load.bytes(),
-            load.concurrency(),
-            leadIn,
-            window,
-            () -> ProcessCounters.cpuSeconds(target.pid()));
+    LoadClient.Window seen = send(load, target, leadIn, window);
     return new Measured(
         seen.latencies().quantile(0.50) / 1e3,
         seen.latencies().quantile(0.99) / 1e3,
         seen.perSecond(),
         seen.counted() * 1e6 / seen.latencies().count());
+  }
+
+  private LoadClient.Window send(Load load, Target target, Duration leadIn, Duration window)
+      throws IOException, InterruptedException {
+    ModelInferRequest request = Echo.request(load.bytes());
+    LoadClient client = Objects.requireNonNull(clients.get(target));
+    Echo.verify(request, client.call(request, CALL_LIMIT));
+    return client.run(
+        request.toByteArray(),
+        load.bytes(),
+        load.concurrency(),
+        leadIn,
+        window,
+        () -> ProcessCounters.cpuSeconds(target.pid()));
   }
 
   /** Returns the mean of a figure over all rounds. */
