@@ -61,7 +61,8 @@ def check(since: float, allowed: list[str]) -> bool:
                 passed &= test in allowed
     # A filter or a wrong class name drops tests without reporting a skip.
     for class_name in declared_classes():
-        if class_name not in reported:
+        # ArchUnit reports a class without its package.
+        if reported.isdisjoint({class_name, class_name.rpartition(".")[2]}):
             print(f"NOT RUN: {class_name} has no report; check its name (*Test or *IT), its tags and its @BeforeAll")
             passed = False
     return passed
