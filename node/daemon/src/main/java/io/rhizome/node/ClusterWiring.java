@@ -22,6 +22,7 @@ import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.mesh.GossipStreams;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
@@ -101,7 +102,7 @@ final class ClusterWiring {
     channels =
         shutdown.add(
             new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
-    peers = new PeerCalls(channels::to);
+    peers = channels.calls(Lane.CONTROL);
     meshId = enrollments.known().mesh().orElseThrow();
   }
 

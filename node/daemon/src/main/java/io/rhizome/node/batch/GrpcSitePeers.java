@@ -27,6 +27,7 @@ import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.site.SitePeers;
 import io.rhizome.node.mesh.BlockingClientStream;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.protocol.MalformedException;
@@ -81,7 +82,7 @@ public final class GrpcSitePeers implements SitePeers {
    */
   public GrpcSitePeers(MeshChannels channels, Supplier<MembershipView> membership, String site) {
     this.channels = channels;
-    this.calls = new PeerCalls(channels::to);
+    this.calls = channels.calls(Lane.CONTROL);
     this.membership = membership;
     this.site = site;
   }

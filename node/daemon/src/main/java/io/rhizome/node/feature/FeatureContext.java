@@ -12,6 +12,7 @@ import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
@@ -63,6 +64,11 @@ public record FeatureContext(
     ServedModels served,
     Ingress ingress,
     Supplier<StatusResponse> status) {
+
+  /** What is known of the links to peers. */
+  public LinkProfiles links() {
+    return channels.links();
+  }
 
   /** Resolves the model names that clients use. */
   public ModelNames names() {

@@ -24,7 +24,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps at most one connection per peer and event loop. Thread-safe; does not block.
+ * Keeps at most one connection per peer, lane and event loop. Thread-safe; does not block.
  *
  * <p>A connection opens on first use. It closes when the peer leaves, restarts or changes its
  * address. A failing connection is replaced on use, because gRPC would back off for up to two
@@ -48,10 +48,11 @@ public final class MeshChannels implements AutoCloseable {
   private final Supplier<MembershipView> membership;
   private final int maxMessageBytes;
   private final LinkTraffic traffic;
+  private final LinkProfiles links;
   private final ConcurrentMap<Key, Connection> connections = new ConcurrentHashMap<>();
   private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
 
-  private record Key(NodeId peer, EventLoop loop) {}
+  private record Key(NodeId peer, Lane lane, EventLoop loop) {}
 
   private record Connection(
       ManagedChannel channel, Endpoint address, long incarnation, long madeNanos) {
@@ -79,14 +80,30 @@ public final class MeshChannels implements AutoCloseable {
     this.membership = membership;
     this.maxMessageBytes = maxMessageBytes;
     this.traffic = traffic;
+    this.links = new LinkProfiles(membership, traffic);
+  }
+
+  /** What is known of the links that the connections cross. */
+  public LinkProfiles links() {
+    return links;
+  }
+
+  /** Returns the channel for control traffic, as {@link #to(NodeId, Lane)} does. */
+  public @Nullable ManagedChannel to(NodeId peer) {
+    return to(peer, Lane.CONTROL);
+  }
+
+  /** Returns a caller whose calls travel in one lane. */
+  public PeerCalls calls(Lane lane) {
+    return new PeerCalls(peer -> to(peer, lane));
   }
 
   /**
    * Returns the channel to a peer on the calling event loop; null if the node is not a usable
    * member.
    */
-  public @Nullable ManagedChannel to(NodeId peer) {
-    Key key = new Key(peer, loops.current());
+  public @Nullable ManagedChannel to(NodeId peer, Lane lane) {
+    Key key = new Key(peer, lane, loops.current());
     Connection connection = connections.get(key);
     if (connection != null && !connection.isStuck()) {
       return connection.channel();

@@ -75,6 +75,11 @@ public final class SiteAccounts {
     return restored;
   }
 
+  /** True if the link between two sites has a price or a cap. */
+  boolean isPriced(String from, String to) {
+    return terms.link(from, to).isMetered();
+  }
+
   /** Accounts for the traffic since the last call, which was so long ago. */
   synchronized void sample(long elapsedNanos) {
     if (!usage.month().equals(month())) {

@@ -25,6 +25,7 @@ public final class SitesFeature implements Feature {
             node.policy(),
             node.config().data().resolve("links"),
             InstantSource.system());
+    node.links().setPriced(accounts::isPriced);
     inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
     exchange = new LinkUsageExchange(node.peers(), accounts);
     SiteMonitor monitor =

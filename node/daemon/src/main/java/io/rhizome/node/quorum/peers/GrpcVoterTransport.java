@@ -11,6 +11,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.InviteRequest;
 import io.rhizome.mesh.v1.RaftRequest;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.policy.raft.VoterTransport;
@@ -36,7 +37,7 @@ public final class GrpcVoterTransport implements VoterTransport {
 
   public GrpcVoterTransport(MeshChannels channels) {
     this.channels = channels;
-    this.calls = new PeerCalls(channels::to);
+    this.calls = channels.calls(Lane.CONTROL);
   }
 
   @Override

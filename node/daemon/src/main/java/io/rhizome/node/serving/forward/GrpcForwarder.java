@@ -16,6 +16,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.protocol.HopMetadata;
@@ -51,14 +52,14 @@ public final class GrpcForwarder implements Forwarder {
   /** Creates a forwarder that charges responses to {@code inFlight}. */
   public GrpcForwarder(MeshChannels channels, InFlightBytes inFlight) {
     this.channels = channels;
-    this.calls = new PeerCalls(channels::to);
+    this.calls = channels.calls(Lane.REQUESTS);
     this.inFlight = inFlight;
   }
 
   @Override
   public Cancellable forward(
       NodeId to, HopMetadata hop, byte[] message, @Nullable TraceContext trace, Result result) {
-    ManagedChannel channel = channels.to(to);
+    ManagedChannel channel = channels.to(to, Lane.REQUESTS);
     if (channel == null) {
       result.onBroken("left the mesh", false);
       return () -> {};
@@ -96,7 +97,7 @@ public final class GrpcForwarder implements Forwarder {
       EngineRequest request,
       @Nullable TraceContext trace,
       StreamResult result) {
-    ManagedChannel channel = channels.to(to);
+    ManagedChannel channel = channels.to(to, Lane.REQUESTS);
     if (channel == null) {
       result.onBroken("left the mesh", false);
       return StreamHandle.NONE;
