@@ -201,15 +201,21 @@ final class MeshIT {
     for (int i : new int[] {PUSHED_TO, BYSTANDER}) {
       Status status = statusOf(() -> mesh.client(i).infer(request, Duration.ofMillis(300)));
       assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+      awaitIdle(mesh);
       // A gRPC client gives up by itself. This client would wait for the answer, so only the node
       // can end it.
       HttpResponse<String> ended = inferOverRest(mesh.node(i), "timer", Duration.ofMillis(300));
       assertThat(ended.statusCode()).as(ended.body()).isEqualTo(504);
+      awaitIdle(mesh);
     }
-    Awaitility.await("nothing of it left in flight")
+    assertThat(mesh.client(BYSTANDER).infer(request, LIMIT).getModelName()).isEqualTo("timer");
+  }
+
+  /** A request that found an expired run still in its slot would be rejected as overload. */
+  private static void awaitIdle(LocalMesh mesh) {
+    Awaitility.await("nothing left in flight")
         .atMost(LIMIT)
         .until(() -> inFlight(mesh, PUSHED_TO) == 0 && inFlight(mesh, BYSTANDER) == 0);
-    assertThat(mesh.client(BYSTANDER).infer(request, LIMIT).getModelName()).isEqualTo("timer");
   }
 
   private static HttpResponse<String> inferOverRest(
