@@ -18,7 +18,8 @@ install_packages() {
   command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
   command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
-  command -v ip >/dev/null || packages+=(iproute2)                      # SlowLinkIT, ContainersIT
+  command -v ip >/dev/null || packages+=(iproute2)                      # the wide-area test bed, ContainersIT
+  command -v nft >/dev/null || packages+=(nftables)                     # the wide-area test bed
   command -v iptables >/dev/null || packages+=(iptables)                # ContainersIT
   command -v debootstrap >/dev/null || packages+=(debootstrap)          # the base image of ContainersIT
   docker version >/dev/null 2>&1 || command -v dockerd >/dev/null || packages+=(docker.io)

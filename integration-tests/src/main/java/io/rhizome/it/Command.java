@@ -61,7 +61,7 @@ public record Command(List<String> words, int exit, String out, String err) {
   }
 
   /** Removes the caller's {@code RHIZOME_*} variables from a child's environment. */
-  static void clearRhizomeEnvironment(ProcessBuilder builder) {
+  public static void clearRhizomeEnvironment(ProcessBuilder builder) {
     builder.environment().keySet().removeIf(name -> name.startsWith("RHIZOME_"));
   }
 

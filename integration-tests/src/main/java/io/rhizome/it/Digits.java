@@ -78,7 +78,7 @@ public final class Digits {
   }
 
   /** Returns the CLI arguments that push the model from a file. */
-  static List<String> pushArguments(Path file, String name) {
+  public static List<String> pushArguments(Path file, String name) {
     return List.of(
         "model",
         "push",
@@ -114,7 +114,7 @@ public final class Digits {
   }
 
   /** Returns the {@code model push} options that make the model accept PNG and JPEG. */
-  static String[] steps() {
+  public static String[] steps() {
     return new String[] {
       "--preprocess", "decode(gray) resize(8,8) scale(1/240)", "--postprocess", "softmax topk(1)"
     };

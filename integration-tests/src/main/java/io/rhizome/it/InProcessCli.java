@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
  * startup per command. Only for client commands: those that read the environment or start a node
  * need their own process. Thread-safe.
  */
-final class InProcessCli {
+public final class InProcessCli {
   private final ClassLoader classes;
   private final Method run;
 
@@ -47,7 +47,7 @@ final class InProcessCli {
   }
 
   /** Returns the singleton, whose classes are loaded on first use. */
-  static InProcessCli get() {
+  public static InProcessCli get() {
     return Loaded.CLI;
   }
 
@@ -69,7 +69,7 @@ final class InProcessCli {
    * Runs a command to completion. On timeout, interrupts it and throws an {@link
    * IllegalStateException} with its output.
    */
-  Command run(Duration limit, List<String> words) throws InterruptedException {
+  public Command run(Duration limit, List<String> words) throws InterruptedException {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     Object[] arguments = {

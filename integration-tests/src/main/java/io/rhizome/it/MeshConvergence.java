@@ -12,14 +12,14 @@ import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
 /** Waits, with a timeout, until the views of all nodes agree. */
-final class MeshConvergence {
+public final class MeshConvergence {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SPREAD_LIMIT = Duration.ofMinutes(1);
 
   private MeshConvergence() {}
 
   /** Waits until all nodes consider each other usable. */
-  static void awaitMembers(List<PublicPortClient> nodes) {
+  public static void awaitMembers(List<PublicPortClient> nodes) {
     await(
         nodes,
         "every node to know every other",
@@ -28,7 +28,7 @@ final class MeshConvergence {
   }
 
   /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
-  static void awaitHolders(List<PublicPortClient> nodes, String model, int holders) {
+  public static void awaitHolders(List<PublicPortClient> nodes, String model, int holders) {
     await(
         nodes,
         "every node to know the " + holders + " holders of " + model,

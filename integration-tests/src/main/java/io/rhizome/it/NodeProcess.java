@@ -45,7 +45,8 @@ public final class NodeProcess {
   private List<String> within = List.of();
   private final SortedMap<String, String> environment = new TreeMap<>();
 
-  NodeProcess(Path launcher, Path directory, int apiPort, int httpPort) {
+  /** Describes a node without starting it. */
+  public NodeProcess(Path launcher, Path directory, int apiPort, int httpPort) {
     this.name = String.valueOf(directory.getFileName());
     this.directory = directory;
     this.log = directory.resolveSibling(name + ".log");
@@ -95,7 +96,7 @@ public final class NodeProcess {
   }
 
   /**
-   * Sets a command prefix, such as {@code ip netns exec NAME}, for the node and for CLI calls to
+   * Sets a command prefix, such as {@code nsenter --net=FILE}, for the node and for CLI calls to
    * it. The prefix command must {@code exec} its arguments.
    */
   public void runWithin(List<String> command) {
@@ -106,7 +107,8 @@ public final class NodeProcess {
     return within;
   }
 
-  void useQuickJit() {
+  /** Limits the node to the C1 compiler from its next start. */
+  public void useQuickJit() {
     quickJit = true;
   }
 

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A plaintext client of a node's public gRPC port. It never retries, so every failure is visible.
+ * A client of a node's public gRPC port. It never retries, so every failure is visible.
  * Thread-safe.
  */
 public final class PublicPortClient implements AutoCloseable {
@@ -21,19 +21,19 @@ public final class PublicPortClient implements AutoCloseable {
 
   private final ManagedChannel channel;
 
-  /** Creates a client for a loopback port. Connects on first use. */
+  /** Creates a plaintext client for a loopback port. Connects on first use. */
   public PublicPortClient(int port) {
     this("127.0.0.1", port);
   }
 
-  /** Creates a client that connects on first use. */
+  /** Creates a plaintext client that connects on first use. */
   public PublicPortClient(String host, int port) {
-    this.channel =
-        NettyChannelBuilder.forAddress(host, port)
-            .usePlaintext()
-            .disableRetry()
-            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .build();
+    this(NettyChannelBuilder.forAddress(host, port).usePlaintext());
+  }
+
+  /** Creates a client with the builder's address, TLS and credentials. */
+  public PublicPortClient(NettyChannelBuilder builder) {
+    this.channel = builder.disableRetry().maxInboundMessageSize(MAX_MESSAGE_BYTES).build();
   }
 
   /** Returns an inference stub whose deadline starts now. */
