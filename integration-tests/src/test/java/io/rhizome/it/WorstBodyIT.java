@@ -34,6 +34,7 @@ import io.rhizome.it.WorstMessages.Variant;
 import io.rhizome.it.engine.MockEngine;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.CommandRelayServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobServiceGrpc;
@@ -484,6 +485,12 @@ final class WorstBodyIT {
                 "VerifyModels",
                 "UnloadModel",
                 "RemoveModel"),
+            rows(
+                CommandRelayServiceGrpc.getServiceDescriptor(),
+                Needs.VIEWER,
+                OPEN_QUERY,
+                "call {method: 'rhizome.v1.AdminService/Status'}",
+                "RelayCommand"),
             rows(engines, Needs.VIEWER, SMALL, "", "ListEngines"),
             rows(engines, Needs.OPERATOR, SMALL, url, "AttachEngine", "DetachEngine"),
             rows(placement, Needs.VIEWER, SMALL, "", "GetPlacement"),

@@ -6,13 +6,16 @@ import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.grpc.ApiServer;
+import io.rhizome.node.api.grpc.CommandRelay;
 import io.rhizome.node.api.grpc.InferenceService;
 import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.grpc.RelayedCommands;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.mesh.PeerService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -31,6 +34,7 @@ final class ApiWiring {
   private final List<PublicService> services;
   private final ModelControl control;
   private final AdminChannels adminChannels;
+  private final RelayedCommands commands;
 
   ApiWiring(
       ClusterWiring cluster,
@@ -54,6 +58,12 @@ final class ApiWiring {
     services = features.stream().flatMap(feature -> feature.publicServices().stream()).toList();
     adminChannels = cluster.shutdown.add(new AdminChannels(cluster.id, cluster.channels::to));
     adminChannels.serve(services, cluster.proofs, cluster.blocking);
+    commands = new RelayedCommands(services);
+  }
+
+  /** The operators' calls that peers may relay to the mesh port. */
+  List<PeerService> peerServices() {
+    return commands.peerServices(cluster.proofs);
   }
 
   ApiServer startGrpc() throws IOException {
@@ -62,6 +72,7 @@ final class ApiWiring {
             policy.access, requests.serving, requests.served, requests.ingress, control, ready);
     List<PublicService> all = new ArrayList<>(services);
     all.add(PublicService.of(inference::definition, InferenceService.PERMISSIONS));
+    all.add(PublicService.of(new CommandRelay(commands, adminChannels), CommandRelay.PERMISSIONS));
     ApiServer api =
         cluster.shutdown.add(
             new ApiServer(

@@ -94,7 +94,7 @@ public final class Node implements AutoCloseable {
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(context());
     ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
-    mesh = startMeshServer();
+    mesh = startMeshServer(ports);
     api = ports.startGrpc();
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
@@ -162,13 +162,14 @@ public final class Node implements AutoCloseable {
         status::now);
   }
 
-  private MeshServer startMeshServer() throws IOException {
+  private MeshServer startMeshServer(ApiWiring ports) throws IOException {
     int maxBytes = config.request().maxBytes();
     List<PeerService> services = new ArrayList<>();
     services.add(
         new ForwardService(cluster.id, requests.serving, cluster.loops).asPeerService(maxBytes));
     services.add(PeerService.of(streams));
     features.forEach(feature -> services.addAll(feature.peerServices()));
+    services.addAll(ports.peerServices());
     JoinService join =
         new JoinService(
             new JoinHandler(cluster.id, policy.store(), System::nanoTime),

@@ -4,6 +4,7 @@ package io.rhizome.client.calls;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,14 @@ public record NodeAddress(Endpoint endpoint, Transport transport, @Nullable Node
   /** Returns an address whose transport is detected when connecting. */
   public static NodeAddress of(Endpoint endpoint) {
     return new NodeAddress(endpoint, Transport.DETECTED, null);
+  }
+
+  /** Returns the address that a peer advertises. It requires TLS if this address does. */
+  NodeAddress forPeer(NodeInfo peer) {
+    return new NodeAddress(
+        Endpoint.parse(peer.getApiAddress()),
+        transport == Transport.TLS ? Transport.TLS : Transport.DETECTED,
+        null);
   }
 
   /** Reads {@code HOST:PORT}, {@code tls://HOST:PORT}, the same with {@code #ID}, or plain://. */

@@ -5,12 +5,14 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
@@ -24,6 +26,7 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.ChallengeResponse;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.JobServiceGrpc;
@@ -39,6 +42,8 @@ import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -57,6 +62,9 @@ public final class NodeClient implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 1 << 30;
   private static final long READ_SECONDS = 10;
 
+  /** Generous for a thin link: the entry node ends a call as soon as it loses the target. */
+  private static final long RELAYED_READ_SECONDS = 60;
+
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -66,7 +74,10 @@ public final class NodeClient implements AutoCloseable {
   /** Null for a plain-text connection. */
   private final @Nullable NodeTrust trust;
 
-  private final ManagedChannel channel;
+  private final ManagedChannel connection;
+
+  /** The connection, or a channel through it to another node. */
+  private final Channel channel;
 
   public NodeClient(NodeAddress address, Credentials credentials) {
     this.address = address;
@@ -76,7 +87,7 @@ public final class NodeClient implements AutoCloseable {
       headers.put(AUTHORIZATION, "Bearer " + credentials.apiKey());
     }
     this.trust = speaksTls() ? new NodeTrust(address, credentials.known()) : null;
-    this.channel =
+    this.connection =
         secured(
                 NettyChannelBuilder.forAddress(
                     address.endpoint().host(), address.endpoint().port()))
@@ -86,6 +97,77 @@ public final class NodeClient implements AutoCloseable {
                 new ConnectionErrorInterceptor(),
                 MetadataUtils.newAttachHeadersInterceptor(headers))
             .build();
+    this.channel = connection;
+  }
+
+  /** Creates a client for a peer that uses the connection of {@code entry}. */
+  private NodeClient(NodeClient entry, NodeInfo peer, boolean relayed) {
+    NodeId id = NodeId.parse(peer.getNodeId());
+    this.address = entry.address.forPeer(peer);
+    this.credentials = entry.credentials.expecting(id);
+    this.trust = entry.trust;
+    this.connection = entry.connection;
+    this.channel = relayed ? new RelayedChannel(id, entry::authenticated) : connection;
+  }
+
+  /**
+   * Returns a client for the operators' services of a node that this one has listed. Its calls act
+   * on that node or fail. They pass through this node and the mesh. If one of the two runs an older
+   * release, or the mesh has no path, they go to the peer's public port.
+   *
+   * <p>The result replaces this client: use and close only the result.
+   */
+  public NodeClient switchTo(NodeInfo peer) {
+    Status relaying;
+    try {
+      NodeClient through = new NodeClient(this, peer, !peer.getSelf());
+      if (peer.getSelf()) {
+        ChallengeResponse unused = through.challenge();
+      } else {
+        // Release 0.2 accepts a relayed challenge, but not this call.
+        StatusResponse unused = through.admin().status(StatusRequest.getDefaultInstance());
+      }
+      return through;
+    } catch (StatusRuntimeException e) {
+      relaying = e.getStatus();
+    }
+    close();
+    try {
+      return connectDirectly(peer);
+    } catch (StatusRuntimeException e) {
+      if (relaying.getCode() == Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      throw Status.UNAVAILABLE
+          .withDescription(
+              "through %s: %s; directly: %s"
+                  .formatted(address, relaying.getDescription(), e.getStatus().getDescription()))
+          .asRuntimeException();
+    }
+  }
+
+  /** Connects to a peer's public port, and fails unless that very node answers there. */
+  public NodeClient connectDirectly(NodeInfo peer) {
+    NodeClient direct =
+        new NodeClient(
+            address.forPeer(peer), credentials.expecting(NodeId.parse(peer.getNodeId())));
+    try {
+      ChallengeResponse unused = direct.challenge();
+      return direct;
+    } catch (RuntimeException e) {
+      direct.close();
+      throw e;
+    }
+  }
+
+  /** Returns the connection for one call, with a proof if an operator key is configured. */
+  private Channel authenticated() {
+    Identity operator = operator();
+    return operator == null ? channel : ClientInterceptors.intercept(channel, proof(operator));
+  }
+
+  private long readSeconds() {
+    return channel instanceof RelayedChannel ? RELAYED_READ_SECONDS : READ_SECONDS;
   }
 
   private NettyChannelBuilder secured(NettyChannelBuilder builder) {
@@ -153,14 +235,16 @@ public final class NodeClient implements AutoCloseable {
         .orElse(0);
   }
 
-  /** Adds an operator proof if an operator key is configured. */
+  /** Adds a proof to a read if an operator key is configured. Relayed reads prove it at entry. */
   private <S extends AbstractStub<S>> S asOperator(S stub) {
+    Identity operator = channel instanceof RelayedChannel ? null : operator();
+    return operator == null ? stub : stub.withInterceptors(proof(operator));
+  }
+
+  private @Nullable Identity operator() {
     Path operator = credentials.operator();
-    if (operator == null) {
-      return stub;
-    }
     try {
-      return stub.withInterceptors(proof(Credentials.loadOperator(operator)));
+      return operator == null ? null : Credentials.loadOperator(operator);
     } catch (IOException e) {
       throw new ConfigException(operator + ": cannot be read: " + e.getMessage(), e);
     }
@@ -168,12 +252,25 @@ public final class NodeClient implements AutoCloseable {
 
   private AdminServiceGrpc.AdminServiceBlockingStub reading() {
     return AdminServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+        .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS);
   }
 
   /** Fetches a challenge and returns a proof for a single call. */
   private OperatorProof proof(Identity by) {
-    return new OperatorProof(by, reading().challenge(ChallengeRequest.getDefaultInstance()));
+    return new OperatorProof(by, challenge());
+  }
+
+  /** Fetches a challenge. Refuses one of an unexpected node, so that no proof is made for it. */
+  private ChallengeResponse challenge() {
+    ChallengeResponse challenge = reading().challenge(ChallengeRequest.getDefaultInstance());
+    NodeId expected = credentials.known().node();
+    NodeId found = NodeId.of(challenge.getNodeId().toByteArray());
+    if (expected != null && !expected.equals(found)) {
+      throw Status.UNAUTHENTICATED
+          .withDescription(NodeTrust.anotherNode(address, found, expected))
+          .asRuntimeException();
+    }
+    return challenge;
   }
 
   /** Returns the connection, for stubs of other services. Its calls carry the API key. */
@@ -200,7 +297,7 @@ public final class NodeClient implements AutoCloseable {
   public ListEnginesResponse listEngines() {
     return asOperator(
             EngineServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+                .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .listEngines(ListEnginesRequest.getDefaultInstance());
   }
 
@@ -213,7 +310,7 @@ public final class NodeClient implements AutoCloseable {
   public PlacementOverview placementOverview() {
     return asOperator(
             PlacementServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+                .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .getPlacement(GetPlacementRequest.getDefaultInstance());
   }
 
@@ -221,7 +318,7 @@ public final class NodeClient implements AutoCloseable {
   public ListRolloutsResponse rollouts() {
     return asOperator(
             RolloutServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS))
+                .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .listRollouts(ListRolloutsRequest.getDefaultInstance());
   }
 
@@ -233,7 +330,7 @@ public final class NodeClient implements AutoCloseable {
   /** Returns a stub with a short deadline for proposals, which carry their own signatures. */
   public PolicyServiceGrpc.PolicyServiceBlockingStub policy() {
     return PolicyServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+        .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS);
   }
 
   /** Returns a policy stub for one call with an operator proof. */
@@ -244,7 +341,7 @@ public final class NodeClient implements AutoCloseable {
   /** Returns a job stub with a short deadline. */
   public JobServiceGrpc.JobServiceBlockingStub jobs() {
     return JobServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(READ_SECONDS, TimeUnit.SECONDS);
+        .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS);
   }
 
   /** Returns a stub for streaming job calls, without a deadline. */
@@ -254,7 +351,7 @@ public final class NodeClient implements AutoCloseable {
 
   @Override
   public void close() {
-    channel.shutdownNow();
+    connection.shutdownNow();
   }
 
   /** Adds the node's address and a remedy to connection errors. */

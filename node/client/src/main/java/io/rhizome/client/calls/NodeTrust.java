@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies a node's public port by its key, or by a certificate that a trusted CA issued for the
- * host. If the address pins a key, only that key is accepted.
+ * host. If the address pins a key, only that key is accepted. If a certain node is expected, the
+ * certificates of all other nodes are refused, whatever hosts they name.
  *
  * <p>Without trust anchors, any node on loopback is accepted, as it would be over plain text.
  */
@@ -66,6 +67,10 @@ final class NodeTrust extends X509ExtendedTrustManager {
           "%s has the key %s, not %s: it is another node, or has a certificate of its own (api.certificate)"
               .formatted(address.endpoint(), key, expected));
     }
+    NodeId wanted = known.node();
+    if (wanted != null && isOfNode(chain[0], key)) {
+      throw new CertificateException(anotherNode(address, key, wanted));
+    }
     if (known.isEmpty() && isLoopback(address.endpoint().host())) {
       return;
     }
@@ -81,6 +86,19 @@ final class NodeTrust extends X509ExtendedTrustManager {
                 .formatted(address.endpoint(), NodeAddress.PORT, key, pinned)
             : "%s presents an untrusted certificate%s; name the mesh's certificate authority with --ca ca.pem, or check that %s is the id in the node's log, and connect with: %s"
                 .formatted(address.endpoint(), why, key, pinned));
+  }
+
+  /** Tells a node's certificate, which names its key, from one set with {@code api.certificate}. */
+  private static boolean isOfNode(X509Certificate certificate, NodeId key)
+      throws CertificateException {
+    var names = certificate.getSubjectAlternativeNames();
+    return names == null || names.stream().anyMatch(name -> name.contains(key.toString()));
+  }
+
+  /** Describes that the wrong node answered. */
+  static String anotherNode(NodeAddress address, NodeId found, NodeId expected) {
+    return "%s is node %s, not %s, whose public port cannot be reached from here; --on reaches it through another node, if both are up and run this release"
+        .formatted(address.endpoint(), found.shortName(), expected.shortName());
   }
 
   /** Returns the reason why the chain fails validation against the CA, or null if it is valid. */

@@ -6,12 +6,11 @@ import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
-import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.overview.OverviewFeature;
 import io.rhizome.node.serving.LoadSurvey;
 import java.util.List;
 
-/** Offers the operator's commands for this node over gRPC and REST, and through its peers. */
+/** Offers the operator's commands for this node over gRPC and REST. */
 public final class AdminFeature implements Feature {
   private final FeatureContext node;
   private final AdminService service;
@@ -36,13 +35,6 @@ public final class AdminFeature implements Feature {
   private void pause(boolean paused) {
     node.serving().pause(paused);
     node.advertisement().pause(paused);
-  }
-
-  @Override
-  public List<PeerService> peerServices() {
-    return List.of(
-        PeerService.of(new RelayedAdminService(service, node.proofs()))
-            .blockingOn(node.blocking()));
   }
 
   @Override

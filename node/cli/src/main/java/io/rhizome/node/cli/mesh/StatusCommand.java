@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.mesh;
 
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.v1.Gpu;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "status", description = "Show a node's load, request counts, memory and warnings.")
 public final class StatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin NodeOption node = new NodeOption();
+  @Mixin NodeChoice node = new NodeChoice();
 
   @Option(names = "--json", description = "Print JSON.")
   boolean json;

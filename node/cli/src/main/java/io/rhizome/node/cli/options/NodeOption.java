@@ -5,10 +5,8 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.client.calls.NodeAddress.Transport;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.ConfigException;
@@ -71,7 +69,7 @@ public final class NodeOption {
   @Nullable Path clientKey;
 
   /**
-   * Connects to the node. Makes a call only to resolve a node name. The caller closes the client.
+   * Connects to the node. Makes calls only to resolve a node name. The caller closes the client.
    */
   public NodeClient connect() {
     Credentials credentials = credentials();
@@ -84,19 +82,25 @@ public final class NodeOption {
   private NodeClient connectByName(Credentials credentials) {
     String reason;
     try (NodeClient client = new NodeClient(entryAddress(), credentials)) {
-      List<NodeInfo> nodes = client.nodes();
+      List<NodeInfo> nodes = List.of();
+      try {
+        nodes = client.nodes();
+        reason =
+            "%s knows only %s"
+                .formatted(
+                    client.address(),
+                    nodes.stream()
+                        .map(NodeChoice::name)
+                        .sorted()
+                        .collect(Collectors.joining(", ")));
+      } catch (StatusRuntimeException e) {
+        reason = ErrorText.of(e);
+      }
       for (NodeInfo info : nodes) {
         if (NodeChoice.name(info).equals(address)) {
-          return connectTo(info, credentials);
+          return client.connectDirectly(info);
         }
       }
-      reason =
-          "%s knows only %s"
-              .formatted(
-                  client.address(),
-                  nodes.stream().map(NodeChoice::name).sorted().collect(Collectors.joining(", ")));
-    } catch (StatusRuntimeException e) {
-      reason = ErrorText.of(e);
     }
     try {
       var unused = InetAddress.getByName(address);
@@ -115,17 +119,9 @@ public final class NodeOption {
     return NodeAddress.parse(address.contains(":") ? address : usual.contains(":") ? usual : LOCAL);
   }
 
-  /** Connects to a peer with the same credentials, expecting its key. */
+  /** Connects to the operators' services of a peer; see {@link NodeClient#switchTo}. */
   public NodeClient connectTo(NodeInfo peer) {
-    return connectTo(peer, credentials());
-  }
-
-  private NodeClient connectTo(NodeInfo peer, Credentials credentials) {
-    Transport transport =
-        entryAddress().transport() == Transport.TLS ? Transport.TLS : Transport.DETECTED;
-    return new NodeClient(
-        new NodeAddress(Endpoint.parse(peer.getApiAddress()), transport, null),
-        credentials.expecting(NodeId.parse(peer.getNodeId())));
+    return connect().switchTo(peer);
   }
 
   private String apiKey() {

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
@@ -13,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /**
@@ -28,35 +31,40 @@ record PolicyStatuses(
     PolicyStatusResponse here,
     List<NodeInfo> nodes,
     SortedMap<String, PolicyStatusResponse> answers) {
-  private static final long PEER_SECONDS = 3;
+  private static final int MAX_CONCURRENCY = 16;
 
   /** Queries the connected node, then each of its peers. */
   static PolicyStatuses ask(NodeOption node, NodeClient client) {
     PolicyStatusResponse here =
         client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
     List<NodeInfo> nodes = client.nodes();
-    SortedMap<String, PolicyStatusResponse> answers = new TreeMap<>();
-    for (NodeInfo info : nodes) {
-      if (info.getSelf()) {
-        answers.put(info.getNodeId(), here);
-      } else {
-        ask(node, info, answers);
-      }
+    SortedMap<String, PolicyStatusResponse> answers = new ConcurrentSkipListMap<>();
+    ExecutorService threads = Executors.newFixedThreadPool(MAX_CONCURRENCY);
+    try {
+      CompletableFuture.allOf(
+              nodes.stream()
+                  .map(
+                      info ->
+                          CompletableFuture.runAsync(
+                              () ->
+                                  (info.getSelf() ? Optional.of(here) : ask(node, info))
+                                      .ifPresent(status -> answers.put(info.getNodeId(), status)),
+                              threads))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+    } finally {
+      threads.shutdownNow();
     }
     return new PolicyStatuses(here, nodes, answers);
   }
 
-  private static void ask(
-      NodeOption node, NodeInfo info, SortedMap<String, PolicyStatusResponse> answers) {
+  private static Optional<PolicyStatusResponse> ask(NodeOption node, NodeInfo info) {
     try (NodeClient peer = node.connectTo(info)) {
-      answers.put(
-          info.getNodeId(),
-          peer.policyStatus()
-              .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
-              .policyStatus(PolicyStatusRequest.getDefaultInstance()));
-    } catch (StatusRuntimeException e) {
+      return Optional.of(
+          peer.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance()));
+    } catch (StatusRuntimeException | ConfigException e) {
       // A missing entry is reported as "no answer".
-      answers.remove(info.getNodeId());
+      return Optional.empty();
     }
   }
 

@@ -10,6 +10,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.mesh.Lane;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -32,7 +33,7 @@ public final class AdminChannels implements AutoCloseable {
   @FunctionalInterface
   public interface Peers {
     /** Returns null if the node is not a usable member. */
-    @Nullable Channel to(NodeId peer);
+    @Nullable Channel to(NodeId peer, Lane lane);
   }
 
   public AdminChannels(NodeId self, Peers peers) {
@@ -62,7 +63,12 @@ public final class AdminChannels implements AutoCloseable {
 
   /** Returns the channel to a node. Throws the status {@code NOT_FOUND} unless it is usable. */
   public Channel to(NodeId node) {
-    Channel channel = node.equals(self) ? local : peers.to(node);
+    return to(node, Lane.CONTROL);
+  }
+
+  /** As {@link #to(NodeId)}, for another kind of traffic. */
+  Channel to(NodeId node, Lane lane) {
+    Channel channel = node.equals(self) ? local : peers.to(node, lane);
     if (channel == null) {
       throw Status.NOT_FOUND
           .withDescription("node %s is not a live member of this mesh".formatted(node.shortName()))

@@ -23,6 +23,7 @@ import io.rhizome.node.mesh.ConnectionLimit;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.CommandRelayServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ public final class ApiServer implements AutoCloseable {
   private static final long OPEN_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The largest manifest, with room for its signer and signature. */
-  private static final int SIGNED_MANIFEST_BYTES = ManifestJson.MAX_BYTES + (1 << 10);
+  static final int SIGNED_MANIFEST_BYTES = ManifestJson.MAX_BYTES + (1 << 10);
 
   /**
    * Keeps gRPC's own size limit above that of {@link CallMemory}, because gRPC reports a message
@@ -121,6 +122,9 @@ public final class ApiServer implements AutoCloseable {
 
   /** An operator's proof covers the first message, so that is read before its sender is known. */
   private static int maxFirstBytes(String method) {
+    if (method.equals(CommandRelayServiceGrpc.getRelayCommandMethod().getFullMethodName())) {
+      return MethodPermissions.OPEN_QUERY_BYTES;
+    }
     return method.equals(AdminServiceGrpc.getPushModelMethod().getFullMethodName())
         ? SIGNED_MANIFEST_BYTES
         : Integer.MAX_VALUE;

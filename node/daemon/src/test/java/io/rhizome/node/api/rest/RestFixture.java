@@ -126,7 +126,7 @@ final class RestFixture implements AutoCloseable {
 
   private final EventLoops loops = new EventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
-  private final AdminChannels channels = new AdminChannels(SELF, peer -> null);
+  private final AdminChannels channels = new AdminChannels(SELF, (peer, lane) -> null);
   private final HttpClient http;
   private final Serving serving;
   private final RestServer server;

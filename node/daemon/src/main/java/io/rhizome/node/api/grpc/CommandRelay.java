@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.api.grpc;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.SynchronizationContext;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.Permission;
+import io.rhizome.node.keys.ProofFormat;
+import io.rhizome.node.mesh.Lane;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.v1.CommandRelayServiceGrpc;
+import io.rhizome.v1.RelayCommandRequest;
+import io.rhizome.v1.RelayCommandResponse;
+import io.rhizome.v1.RelayedCall;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes an operator's calls to other nodes through the mesh, because a client may not reach their
+ * public ports. Takes a message from one side only when the other can accept it. Does not block.
+ */
+public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServiceImplBase {
+  /** Who may call this service. The target decides on the call within. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          .allow(Permission.OBSERVE, CommandRelayServiceGrpc.getRelayCommandMethod())
+          .largeRequests(
+              ApiServer.SIGNED_MANIFEST_BYTES, CommandRelayServiceGrpc.getRelayCommandMethod());
+
+  private static final MethodDescriptor.Marshaller<byte[]> ENCODED =
+      RawMessages.MODEL_INFER.getRequestMarshaller();
+
+  private final RelayedCommands commands;
+  private final AdminChannels channels;
+
+  public CommandRelay(RelayedCommands commands, AdminChannels channels) {
+    this.commands = commands;
+    this.channels = channels;
+  }
+
+  @Override
+  public StreamObserver<RelayCommandRequest> relayCommand(
+      StreamObserver<RelayCommandResponse> observer) {
+    return new Command((ServerCallStreamObserver<RelayCommandResponse>) observer);
+  }
+
+  private ClientCall<byte[], byte[]> newCall(RelayedCall named) {
+    if (named.getNodeId().size() != NodeId.BYTES) {
+      throw invalid(
+          "call.node_id has %d bytes, not %d".formatted(named.getNodeId().size(), NodeId.BYTES));
+    }
+    MethodDescriptor<?, ?> method =
+        commands
+            .find(named.getMethod())
+            .orElseThrow(
+                () ->
+                    Status.UNIMPLEMENTED
+                        .withDescription(
+                            "call.method '%s' is not relayed; connect to that node itself"
+                                .formatted(named.getMethod()))
+                        .asRuntimeException());
+    Lane lane = method.getType().clientSendsOneMessage() ? Lane.CONTROL : Lane.BULK;
+    // The call inherits the deadline and the cancellation of the client's.
+    return channels
+        .to(NodeId.of(named.getNodeId().toByteArray()), lane)
+        .newCall(method.toBuilder(ENCODED, ENCODED).build(), CallOptions.DEFAULT);
+  }
+
+  private static Metadata proof(RelayedCall named) {
+    Metadata headers = new Metadata();
+    if (!named.getOperator().isEmpty()) {
+      headers.put(ProofFormat.OPERATOR, named.getOperator().toByteArray());
+      headers.put(ProofFormat.NONCE, named.getNonce().toByteArray());
+      headers.put(ProofFormat.SIGNATURE, named.getSignature().toByteArray());
+    }
+    return headers;
+  }
+
+  private static StatusRuntimeException invalid(String why) {
+    return Status.INVALID_ARGUMENT.withDescription(why).asRuntimeException();
+  }
+
+  /**
+   * One relayed call. The events of both sides may arrive on different threads, or within a call to
+   * the other side, so they run in turn in {@link #events}.
+   */
+  private final class Command extends ClientCall.Listener<byte[]>
+      implements StreamObserver<RelayCommandRequest> {
+    private final ServerCallStreamObserver<RelayCommandResponse> client;
+    private final SynchronizationContext events =
+        new SynchronizationContext((thread, failure) -> end(Status.fromThrowable(failure)));
+    private @Nullable ClientCall<byte[], byte[]> target;
+    private boolean awaitsRequest = true;
+    private boolean awaitsResponse;
+    private boolean ended;
+
+    Command(ServerCallStreamObserver<RelayCommandResponse> client) {
+      this.client = client;
+      client.disableAutoRequest();
+      client.setOnReadyHandler(this::onReady);
+      client.setOnCancelHandler(() -> handle(() -> end(Status.CANCELLED)));
+      client.request(1);
+    }
+
+    /** Runs an event, then asks each side for a message if the other can accept one. */
+    private void handle(Runnable event) {
+      Context context = Context.current();
+      events.execute(
+          () -> {
+            if (!ended) {
+              context.run(event);
+            }
+            ClientCall<byte[], byte[]> call = target;
+            if (ended || call == null) {
+              return;
+            }
+            if (!awaitsRequest && call.isReady()) {
+              awaitsRequest = true;
+              client.request(1);
+            }
+            if (!awaitsResponse && client.isReady()) {
+              awaitsResponse = true;
+              call.request(1);
+            }
+          });
+    }
+
+    @Override
+    public void onNext(RelayCommandRequest message) {
+      handle(() -> pass(message));
+    }
+
+    private void pass(RelayCommandRequest message) {
+      if (message.hasCall() != (target == null)) {
+        throw invalid("the first message, and no other, must name the call");
+      }
+      if (target != null) {
+        awaitsRequest = false;
+        target.sendMessage(message.getRequest().toByteArray());
+        return;
+      }
+      ClientCall<byte[], byte[]> call = newCall(message.getCall());
+      call.start(this, proof(message.getCall()));
+      target = call;
+      // A unary call may never become ready, so its only request does not wait for that.
+      client.request(1);
+    }
+
+    @Override
+    public void onCompleted() {
+      handle(
+          () -> {
+            if (target == null) {
+              throw invalid("the stream ended before it named a call");
+            }
+            target.halfClose();
+          });
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      handle(() -> end(Status.CANCELLED));
+    }
+
+    @Override
+    public void onReady() {
+      handle(() -> {});
+    }
+
+    @Override
+    public void onMessage(byte[] response) {
+      handle(
+          () -> {
+            awaitsResponse = false;
+            client.onNext(
+                RelayCommandResponse.newBuilder()
+                    .setResponse(UnsafeByteOperations.unsafeWrap(response))
+                    .build());
+          });
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      boolean broken = status.getCode() == Status.Code.UNAVAILABLE && status.getCause() != null;
+      Status told =
+          broken ? status.withDescription("the entry node cannot reach it in the mesh") : status;
+      handle(() -> end(told));
+    }
+
+    private void end(Status status) {
+      if (ended) {
+        return;
+      }
+      ended = true;
+      if (status.isOk()) {
+        client.onCompleted();
+        return;
+      }
+      if (target != null) {
+        target.cancel("the relayed call has ended", null);
+      }
+      client.onError(status.asRuntimeException());
+    }
+  }
+}
