@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param rttNanos smoothed probe round-trip time; 0 for this node, -1 if unknown
  * @param reachability the current path to the member
  * @param coordinate the network coordinate from its last ack; null before the first
+ * @param relaying whether it needs relays, and whether it can be one
  */
 public record Member(
     NodeId id,
@@ -22,7 +23,20 @@ public record Member(
     NodeState state,
     long rttNanos,
     Reachability reachability,
-    @Nullable Coordinate coordinate) {
+    @Nullable Coordinate coordinate,
+    Relaying relaying) {
+  /** Creates a member that neither needs relays nor can be one. */
+  public Member(
+      NodeId id,
+      Status status,
+      long incarnation,
+      NodeState state,
+      long rttNanos,
+      Reachability reachability,
+      @Nullable Coordinate coordinate) {
+    this(id, status, incarnation, state, rttNanos, reachability, coordinate, Relaying.NONE);
+  }
+
   /** Creates a directly reachable member with an unknown coordinate. */
   public Member(NodeId id, Status status, long incarnation, NodeState state, long rttNanos) {
     this(id, status, incarnation, state, rttNanos, Reachability.DIRECT, null);
@@ -30,7 +44,7 @@ public record Member(
 
   /** Returns a copy with the given advertised state. */
   public Member withState(NodeState other) {
-    return new Member(id, status, incarnation, other, rttNanos, reachability, coordinate);
+    return new Member(id, status, incarnation, other, rttNanos, reachability, coordinate, relaying);
   }
 
   /** SWIM's states, with a voluntary leave kept apart from a death. */

@@ -4,6 +4,7 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Relaying;
 import java.util.List;
 
 /**
@@ -26,6 +27,9 @@ record Contact(
     int protocolMax) {
   static final int MAX_RELAYS = 3;
 
+  /** The first protocol whose members relay connections as well as gossip. */
+  static final int RELAYING_PROTOCOL = 2;
+
   Contact {
     relays = List.copyOf(relays);
     if (relays.size() > MAX_RELAYS) {
@@ -35,5 +39,13 @@ record Contact(
       throw new IllegalArgumentException(
           "protocol range must lie in 1 to 255: " + protocolMin + " to " + protocolMax);
     }
+  }
+
+  boolean relaysConnections() {
+    return protocolMax >= RELAYING_PROTOCOL;
+  }
+
+  Relaying relaying() {
+    return new Relaying(relaysConnections(), relays);
   }
 }

@@ -76,12 +76,14 @@ final class FailureDetector {
           PacketSender.replyTo(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
     }
     probes.onTick(now, new ProbeActions(now, out));
-    if (relaySelector.isKeepAliveDue(now)) {
-      for (NodeId relay : relaySelector.relays()) {
-        Peer peer = table.get(relay);
-        if (peer != null) {
-          out.stream(relay, peer.contact.mesh(), List.of(new Message.Ping(UNAWAITED, relay)));
-        }
+  }
+
+  /** Opens the streams to this node's relays, and keeps them open. */
+  void keepRelaysAlive(long now, SwimOutput out) {
+    for (NodeId relay : relaySelector.takeKeepAlives(now)) {
+      Peer peer = table.get(relay);
+      if (peer != null) {
+        out.stream(relay, peer.contact.mesh(), List.of(new Message.Ping(UNAWAITED, relay)));
       }
     }
   }
@@ -117,7 +119,7 @@ final class FailureDetector {
       return;
     }
     if (from.link() == PacketSource.Link.DATAGRAM) {
-      relaySelector.onPing();
+      relaySelector.onPing(from.id());
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
     Message objection = table.correctionFor(from.id());
@@ -141,6 +143,9 @@ final class FailureDetector {
         sender.onAnswer(from.link());
         table.links().onAnswer(now, probe.peer, from.link(), out);
       } else {
+        if (probe.relayedBy() == null && !sender.isOpen(now, probe.peer)) {
+          table.links().onRoundTrip(probe.peer, now - probe.startedNanos);
+        }
         probes.onRelayed(now, probe, from.id());
       }
     }
@@ -214,12 +219,15 @@ final class FailureDetector {
     public void ask(Probe probe) {
       Peer peer = probe.peer;
       if (!sender.isOpen(now, peer)) {
+        if (sender.mayShareNetwork(peer)) {
+          out.send(peer.contact.mesh(), ping(peer, probe.pingNonce()));
+        }
         askOthers(probe);
         return;
       }
       List<Message> ping = ping(peer, probe.pingNonce());
       sender.send(packet -> out.send(peer.contact.mesh(), packet), ping);
-      if (sender.isStreamed(peer) || !peer.contact.relays().isEmpty()) {
+      if (sender.isStreamed(peer) || sender.usesRelays(peer)) {
         out.stream(peer.id, peer.contact.mesh(), ping);
       }
     }
@@ -239,7 +247,7 @@ final class FailureDetector {
           helpers.add(helper);
         }
       }
-      if (peer.contact.relays().isEmpty()) {
+      if (!sender.usesRelays(peer)) {
         Predicate<Peer> other =
             helper -> helper != peer && helper.suspicion == null && !helpers.contains(helper);
         helpers.addAll(sender.partners(now, random, config.indirectProbes(), other));

@@ -32,7 +32,7 @@ final class OwnRecords {
 
   static final int TOMBSTONES = 100;
 
-  private static final int PROTOCOL = 1;
+  private static final int OLDEST_PROTOCOL = 1;
 
   private final NodeId self;
   private final RecordAuthority authority;
@@ -91,7 +91,22 @@ final class OwnRecords {
   }
 
   Contact contact() {
-    return new Contact(state.mesh(), state.api(), state.cell(), relays, PROTOCOL, PROTOCOL);
+    return new Contact(
+        state.mesh(),
+        state.api(),
+        state.cell(),
+        relays,
+        OLDEST_PROTOCOL,
+        Contact.RELAYING_PROTOCOL);
+  }
+
+  /** This node's site; empty if it has none. */
+  String site() {
+    return state.labels().getOrDefault("site", "");
+  }
+
+  boolean dialsOutOnly() {
+    return !relays.isEmpty();
   }
 
   /** Signs the initial labels and model records. The constructor signs the alive record. */
@@ -142,7 +157,8 @@ final class OwnRecords {
   Member member(boolean left, Coordinate coordinate) {
     Member.Status status = left ? Member.Status.LEFT : Member.Status.ALIVE;
     NodeState shown = published.state(contact());
-    return new Member(self, status, incarnation, shown, 0, Reachability.DIRECT, coordinate);
+    return new Member(
+        self, status, incarnation, shown, 0, Reachability.DIRECT, coordinate, contact().relaying());
   }
 
   /** The labels and model records published in this boot epoch. */

@@ -13,17 +13,20 @@ import java.util.function.Predicate;
  */
 final class PacketSender {
   /** A stream in use within that time is taken to be open. */
-  private static final long OPEN_NANOS = 30_000_000_000L;
+  private static final long OPEN_NANOS = 55_000_000_000L;
 
   /** UDP is considered blocked after this many consecutive acks over streams. */
   private static final int BLOCKED = 3;
 
   private final GossipConfig config;
+  private final OwnRecords own;
   private final MemberTable table;
   private final Dissemination dissemination;
   private int streamAnswers;
 
-  PacketSender(GossipConfig config, MemberTable table, Dissemination dissemination) {
+  PacketSender(
+      GossipConfig config, OwnRecords own, MemberTable table, Dissemination dissemination) {
+    this.own = own;
     this.config = config;
     this.table = table;
     this.dissemination = dissemination;
@@ -76,8 +79,16 @@ final class PacketSender {
         : near;
   }
 
-  private static boolean usesRelays(Peer peer) {
-    return !peer.contact.relays().isEmpty();
+  /** True if the member can only dial out, and is not known to share this node's network. */
+  boolean usesRelays(Peer peer) {
+    return peer.dialsOutOnly()
+        && !peer.isIn(own.site())
+        && !(mayShareNetwork(peer) && peer.link.answersDatagrams());
+  }
+
+  /** True if both nodes can only dial out, and no site says whether one NAT hides them both. */
+  boolean mayShareNetwork(Peer peer) {
+    return own.dialsOutOnly() && own.site().isEmpty() && peer.site().isEmpty();
   }
 
   /** Records the transport on which an ack arrived. */

@@ -105,6 +105,20 @@ final class Peer {
     return alive.epoch();
   }
 
+  boolean dialsOutOnly() {
+    return !contact.relays().isEmpty();
+  }
+
+  /** The site in the member's labels; empty if it has none. */
+  String site() {
+    return records.state(contact).labels().getOrDefault("site", "");
+  }
+
+  /** True if the site has a name, and the member is in it. */
+  boolean isIn(String site) {
+    return !site.isEmpty() && site.equals(site());
+  }
+
   /** Returns the member's entry for the membership view. */
   Member member() {
     return new Member(
@@ -114,6 +128,7 @@ final class Peer {
         records.state(contact),
         rttNanos,
         status.usable() ? shownReachability : Reachability.NONE,
-        coordinate);
+        coordinate,
+        contact.relaying());
   }
 }

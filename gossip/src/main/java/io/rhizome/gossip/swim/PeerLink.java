@@ -64,6 +64,11 @@ final class PeerLink {
     return streamed;
   }
 
+  /** True if the latest evidence is a direct ack by datagram. */
+  boolean answersDatagrams() {
+    return !streamed && answeredNanos != NEVER && answeredNanos >= silentNanos;
+  }
+
   /** True if a packet arrived over a stream within the given time. */
   boolean hasStream(long now, long withinNanos) {
     return now - streamSeenNanos <= withinNanos;

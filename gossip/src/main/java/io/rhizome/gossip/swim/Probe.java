@@ -3,6 +3,7 @@ package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class Probe {
   private final Set<NodeId> awaitedHelpers = new TreeSet<>();
   private boolean helped;
   private @Nullable NodeId relayedBy;
+  private long relayedAfterNanos;
   private Phase phase;
   private long nextNanos;
   private long silentNanos;
@@ -124,12 +126,22 @@ final class Probe {
     return helped;
   }
 
-  /** Records a relayed ack. A direct ack may still follow. */
-  void onRelayed(NodeId helper) {
-    relayedBy = helper;
+  /**
+   * Records a relayed ack. A direct ack may still follow. The first helper has the shortest path,
+   * but the previous one is kept if it takes at most a tenth longer.
+   */
+  void onRelayed(long now, NodeId helper) {
+    long elapsed = now - startedNanos;
+    if (relayedBy == null) {
+      relayedBy = helper;
+      relayedAfterNanos = elapsed;
+    } else if (Objects.equals(helper, peer.link.relay())
+        && elapsed <= relayedAfterNanos + relayedAfterNanos / 10) {
+      relayedBy = helper;
+    }
   }
 
-  /** The helper that relayed an ack, or null. */
+  /** The helper with the shortest path among those that relayed an ack, or null. */
   @Nullable NodeId relayedBy() {
     return relayedBy;
   }

@@ -156,7 +156,7 @@ final class ProbeSchedule {
   /** Records an ack relayed by a helper. */
   void onRelayed(long now, Probe probe, NodeId helper) {
     recordReply(now);
-    probe.onRelayed(helper);
+    probe.onRelayed(now, helper);
   }
 
   /** The probed member answered. */

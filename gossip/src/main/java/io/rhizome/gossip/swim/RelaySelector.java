@@ -4,42 +4,75 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Random;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
- * Detects that this node cannot be reached, and selects relays for it. Behind a NAT or an
- * outbound-only firewall, its probes succeed, but it receives no pings and keeps being suspected.
- * The node then keeps streams open to a few members and lists them as relays in its alive record.
+ * Decides whether this node needs relays, and selects them. The node keeps streams open to its
+ * relays and lists them in its alive record.
+ *
+ * <p>It needs relays if the driver {@linkplain RelayAdvice advises} so, or if its probes succeed
+ * while it receives no pings and keeps being suspected.
+ *
+ * <p>Relays are chosen one by one, by these criteria in order:
+ *
+ * <ol>
+ *   <li>The member relays connections. An older release carries only gossip.
+ *   <li>For all but the last relay: policy lets this node's data pass through the member.
+ *   <li>No other relay is in its site, so that the loss of a site leaves a relay.
+ *   <li>It is near. A current relay counts with half its round-trip time, to keep the list stable.
+ * </ol>
  */
 final class RelaySelector {
   private static final long WATCH_NANOS = 20_000_000_000L;
+
+  /** The pause between checks for a relay that died or is missing. */
+  private static final long REPAIR_NANOS = 1_000_000_000L;
+
   private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
+
+  /** Below the time for which a relay takes a stream to be open, and far below a NAT's time-out. */
+  private static final long METERED_KEEP_ALIVE_NANOS = 45_000_000_000L;
 
   /** A reachable node receives about one ping per probe interval. */
   private static final int FEW_PINGS = 3;
 
   private static final int REFUTATIONS = 2;
 
+  /** A relay across a metered link is taken only to reach this number. */
+  private static final int MIN_RELAYS = 2;
+
+  /** Shorter round trips count as equal, because their differences are noise. */
+  private static final long NEAR_NANOS = 10_000_000L;
+
   private final MemberTable table;
-  private final Random random;
+  private final Supplier<RelayAdvice> advice;
+  private final Map<NodeId, Long> keptAliveNanos = new HashMap<>();
   private List<NodeId> relays = List.of();
+  private boolean missesPings;
   private int pings;
   private int refutations;
   private int answers;
   private long watchNanos;
-  private long keepAliveNanos;
+  private long repairNanos;
 
-  RelaySelector(MemberTable table, Random random, long nowNanos) {
+  RelaySelector(MemberTable table, Supplier<RelayAdvice> advice, long nowNanos) {
     this.table = table;
-    this.random = random;
+    this.advice = advice;
     this.watchNanos = nowNanos + WATCH_NANOS;
-    this.keepAliveNanos = nowNanos + KEEP_ALIVE_NANOS;
+    this.repairNanos = nowNanos;
   }
 
-  /** A ping came by datagram. */
-  void onPing() {
-    pings++;
+  /** A ping came by datagram. One from a node that can only dial out is from the same network. */
+  void onPing(NodeId from) {
+    Peer peer = table.get(from);
+    if (peer == null || !peer.dialsOutOnly()) {
+      pings++;
+    }
   }
 
   /** Records that this node refuted a suspicion. */
@@ -52,56 +85,121 @@ final class RelaySelector {
     answers++;
   }
 
-  /** Evaluates the observation window if it has ended; true if {@link #relays()} changed. */
+  /** Reviews the relays if that is due; true if the set of {@link #relays()} changed. */
   boolean onTick(long now) {
-    if (now - watchNanos < 0) {
+    boolean windowEnded = now - watchNanos >= 0;
+    if (windowEnded) {
+      endWindow(now);
+    } else if (now - repairNanos < 0) {
       return false;
     }
-    boolean unreachable = refutations >= REFUTATIONS && pings < FEW_PINGS && answers > pings;
-    boolean reachable = !relays.isEmpty() && pings >= 2 * FEW_PINGS;
+    repairNanos = now + REPAIR_NANOS;
+    List<NodeId> next = relays;
+    if (!missesPings && !advice.get().unreachable()) {
+      next = List.of();
+    } else if (windowEnded || needsRepair()) {
+      // An empty list would claim that peers can connect. During an outage, the old one stays.
+      List<NodeId> chosen = choose(windowEnded);
+      next = chosen.isEmpty() ? relays : chosen;
+    }
+    if (Set.copyOf(next).equals(Set.copyOf(relays))) {
+      return false;
+    }
+    relays = next;
+    keptAliveNanos.keySet().retainAll(relays);
+    return true;
+  }
+
+  private void endWindow(long now) {
+    missesPings =
+        missesPings
+            ? pings < 2 * FEW_PINGS
+            : refutations >= REFUTATIONS && pings < FEW_PINGS && answers > pings;
     pings = 0;
     refutations = 0;
     answers = 0;
     watchNanos = now + WATCH_NANOS;
-    List<NodeId> before = relays;
-    if (reachable) {
-      relays = List.of();
-    } else if (unreachable || !relays.isEmpty()) {
-      relays = chosen();
-    }
-    return !relays.equals(before);
   }
 
-  /** Keeps the reachable relays and replaces the others. */
-  private List<NodeId> chosen() {
-    List<NodeId> chosen = new ArrayList<>();
-    for (NodeId relay : relays) {
-      Peer peer = table.get(relay);
-      if (peer != null && isFit(peer)) {
-        chosen.add(relay);
+  private boolean needsRepair() {
+    return relays.size() < MIN_RELAYS
+        || relays.stream()
+            .map(table::get)
+            .anyMatch(peer -> peer == null || !peer.status.usable() || peer.dialsOutOnly());
+  }
+
+  /**
+   * Chooses the relays.
+   *
+   * @param strict true to replace a relay that is alive but did not answer its latest probe
+   */
+  private List<NodeId> choose(boolean strict) {
+    List<Peer> candidates = new ArrayList<>();
+    for (Peer peer : table.usable()) {
+      boolean answered = peer.rttNanos >= 0 && peer.link.reachability().equals(Reachability.DIRECT);
+      if (!peer.dialsOutOnly() && (answered || (!strict && relays.contains(peer.id)))) {
+        candidates.add(peer);
       }
     }
-    int missing = Contact.MAX_RELAYS - chosen.size();
-    for (Peer peer :
-        table.usable().sample(random, missing, peer -> isFit(peer) && !chosen.contains(peer.id))) {
-      chosen.add(peer.id);
+    if (candidates.stream().anyMatch(peer -> peer.contact.relaysConnections())) {
+      candidates.removeIf(peer -> !peer.contact.relaysConnections());
     }
-    return chosen;
+    List<Peer> chosen = new ArrayList<>();
+    while (chosen.size() < Contact.MAX_RELAYS) {
+      if (chosen.size() == MIN_RELAYS) {
+        candidates.removeIf(peer -> advice.get().metered().contains(peer.id));
+      }
+      Peer best = candidates.stream().min(preference(chosen)).orElse(null);
+      if (best == null) {
+        break;
+      }
+      candidates.remove(best);
+      chosen.add(best);
+    }
+    return chosen.stream().map(peer -> peer.id).toList();
   }
 
-  private static boolean isFit(Peer peer) {
-    return peer.status.usable()
-        && peer.contact.relays().isEmpty()
-        && peer.link.reachability().equals(Reachability.DIRECT);
+  private Comparator<Peer> preference(List<Peer> chosen) {
+    Set<NodeId> restricted = chosen.size() < MIN_RELAYS ? advice.get().restricted() : Set.of();
+    return Comparator.comparing((Peer peer) -> restricted.contains(peer.id))
+        .thenComparing(peer -> chosen.stream().anyMatch(other -> peer.isIn(other.site())))
+        .thenComparingLong(this::distanceNanos)
+        .thenComparing(peer -> peer.id);
   }
 
-  /** True if a keep-alive to the relays is due. Schedules the next one. */
-  boolean isKeepAliveDue(long now) {
-    if (relays.isEmpty() || now - keepAliveNanos < 0) {
-      return false;
+  private long distanceNanos(Peer peer) {
+    long nanos = Math.max(peer.rttNanos, NEAR_NANOS);
+    return relays.contains(peer.id) ? nanos / 2 : nanos;
+  }
+
+  /** Returns the relays to which a keep-alive is due, and schedules their next ones. */
+  List<NodeId> takeKeepAlives(long now) {
+    if (relays.isEmpty()) {
+      return relays;
     }
-    keepAliveNanos = now + KEEP_ALIVE_NANOS;
-    return true;
+    List<NodeId> due = new ArrayList<>();
+    for (NodeId relay : relays) {
+      Long last = keptAliveNanos.get(relay);
+      if (last == null || now - last >= keepAliveNanos(relay)) {
+        keptAliveNanos.put(relay, now);
+        due.add(relay);
+      }
+    }
+    return due;
+  }
+
+  private long keepAliveNanos(NodeId relay) {
+    Peer peer = table.get(relay);
+    return advice.get().metered().contains(relay)
+            && peer != null
+            && peer.contact.relaysConnections()
+        ? METERED_KEEP_ALIVE_NANOS
+        : KEEP_ALIVE_NANOS;
+  }
+
+  /** Sends the next keep-alive to a relay at once, because its stream has ended. */
+  void onStreamLost(NodeId relay) {
+    keptAliveNanos.remove(relay);
   }
 
   List<NodeId> relays() {
@@ -109,6 +207,6 @@ final class RelaySelector {
   }
 
   long nextDeadlineNanos() {
-    return relays.isEmpty() ? watchNanos : Math.min(watchNanos, keepAliveNanos);
+    return relays.isEmpty() ? watchNanos : Math.min(watchNanos, repairNanos);
   }
 }

@@ -61,6 +61,7 @@ public final class Swim {
   private FailureDetector detector;
   private GossipSchedule schedule;
 
+  private RelayAdvice relayAdvice = RelayAdvice.NONE;
   private boolean left;
   private boolean alone = true;
   private long ownChanges;
@@ -107,9 +108,9 @@ public final class Swim {
   private void resetPeerState(long now) {
     dissemination = new Dissemination();
     table = new MemberTable(config, self, authority, verifier, dissemination, counters);
-    sender = new PacketSender(config, table, dissemination);
+    sender = new PacketSender(config, own, table, dissemination);
     antiEntropy = new AntiEntropy(self, own, table, random);
-    relaySelector = new RelaySelector(table, random, now);
+    relaySelector = new RelaySelector(table, () -> relayAdvice, now);
     detector =
         new FailureDetector(config, self, random, table, sender, antiEntropy, relaySelector, now);
     schedule = new GossipSchedule(config, random, table, sender, dissemination, antiEntropy, now);
@@ -176,6 +177,16 @@ public final class Swim {
     if (!left && peer != null && peer.status.usable()) {
       detector.probe(nowNanos, peer);
     }
+  }
+
+  /** Sets what the driver knows about relays. Takes effect at a later tick. */
+  public void adviseRelays(RelayAdvice advice) {
+    relayAdvice = advice;
+  }
+
+  /** Reports that the stream to a member has ended. One to a relay is opened again. */
+  public void onStreamLost(NodeId peer) {
+    relaySelector.onStreamLost(peer);
   }
 
   /** True if the leave record has been fully gossiped, or no member is left to receive it. */
@@ -289,6 +300,7 @@ public final class Swim {
       if (relaySelector.onTick(nowNanos)) {
         announce(nowNanos, List.of(own.publishRelays(relaySelector.relays())));
       }
+      detector.keepRelaysAlive(nowNanos, out);
       detector.pingDeadMember(nowNanos, out);
     }
     schedule.onTick(nowNanos, left, out);

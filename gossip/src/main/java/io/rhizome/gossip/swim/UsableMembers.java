@@ -79,7 +79,10 @@ final class UsableMembers implements Iterable<Peer> {
 
   /** Handles a change of {@link Peer#shownReachability}. */
   void onReachability(Peer peer) {
-    if (peer.usableIndex < 0 || peer.shownReachability.equals(Reachability.DIRECT)) {
+    // For a member that can only dial out, a relayed path is the normal state.
+    if (peer.usableIndex < 0
+        || peer.shownReachability.equals(Reachability.DIRECT)
+        || (peer.dialsOutOnly() && peer.shownReachability instanceof Reachability.Via)) {
       unreached.remove(peer);
     } else {
       unreached.add(peer);

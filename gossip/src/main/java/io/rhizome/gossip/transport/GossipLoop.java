@@ -17,6 +17,7 @@ import io.rhizome.gossip.swim.GossipConfig;
 import io.rhizome.gossip.swim.Message;
 import io.rhizome.gossip.swim.PacketSource;
 import io.rhizome.gossip.swim.RecordAuthority;
+import io.rhizome.gossip.swim.RelayAdvice;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.swim.SwimOutput;
@@ -188,6 +189,16 @@ public final class GossipLoop implements AutoCloseable {
   /** Probes a member immediately; see {@link Swim#probeNow}. Does nothing after close. */
   public void probeNow(NodeId id) {
     run(() -> swim.probeNow(System.nanoTime(), id));
+  }
+
+  /** See {@link Swim#adviseRelays}. Does nothing after close. */
+  public void adviseRelays(RelayAdvice advice) {
+    run(() -> swim.adviseRelays(advice));
+  }
+
+  /** See {@link Swim#onStreamLost}. Does nothing after close. */
+  public void onStreamLost(NodeId peer) {
+    run(() -> swim.onStreamLost(peer));
   }
 
   /** Replaces the seeds and contacts them. Does nothing after close. */

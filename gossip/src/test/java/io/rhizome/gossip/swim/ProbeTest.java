@@ -60,10 +60,21 @@ class ProbeTest {
   void isRelayedIfNoDirectAckFollowsARelayedAck() {
     probe.next(0);
     askOthers(TIMEOUT, 2, 3);
-    probe.onRelayed(id(3));
+    probe.onRelayed(0, id(3));
     assertThat(probe.next(2 * TIMEOUT - 1)).isNull();
     assertThat(probe.next(2 * TIMEOUT)).isEqualTo(Step.RELAYED);
     assertThat(probe.relayedBy()).isEqualTo(id(3));
+  }
+
+  @Test
+  void prefersTheFirstRelayUnlessThePreviousOneIsAlmostAsFast() {
+    probe.peer.link.onRelayed(0, 0, id(4));
+    probe.onRelayed(100, id(2));
+    probe.onRelayed(101, id(3));
+    probe.onRelayed(111, id(4));
+    assertThat(probe.relayedBy()).isEqualTo(id(2));
+    probe.onRelayed(110, id(4));
+    assertThat(probe.relayedBy()).isEqualTo(id(4));
   }
 
   @Test

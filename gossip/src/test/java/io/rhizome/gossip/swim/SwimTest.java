@@ -18,6 +18,7 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.coordinate.Coordinate;
 import java.util.ArrayList;
 import java.util.List;
@@ -433,7 +434,14 @@ class SwimTest {
 
   private static Member itself(long incarnation) {
     return new Member(
-        id(0), Status.ALIVE, incarnation, state(0, 0), 0, Reachability.DIRECT, Coordinate.ORIGIN);
+        id(0),
+        Status.ALIVE,
+        incarnation,
+        state(0, 0),
+        0,
+        Reachability.DIRECT,
+        Coordinate.ORIGIN,
+        new Relaying(true, List.of()));
   }
 
   private void meet(int... nodes) {

@@ -32,6 +32,12 @@ public final class LinkProfiles {
         member == null ? 0 : Math.max(0, member.rttNanos()));
   }
 
+  /** True if other sites reach a member only through relays. The member may be this node. */
+  public boolean dialsOutOnly(NodeId node) {
+    Member member = membership.get().members().get(node);
+    return member != null && member.relaying().dialsOutOnly();
+  }
+
   /** True if the link between two sites is priced, capped, or known to be thin. */
   public boolean isMetered(String site, String other) {
     return priced.test(site, other);

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim;
+
+import io.rhizome.gossip.NodeId;
+import java.util.Set;
+
+/**
+ * What the driver knows about this node's need for relays, and gossip cannot see.
+ *
+ * @param unreachable true if a peer tried to connect to this node and failed
+ * @param restricted the members through which policy may forbid data that it allows on this node
+ * @param metered the members that lie across a link on which background traffic must be rare
+ */
+public record RelayAdvice(boolean unreachable, Set<NodeId> restricted, Set<NodeId> metered) {
+  /** Leaves every decision to gossip. */
+  public static final RelayAdvice NONE = new RelayAdvice(false, Set.of(), Set.of());
+
+  public RelayAdvice {
+    restricted = Set.copyOf(restricted);
+    metered = Set.copyOf(metered);
+  }
+}
