@@ -180,7 +180,7 @@ public final class Node implements AutoCloseable {
             address(config.mesh()),
             cluster.tls,
             cluster.enrolled,
-            cluster.traffic,
+            cluster.channels.links(),
             requests.inFlight,
             services,
             join,

@@ -29,6 +29,7 @@ public final class NodeAdvertisement {
   private List<Residency> held = List.of();
   private List<Residency> attached = List.of();
   private boolean paused;
+  private final SortedMap<String, String> measured = new TreeMap<>();
 
   public NodeAdvertisement(
       NodeConfig config, OwnAddress address, SortedMap<String, String> labels) {
@@ -68,11 +69,12 @@ public final class NodeAdvertisement {
   }
 
   public synchronized NodeState state() {
+    SortedMap<String, String> marked = new TreeMap<>(labels);
+    marked.putAll(measured);
     if (!paused) {
       List<Residency> all = Stream.of(held, attached).flatMap(List::stream).toList();
-      return new NodeState(mesh(), api(), config.cell(), labels, all);
+      return new NodeState(mesh(), api(), config.cell(), marked, all);
     }
-    SortedMap<String, String> marked = new TreeMap<>(labels);
     marked.put("paused", "true");
     List<Residency> stored = held.stream().map(model -> model.in(Residency.State.STORED)).toList();
     return new NodeState(mesh(), api(), config.cell(), marked, stored);
@@ -104,6 +106,19 @@ public final class NodeAdvertisement {
   public synchronized void pause(boolean now) {
     paused = now;
     publishToGossip();
+  }
+
+  /** Advertises a measurement as a label. Removes it if the value is empty or does not fit. */
+  public synchronized void setMeasured(String label, String value) {
+    if (!value.equals(measured.getOrDefault(label, ""))) {
+      measured.compute(label, (same, old) -> value.isEmpty() ? null : value);
+      try {
+        publishToGossip();
+      } catch (IllegalArgumentException tooLarge) {
+        measured.remove(label);
+        publishToGossip();
+      }
+    }
   }
 
   private synchronized void publishToGossip() {

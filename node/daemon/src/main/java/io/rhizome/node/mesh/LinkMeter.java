@@ -9,10 +9,9 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.ReflectiveChannelFactory;
-import io.rhizome.node.runtime.EventLoops;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -25,18 +24,21 @@ final class LinkMeter extends ChannelDuplexHandler {
     this.link = link;
   }
 
-  /** Meters a connection from now on, and returns it. */
+  /** Meters and measures a connection from now on, and returns it. */
   static Channel install(Channel connection, LinkTraffic.Counters link) {
-    connection.pipeline().addFirst(new LinkMeter(link));
+    connection
+        .pipeline()
+        .addFirst(new LinkMeter(link), new LinkSampler(link.estimate(), System::nanoTime));
     return connection;
   }
 
-  /** Meters the connections of a gRPC channel, and counts the requests that it forwards. */
-  static void install(NettyChannelBuilder builder, EventLoops loops, LinkTraffic.Counters link) {
-    var sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
-    builder
-        .channelFactory(() -> install(sockets.newChannel(), link))
-        .intercept(new ForwardCounter(link.requests()));
+  /** Counts the calls of a gRPC channel, and returns a factory that meters its sockets. */
+  static ChannelFactory<Channel> install(
+      NettyChannelBuilder builder,
+      ChannelFactory<? extends Channel> sockets,
+      LinkTraffic.Counters link) {
+    builder.intercept(new ForwardCounter(link.requests()));
+    return () -> install(sockets.newChannel(), link);
   }
 
   @Override

@@ -19,10 +19,11 @@ public final class LinkTraffic {
   private final Function<NodeId, String> siteOf;
   private final Map<String, Counters> bySite = new ConcurrentHashMap<>();
 
-  /** The traffic of one link since the node started. */
-  public record Counters(LongAdder sentBytes, LongAdder receivedBytes, LongAdder requests) {
+  /** The traffic of one link since the node started, and what it revealed of the link. */
+  public record Counters(
+      LongAdder sentBytes, LongAdder receivedBytes, LongAdder requests, LinkEstimate estimate) {
     public Counters() {
-      this(new LongAdder(), new LongAdder(), new LongAdder());
+      this(new LongAdder(), new LongAdder(), new LongAdder(), new LinkEstimate());
     }
   }
 
@@ -56,6 +57,12 @@ public final class LinkTraffic {
         bySite.size() < MAX_SITES
             ? bySite.computeIfAbsent(other, name -> new Counters())
             : bySite.get(other));
+  }
+
+  /** True if this node itself measured that the link to a site is thin. */
+  boolean isThin(String other) {
+    Counters link = bySite.get(other);
+    return link != null && link.estimate().isThin();
   }
 
   public SortedMap<String, Counters> bySite() {

@@ -5,8 +5,8 @@ import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
@@ -35,9 +35,6 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<Boolean> FORWARDS_REQUEST =
       CallOptions.Key.createWithDefault("rhizome-forwards-request", false);
 
-  private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
-  private static final long KEEPALIVE_SECONDS = 10;
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
 
   /** The minimum age at which a failing connection is replaced. */
@@ -47,7 +44,6 @@ public final class MeshChannels implements AutoCloseable {
   private final MeshTls tls;
   private final Supplier<MembershipView> membership;
   private final int maxMessageBytes;
-  private final LinkTraffic traffic;
   private final LinkProfiles links;
   private final ConcurrentMap<Key, Connection> connections = new ConcurrentHashMap<>();
   private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
@@ -79,7 +75,6 @@ public final class MeshChannels implements AutoCloseable {
     this.tls = tls;
     this.membership = membership;
     this.maxMessageBytes = maxMessageBytes;
-    this.traffic = traffic;
     this.links = new LinkProfiles(membership, traffic);
   }
 
@@ -100,10 +95,10 @@ public final class MeshChannels implements AutoCloseable {
 
   /**
    * Returns the channel to a peer on the calling event loop; null if the node is not a usable
-   * member.
+   * member. Control traffic has one connection for all loops.
    */
   public @Nullable ManagedChannel to(NodeId peer, Lane lane) {
-    Key key = new Key(peer, lane, loops.current());
+    Key key = new Key(peer, lane, lane == Lane.CONTROL ? loops.of(peer) : loops.current());
     Connection connection = connections.get(key);
     if (connection != null && !connection.isStuck()) {
       return connection.channel();
@@ -167,15 +162,15 @@ public final class MeshChannels implements AutoCloseable {
         NettyChannelBuilder.forAddress(address.host(), address.port())
             .channelType(loops.clientChannel())
             .eventLoopGroup(key.loop())
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .sslContext(contexts.computeIfAbsent(key.peer(), this::context))
             .directExecutor()
             .disableRetry()
-            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
             .maxInboundMessageSize(maxMessageBytes);
-    traffic.to(key.peer()).ifPresent(link -> LinkMeter.install(builder, loops, link));
+    if (key.lane() == Lane.CONTROL) {
+      builder.flowControlWindow(FLOW_CONTROL_WINDOW); // Tuning it costs a ping for each message.
+    }
+    links.equip(builder, new ReflectiveChannelFactory<>(loops.clientChannel()), loops, key.peer());
     return new Connection(builder.build(), address, member.incarnation(), System.nanoTime());
   }
 

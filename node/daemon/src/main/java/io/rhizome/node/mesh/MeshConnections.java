@@ -24,7 +24,7 @@ final class MeshConnections {
   private static final long UNADMITTED_SECONDS = 30;
 
   private final EnrolledMembers enrolled;
-  private final LinkTraffic traffic;
+  private final LinkProfiles links;
   private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
   private final AtomicInteger unadmitted = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
@@ -40,9 +40,9 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(EnrolledMembers enrolled, LinkTraffic traffic) {
+  MeshConnections(EnrolledMembers enrolled, LinkProfiles links) {
     this.enrolled = enrolled;
-    this.traffic = traffic;
+    this.links = links;
   }
 
   /** Tracks the connections that a server socket accepts. Call before binding it. */
@@ -98,8 +98,9 @@ final class MeshConnections {
     endHandshake(from, connection);
     connection.peer = peer;
     connection.known = true;
+    ConnectionTimeouts.install(connection.channel, () -> links.to(peer));
     if (enrolled.isNode(peer)) {
-      traffic.to(peer).ifPresent(link -> LinkMeter.install(connection.channel, link));
+      links.traffic().to(peer).ifPresent(link -> LinkMeter.install(connection.channel, link));
       return;
     }
     Channel channel = connection.channel;

@@ -25,9 +25,7 @@ import java.util.concurrent.TimeUnit;
 public final class MeshServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
   private static final long MIN_KEEPALIVE_SECONDS = 5;
-  private static final long KEEPALIVE_SECONDS = 10;
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
-  private static final long HANDSHAKE_SECONDS = 10;
+  private static final long HANDSHAKE_SECONDS = 30;
 
   /** The message size limit for callers that are not admitted yet. */
   private static final int JOIN_BYTES = 16 << 10;
@@ -52,14 +50,14 @@ public final class MeshServer implements AutoCloseable {
       InetSocketAddress address,
       MeshTls tls,
       EnrolledMembers enrolled,
-      LinkTraffic traffic,
+      LinkProfiles links,
       InFlightBytes inFlight,
       List<PeerService> services,
       BindableService join,
       EventLoops loops,
       int maxMessageBytes)
       throws IOException {
-    MeshConnections connections = new MeshConnections(enrolled, traffic);
+    MeshConnections connections = new MeshConnections(enrolled, links);
     EnrolledPeerInterceptor admittedOnly = new EnrolledPeerInterceptor(enrolled);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
@@ -76,8 +74,7 @@ public final class MeshServer implements AutoCloseable {
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
             .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(maxMessageBytes)
-            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS) // See ConnectionTimeouts.
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .addService(ServerInterceptors.intercept(join, new CallingPeer()));
     Map<String, Integer> countedBytes = new HashMap<>();

@@ -38,9 +38,20 @@ public final class PeerCalls {
     this.channels = channels;
   }
 
-  /** Returns the options of a call that starts now and fails after {@code timeout}. */
-  public static CallOptions within(Duration timeout) {
-    return CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  /**
+   * Returns the options of a call that fails with {@code DEADLINE_EXCEEDED} once it has made no
+   * progress for {@code onLan} plus the {@linkplain LinkProfile#allow allowance of its link}. They
+   * suit streams too. On a channel that is not of {@link MeshChannels}, the time is a deadline.
+   */
+  public static CallOptions within(Duration onLan) {
+    return CallOptions.DEFAULT
+        .withDeadlineAfter(onLan.toNanos(), TimeUnit.NANOSECONDS)
+        .withOption(CallTimeouts.PATIENCE, onLan);
+  }
+
+  /** Returns the options of a stream that stays open, and that has heartbeats of its own. */
+  public static CallOptions standing() {
+    return CallOptions.DEFAULT.withOption(CallTimeouts.STANDING, true);
   }
 
   /**

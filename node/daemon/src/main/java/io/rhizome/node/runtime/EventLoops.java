@@ -84,6 +84,11 @@ public final class EventLoops implements AutoCloseable {
     return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
   }
 
+  /** Returns the same loop for equal keys. */
+  public EventLoop of(Object key) {
+    return loops.get(Math.floorMod(key.hashCode(), loops.size()));
+  }
+
   /** Returns whether the calling thread is one of the loops. */
   public boolean isCurrentThread() {
     return loops.stream().anyMatch(EventLoop::inEventLoop);

@@ -4,6 +4,7 @@ package io.rhizome.node.sites;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.runtime.BackgroundTask;
 import java.time.InstantSource;
@@ -15,6 +16,7 @@ public final class SitesFeature implements Feature {
   private final SiteAccounts accounts;
   private final LocalInventory inventory;
   private final LinkUsageExchange exchange;
+  private final LinkProbes probes;
 
   public SitesFeature(FeatureContext node) {
     site = node.traffic().site();
@@ -38,6 +40,14 @@ public final class SitesFeature implements Feature {
                     exchange::startWith,
                     node.routing()::setAvoidedLinks));
     node.loops().every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), monitor::tick)::start);
+    probes = new LinkProbes(node.peers(), node.links());
+    node.loops()
+        .every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), () -> classify(node))::start);
+  }
+
+  private void classify(FeatureContext node) {
+    probes.tick(System.nanoTime(), node.membership().get());
+    node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());
   }
 
   public SiteAccounts accounts() {
@@ -50,7 +60,7 @@ public final class SitesFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(exchange));
+    return List.of(PeerService.of(exchange), PeerService.of(probes));
   }
 
   @Override

@@ -23,8 +23,7 @@ class MeshConnectionsTest {
   private static final NodeId STRANGER = NodeId.of(new byte[NodeId.BYTES]);
 
   private final EnrolledMembers nobody = EnrollmentFixtures.of(new Roster(List.of(), List.of()));
-  private final MeshConnections connections =
-      new MeshConnections(nobody, new LinkTraffic("", any -> ""));
+  private final MeshConnections connections = new MeshConnections(nobody, TestLinks.none());
   private final Listening socket = connections.watched(new Listening());
 
   private static final class Listening extends EmbeddedChannel implements ServerChannel {}

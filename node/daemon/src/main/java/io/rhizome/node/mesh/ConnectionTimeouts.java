@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.mesh;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.ssl.SslHandler;
+import io.rhizome.node.runtime.EventLoops;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The time-outs of one connection between nodes: to connect, for the TLS handshake, and for a
+ * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
+ * which does not count the bytes of an incomplete frame as a sign of life.
+ */
+final class ConnectionTimeouts extends ChannelDuplexHandler {
+  private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
+
+  private final Supplier<LinkProfile> link;
+  private final @Nullable CallTimeouts calls;
+  private final Liveness liveness = new Liveness();
+  private @Nullable Future<?> ticks;
+  private boolean tlsSeen;
+
+  private ConnectionTimeouts(Supplier<LinkProfile> link, @Nullable CallTimeouts calls) {
+    this.link = link;
+    this.calls = calls;
+  }
+
+  /** Lets a gRPC channel use these sockets, with time-outs for them and for its calls. */
+  static void install(
+      NettyChannelBuilder builder,
+      ChannelFactory<? extends Channel> sockets,
+      EventLoops loops,
+      Supplier<LinkProfile> link) {
+    CallTimeouts calls = new CallTimeouts(link, loops::timers, System::nanoTime);
+    builder
+        .intercept(calls)
+        .channelFactory(
+            () -> {
+              Channel socket = sockets.newChannel();
+              socket.pipeline().addFirst(new ConnectionTimeouts(link, calls));
+              return socket;
+            });
+  }
+
+  /** Watches a connection that a server has accepted. */
+  static void install(Channel accepted, Supplier<LinkProfile> link) {
+    accepted.pipeline().addFirst(new ConnectionTimeouts(link, null));
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    if (context.channel().isActive()) {
+      startTicks(context);
+    }
+  }
+
+  @Override
+  public void connect(
+      ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise promise) {
+    int millis = (int) link.get().allow(CONNECT_TIME).toMillis();
+    context.channel().config().setConnectTimeoutMillis(millis);
+    var unused = context.connect(to, from, promise);
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    if (calls != null) {
+      calls.onConnected();
+    }
+    startTicks(context);
+    context.fireChannelActive();
+  }
+
+  private void startTicks(ChannelHandlerContext context) {
+    if (ticks == null) {
+      ticks =
+          context.executor().scheduleWithFixedDelay(() -> tick(context), 1, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    if (ticks != null) {
+      ticks.cancel(false);
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (message instanceof ByteBuf bytes) {
+      liveness.onRead(bytes.readableBytes());
+      if (calls != null) {
+        calls.onRead(bytes);
+      }
+    }
+    context.fireChannelRead(message);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (message instanceof ByteBuf bytes) {
+      liveness.onWrite(bytes.readableBytes());
+      if (calls != null) {
+        calls.onWrite(bytes.readableBytes());
+        liftHandshakeLimit(context);
+      }
+    }
+    var unused = context.write(message, promise);
+  }
+
+  /** Netty starts its limit of ten seconds after the first write. Liveness takes its place. */
+  private void liftHandshakeLimit(ChannelHandlerContext context) {
+    SslHandler tls = tlsSeen ? null : context.pipeline().get(SslHandler.class);
+    if (tls != null) {
+      tlsSeen = true;
+      tls.setHandshakeTimeoutMillis(0);
+    }
+  }
+
+  private void tick(ChannelHandlerContext context) {
+    ChannelHandlerContext http = context.pipeline().context(Http2ConnectionHandler.class);
+    Liveness.Use use =
+        http == null ? Liveness.Use.CALL : calls == null ? Liveness.Use.SERVER : calls.use();
+    switch (liveness.onTick(use, link.get())) {
+      case NONE -> {}
+      case PING -> ping(http);
+      case CLOSE -> {
+        context.fireExceptionCaught(new IOException("the peer stopped answering"));
+        var unused = context.close();
+      }
+    }
+  }
+
+  /** Sends empty settings, which every peer acknowledges. gRPC reserves real pings for itself. */
+  private static void ping(@Nullable ChannelHandlerContext http) {
+    if (http != null && http.handler() instanceof Http2ConnectionHandler handler) {
+      var unused = handler.encoder().writeSettings(http, new Http2Settings(), http.newPromise());
+      http.flush();
+    }
+  }
+}

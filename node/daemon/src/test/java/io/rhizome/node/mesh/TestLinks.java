@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.mesh;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import java.util.TreeMap;
+
+/** Link profiles for tests. */
+public final class TestLinks {
+  private TestLinks() {}
+
+  /** The links of a node that has no site and knows no member. */
+  public static LinkProfiles none() {
+    MembershipView alone =
+        new MembershipView(NodeId.of(new byte[NodeId.BYTES]), 0, new TreeMap<>());
+    return new LinkProfiles(() -> alone, new LinkTraffic("", any -> ""));
+  }
+}
