@@ -202,13 +202,7 @@ public final class LocalMesh implements AutoCloseable {
    * #command}, {@link #ask} and {@link #operate} are faster.
    */
   public Command rhizome(String... arguments) throws IOException, InterruptedException {
-    return run(List.of(), arguments);
-  }
-
-  private Command run(List<String> within, String... arguments)
-      throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(within);
-    words.add(launcher.toString());
+    List<String> words = new ArrayList<>(List.of(launcher.toString()));
     words.addAll(List.of(arguments));
     return Command.run(directory, COMMAND_LIMIT, words);
   }
@@ -220,7 +214,7 @@ public final class LocalMesh implements AutoCloseable {
 
   /** Runs {@code rhizome} against node i with no key, without checking the exit status. */
   public Command ask(int i, String... arguments) throws IOException, InterruptedException {
-    return runAt(i, asking(i, arguments));
+    return command(asking(i, arguments).toArray(String[]::new));
   }
 
   /** Runs {@code rhizome} as this mesh's operator against node i; it must succeed. */
@@ -230,14 +224,7 @@ public final class LocalMesh implements AutoCloseable {
 
   /** Like {@link #operate}, but does not check the exit status. */
   public Command tryToOperate(int i, String... arguments) throws IOException, InterruptedException {
-    return runAt(i, operating(i, arguments));
-  }
-
-  /** Runs a command in this JVM, unless node i has its own network namespace. */
-  private Command runAt(int i, List<String> words) throws IOException, InterruptedException {
-    String[] arguments = words.toArray(String[]::new);
-    List<String> within = node(i).within();
-    return within.isEmpty() ? command(arguments) : run(within, arguments);
+    return command(operating(i, arguments).toArray(String[]::new));
   }
 
   private List<String> asking(int i, String... arguments) {

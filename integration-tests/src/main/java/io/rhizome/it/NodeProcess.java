@@ -96,15 +96,11 @@ public final class NodeProcess {
   }
 
   /**
-   * Sets a command prefix, such as {@code nsenter --net=FILE}, for the node and for CLI calls to
-   * it. The prefix command must {@code exec} its arguments.
+   * Sets a command prefix, such as {@code nsenter --net=FILE}, for subsequent starts. The prefix
+   * command must {@code exec} its arguments.
    */
   public void runWithin(List<String> command) {
     within = List.copyOf(command);
-  }
-
-  List<String> within() {
-    return within;
   }
 
   /** Limits the node to the C1 compiler from its next start. */

@@ -4,13 +4,14 @@ package io.rhizome.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.it.wan.NodeUplinks;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.it.wan.WanLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Assumptions;
@@ -19,9 +20,10 @@ import org.junit.jupiter.api.Test;
 /** Tests policy writes between voters with a 600 ms round trip and 5% packet loss. */
 final class SlowLinkIT {
   private static final int NODES = 3;
-  private static final Duration ONE_WAY = Duration.ofMillis(300);
-  private static final double LOSS = 0.05;
-  private static final long SEED = 20261129;
+
+  /** Each packet crosses two such links. */
+  private static final WanLink LINK = WanLink.ofMillis(150).withLoss(0.025);
+
   private static final int ATTEMPTS = 3;
   private static final Duration GROWN = Duration.ofMinutes(3);
   private static final Duration HERE = Duration.ofMinutes(1);
@@ -31,27 +33,12 @@ final class SlowLinkIT {
 
   @Test
   void writesPolicyOverSlowAndLossyLinks() throws IOException, InterruptedException {
-    Optional<String> missing = SlowNetwork.missing();
-    Assumptions.assumeTrue(missing.isEmpty(), missing.orElse(""));
+    WanBed.missing().ifPresent(Assumptions::abort);
     PortPlan ports = PortPlan.free(NODES, new Random());
-    List<String> seeds = new ArrayList<>();
-    for (int i = 1; i <= NODES; i++) {
-      seeds.add(SlowNetwork.far(i) + ":" + ports.mesh(i));
-    }
-    try (SlowNetwork network = SlowNetwork.open(NODES, ONE_WAY, LOSS, SEED);
-        LocalMesh mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), ports)) {
+    try (LocalMesh mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), ports);
+        NodeUplinks uplinks = NodeUplinks.open(mesh, ports, LINK)) {
       mesh.useQuickJit();
-      for (int i = 1; i <= NODES; i++) {
-        mesh.node(i)
-            .start(
-                "--set",
-                "mesh.bind=" + SlowNetwork.near(i),
-                "--set",
-                "mesh.advertise=" + SlowNetwork.far(i),
-                "--set",
-                "seeds=" + String.join(",", seeds));
-      }
-      mesh.awaitReady();
+      mesh.startAll();
       try {
         Awaitility.await().atMost(GROWN).until(() -> voters(mesh) == NODES);
         long term = term(mesh);
@@ -62,10 +49,11 @@ final class SlowLinkIT {
           unanswered += write(mesh, written % NODES + 1, written);
           written++;
         }
+        long lost = uplinks.host(1).site().droppedPackets();
         System.out.printf(
-            "%d writes, %d asked for again, %d packets carried, %d lost%n",
-            written, unanswered, network.carried(), network.lost());
-        assertThat(network.lost()).as("packets lost").isPositive();
+            "%d writes, %d asked for again, %d packets of node-1 lost%n",
+            written, unanswered, lost);
+        assertThat(lost).as("packets lost").isPositive();
         assertThat(term(mesh)).as("no leader was given up").isEqualTo(term);
         for (int i = 1; i <= NODES; i++) {
           int node = i;

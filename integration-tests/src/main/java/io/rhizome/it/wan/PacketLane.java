@@ -80,6 +80,10 @@ final class PacketLane {
     return Long.MAX_VALUE;
   }
 
+  synchronized int packetsInFlight() {
+    return inFlight.size();
+  }
+
   synchronized long deliveredBytes() {
     return deliveredBytes;
   }

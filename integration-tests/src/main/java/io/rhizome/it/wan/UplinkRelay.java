@@ -2,6 +2,7 @@
 package io.rhizome.it.wan;
 
 import java.util.Arrays;
+import java.util.concurrent.locks.LockSupport;
 
 /** The thread that carries packets between the two TUN devices of an uplink, through its lanes. */
 final class UplinkRelay implements AutoCloseable {
@@ -17,6 +18,15 @@ final class UplinkRelay implements AutoCloseable {
 
   /** The longest wait, and so the time that closing takes. */
   private static final long MAX_WAIT_NANOS = 100_000_000;
+
+  /**
+   * With this many packets in flight, the relay works in batches. Waking it for each packet would
+   * cost most of its CPU time.
+   */
+  private static final int BUSY_PACKETS = 32;
+
+  /** The time between batches, and so the most that they add to a packet's delay at each end. */
+  private static final long BATCH_NANOS = 1_000_000;
 
   private final int gatewayDevice;
   private final int coreDevice;
@@ -40,6 +50,10 @@ final class UplinkRelay implements AutoCloseable {
     LinuxCalls.nice(PRIORITY);
     while (!closed) {
       long waitNanos = Math.min(deliver(outbound, coreDevice), deliver(inbound, gatewayDevice));
+      if (outbound.packetsInFlight() + inbound.packetsInFlight() >= BUSY_PACKETS) {
+        LockSupport.parkNanos(BATCH_NANOS);
+        waitNanos = 0;
+      }
       int[] devices = {gatewayDevice, POLLIN, coreDevice, POLLIN};
       LinuxCalls.ppoll(devices, 2, new long[] {0, Math.min(waitNanos, MAX_WAIT_NANOS)}, 0);
       if ((devices[1] & RETURNED_EVENTS) != 0) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * They use only the C1 compiler, because several share few cores.
  */
 public final class WanMesh implements AutoCloseable {
-  private static final Duration COMMAND_LIMIT = Duration.ofMinutes(5);
+  private static final Duration COMMAND_LIMIT = Duration.ofMinutes(10);
 
   private final Checkout checkout;
   private final Path directory;

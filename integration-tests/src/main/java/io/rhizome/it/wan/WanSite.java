@@ -102,8 +102,15 @@ public final class WanSite {
         "ip addr add " + address + "/24 dev eth0",
         "ip link set eth0 up",
         // Most machines run CUBIC, whatever this one's default is.
-        "ip route add default via " + gatewayAddress() + " congctl cubic");
+        "ip route add default via " + gatewayAddress() + " congctl cubic",
+        awaitUp("eth0"));
+    gateway.configure(awaitUp("host" + last), awaitUp("lan"));
     return address;
+  }
+
+  /** The kernel activates a device up to a second late, and drops its packets until then. */
+  private static String awaitUp(String device) {
+    return "until ip link show " + device + " | grep -q 'state UP'; do sleep 0.02; done";
   }
 
   private String gatewayAddress() {

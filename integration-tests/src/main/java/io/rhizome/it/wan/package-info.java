@@ -32,7 +32,8 @@
  *
  * <p>{@link io.rhizome.it.wan.WanHost} runs any program, opens sockets, changes its address, and
  * forwards a loopback port of this JVM to one of its own. Every host has its own ports, so nodes
- * use the default ones.
+ * use the default ones. {@link io.rhizome.it.wan.NodeUplinks} puts the nodes of a {@link
+ * io.rhizome.it.LocalMesh} on a bed, for tests that need faulty links but no sites.
  *
  * <p>The namespaces have no names and exist only while this JVM holds them. Beds therefore run side
  * by side, and add no device or route to the machine. The uplinks are relayed by a thread of this

@@ -35,7 +35,7 @@ enum Fault {
       "its mesh port accepts and acknowledges but sends no data; gossip datagrams still pass") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
-      mesh.network().silence(holder, mesh.meshPort(holder));
+      mesh.network().silence(mesh.host(holder), mesh.meshPort(holder));
     }
 
     @Override
@@ -66,7 +66,8 @@ enum Fault {
       boolean towardsHolder = round % 2 == 0;
       mesh.network()
           .cutOneWay(
-              towardsHolder ? FaultMesh.ENTRY : holder, towardsHolder ? holder : FaultMesh.ENTRY);
+              mesh.host(towardsHolder ? FaultMesh.ENTRY : holder),
+              mesh.host(towardsHolder ? holder : FaultMesh.ENTRY));
     }
 
     @Override
@@ -80,7 +81,7 @@ enum Fault {
       "all packets between it and the entry are dropped; the other holder reaches both") {
     @Override
     void begin(FaultMesh mesh, int holder, int round) throws IOException, InterruptedException {
-      mesh.network().cut(FaultMesh.ENTRY, holder);
+      mesh.network().cut(mesh.host(FaultMesh.ENTRY), mesh.host(holder));
     }
 
     @Override

@@ -9,12 +9,15 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
+import io.rhizome.it.wan.NodeUplinks;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.it.wan.WanHost;
+import io.rhizome.it.wan.WanLink;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -46,19 +49,19 @@ final class FaultMesh implements MeshRow.Mesh {
   private final MeshEnvironment environment;
   private final LocalMesh mesh;
   private final PortPlan ports;
-  private final @Nullable NamespaceNetwork network;
+  private final @Nullable NodeUplinks uplinks;
   private final @Nullable SlowRuns slowRuns;
 
   private FaultMesh(
       MeshEnvironment environment,
       LocalMesh mesh,
       PortPlan ports,
-      @Nullable NamespaceNetwork network,
+      @Nullable NodeUplinks uplinks,
       @Nullable SlowRuns slowRuns) {
     this.environment = environment;
     this.mesh = mesh;
     this.ports = ports;
-    this.network = network;
+    this.uplinks = uplinks;
     this.slowRuns = slowRuns;
   }
 
@@ -66,26 +69,24 @@ final class FaultMesh implements MeshRow.Mesh {
   static FaultMesh create(Checkout checkout, MeshEnvironment environment)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
-    NamespaceNetwork network =
-        environment == MeshEnvironment.LINKS ? NamespaceNetwork.open(NODES) : null;
+    LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
+    NodeUplinks uplinks = null;
     try {
-      LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
-      try {
-        SlowRuns slowRuns =
-            environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
-                ? SlowRuns.build(checkout, mesh.directory())
-                : null;
-        FaultMesh made = new FaultMesh(environment, mesh, ports, network, slowRuns);
-        made.start();
-        return made;
-      } catch (Throwable e) {
-        System.out.println(mesh.logTails());
-        mesh.close();
-        throw e;
+      if (environment == MeshEnvironment.LINKS) {
+        uplinks = NodeUplinks.open(mesh, ports, WanLink.UNSHAPED);
       }
+      SlowRuns slowRuns =
+          environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
+              ? SlowRuns.build(checkout, mesh.directory())
+              : null;
+      FaultMesh made = new FaultMesh(environment, mesh, ports, uplinks, slowRuns);
+      made.start();
+      return made;
     } catch (Throwable e) {
-      if (network != null) {
-        network.close();
+      System.out.println(mesh.logTails());
+      mesh.close();
+      if (uplinks != null) {
+        uplinks.close();
       }
       throw e;
     }
@@ -93,9 +94,6 @@ final class FaultMesh implements MeshRow.Mesh {
 
   private void start() throws IOException, InterruptedException {
     for (int i = 1; i <= NODES; i++) {
-      if (network != null) {
-        mesh.node(i).runWithin(network.at(i));
-      }
       if (slowRuns != null && i != ENTRY) {
         slowRuns.prepare(mesh.node(i));
       }
@@ -119,17 +117,7 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   private void launch(int i) throws IOException {
-    List<String> arguments =
-        new ArrayList<>(List.of("--set", "executor.workers=" + environment.workers()));
-    if (network != null) {
-      List<String> seeds = new ArrayList<>();
-      for (int j = 1; j <= NODES; j++) {
-        seeds.add(network.address(j) + ":" + ports.mesh(j));
-      }
-      arguments.addAll(List.of("--set", "mesh.bind=" + network.address(i)));
-      arguments.addAll(List.of("--set", "seeds=" + String.join(",", seeds)));
-    }
-    mesh.node(i).start(arguments.toArray(String[]::new));
+    mesh.node(i).start("--set", "executor.workers=" + environment.workers());
   }
 
   /** Loads an additional timer model on both holders. */
@@ -194,12 +182,21 @@ final class FaultMesh implements MeshRow.Mesh {
   }
 
   /** The network that the nodes are on. */
-  NamespaceNetwork network() {
-    if (network == null) {
+  WanBed network() {
+    return requireUplinks().bed();
+  }
+
+  /** The host of a node in that network. */
+  WanHost host(int i) {
+    return requireUplinks().host(i);
+  }
+
+  private NodeUplinks requireUplinks() {
+    if (uplinks == null) {
       throw new IllegalStateException(
           "the environment " + environment + " has no network namespaces");
     }
-    return network;
+    return uplinks;
   }
 
   /** Returns the slowdown injector, or empty if this mesh does not support one. */
@@ -305,8 +302,8 @@ final class FaultMesh implements MeshRow.Mesh {
     try {
       mesh.close();
     } finally {
-      if (network != null) {
-        network.close();
+      if (uplinks != null) {
+        uplinks.close();
       }
     }
   }

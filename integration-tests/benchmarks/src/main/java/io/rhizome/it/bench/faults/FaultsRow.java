@@ -3,6 +3,7 @@ package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
+import io.rhizome.it.wan.WanBed;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -13,7 +14,7 @@ interface FaultsRow extends MeshRow<FaultMesh> {
 
   @Override
   default Optional<String> skipReason() throws IOException, InterruptedException {
-    return environment() == MeshEnvironment.LINKS ? NamespaceNetwork.missing() : Optional.empty();
+    return environment() == MeshEnvironment.LINKS ? WanBed.missing() : Optional.empty();
   }
 
   @Override

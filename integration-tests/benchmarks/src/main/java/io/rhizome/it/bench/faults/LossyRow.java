@@ -3,6 +3,7 @@ package io.rhizome.it.bench.faults;
 
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.it.wan.WanLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -16,8 +17,8 @@ final class LossyRow implements FaultsRow {
   private static final int CLEAN = 3;
   private static final int CLIENTS = 8;
   private static final int REQUEST_BYTES = 10 * 1024;
-  private static final double LOSS = 0.05;
-  private static final String RATE = "2mbit";
+  private static final WanLink LINK =
+      new WanLink(Duration.ZERO, 2_000, Duration.ofMillis(300), 0.05);
   private static final Duration ADAPTATION = Duration.ofSeconds(5);
 
   /** Also in a quick run, because the p99 includes the slow requests of the adaptation. */
@@ -56,7 +57,7 @@ final class LossyRow implements FaultsRow {
       long start = System.nanoTime();
       Thread.sleep(BASELINE.toMillis());
       long from = System.nanoTime();
-      mesh.network().degrade(LOSSY, LOSS, RATE);
+      mesh.host(LOSSY).site().setLink(LINK);
       double sent;
       double answered;
       long to;
@@ -69,7 +70,7 @@ final class LossyRow implements FaultsRow {
         answered = load.answeredBy(CLEAN) - cleanBefore;
         to = System.nanoTime();
       } finally {
-        mesh.network().heal();
+        mesh.host(LOSSY).site().setLink(WanLink.UNSHAPED);
       }
       RequestWindow all = load.stop();
       errors.lines().forEach(line -> System.out.println("  failed: " + line));

@@ -27,8 +27,8 @@ final class JobClient implements AutoCloseable {
   private final PublicPortClient node;
 
   /** Connects when first used. */
-  JobClient(String host, int port) {
-    this.node = new PublicPortClient(host, port);
+  JobClient(int port) {
+    this.node = new PublicPortClient(port);
   }
 
   /** Returns a stub for the node's admin service. */

@@ -7,7 +7,8 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.bench.faults.NamespaceNetwork;
+import io.rhizome.it.wan.NodeUplinks;
+import io.rhizome.it.wan.WanLink;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
@@ -15,7 +16,6 @@ import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,19 +55,18 @@ final class JobsMesh implements MeshRow.Mesh {
   private final LocalMesh mesh;
   private final PortPlan ports;
   private final List<String> sites;
-  private final @Nullable NamespaceNetwork links;
+  private final @Nullable NodeUplinks links;
   private final List<JobClient> clients = new ArrayList<>();
   private boolean loaded;
 
   private JobsMesh(
-      LocalMesh mesh, PortPlan ports, List<String> sites, @Nullable NamespaceNetwork links) {
+      LocalMesh mesh, PortPlan ports, List<String> sites, @Nullable NodeUplinks links) {
     this.mesh = mesh;
     this.ports = ports;
     this.sites = sites;
     this.links = links;
     for (int i = 1; i <= size(); i++) {
-      String host = links == null ? "127.0.0.1" : links.address(host(i));
-      clients.add(new JobClient(host, ports.api(i)));
+      clients.add(new JobClient(ports.api(i)));
     }
   }
 
@@ -87,18 +86,13 @@ final class JobsMesh implements MeshRow.Mesh {
   static JobsMesh onLinks(Checkout checkout, int nodes, List<String> sites)
       throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(nodes, new Random());
-    NamespaceNetwork links = NamespaceNetwork.open(host(nodes));
+    LocalMesh mesh = LocalMesh.create(checkout, nodes, sites, ports);
     try {
-      return new JobsMesh(LocalMesh.create(checkout, nodes, sites, ports), ports, sites, links);
+      return new JobsMesh(mesh, ports, sites, NodeUplinks.open(mesh, ports, WanLink.UNSHAPED));
     } catch (Throwable e) {
-      links.close();
+      mesh.close();
       throw e;
     }
-  }
-
-  /** Maps a node to its host. Host 1 runs the clients. */
-  private static int host(int node) {
-    return node + 1;
   }
 
   int size() {
@@ -125,10 +119,7 @@ final class JobsMesh implements MeshRow.Mesh {
   }
 
   /** Submits a one-item job to each site. */
-  private List<CompletableFuture<JobInfo>> firstJobs() throws IOException {
-    if (links != null) {
-      admitAnyone();
-    }
+  private List<CompletableFuture<JobInfo>> firstJobs() {
     return IntStream.rangeClosed(1, sites.size())
         .mapToObj(i -> client(i).submitting("first", 1, START_LIMIT))
         .toList();
@@ -176,15 +167,6 @@ final class JobsMesh implements MeshRow.Mesh {
     awaitEach("every node to know who holds the model", client -> holders(client) == size());
   }
 
-  /** Allows anonymous clients. By default, clients outside a node's loopback need keys. */
-  private void admitAnyone() throws IOException {
-    Path file = mesh.directory().resolve("open.yaml");
-    Files.writeString(file, "kind: Mesh\nname: mesh\nspec: {clients: open}\n");
-    Awaitility.await("policy that lets clients in")
-        .atMost(START_LIMIT)
-        .until(() -> mesh.tryToOperate(1, "apply", "-f", file.toString()).exit() == 0);
-  }
-
   /** Starts all nodes, which must be stopped, and waits until they are ready. */
   void launchAll() throws IOException, InterruptedException {
     for (int i = 1; i <= size(); i++) {
@@ -205,17 +187,6 @@ final class JobsMesh implements MeshRow.Mesh {
     set(arguments, "executor.workers", WORKERS);
     set(arguments, "jobs.port", ports.jobs(i));
     set(arguments, "jobs.dataPort", ports.jobsData(i));
-    if (links != null) {
-      List<String> seeds =
-          IntStream.rangeClosed(1, size())
-              .mapToObj(j -> links.address(host(j)) + ":" + ports.mesh(j))
-              .toList();
-      set(arguments, "seeds", String.join(",", seeds));
-      set(arguments, "mesh.bind", links.address(host(i)));
-      set(arguments, "api.bind", "0.0.0.0");
-      set(arguments, "api.plaintext", true);
-      node(i).runWithin(links.at(host(i)));
-    }
     arguments.addAll(List.of(options));
     node(i).start(arguments.toArray(String[]::new));
   }
@@ -334,15 +305,15 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Drops all packets between two nodes. */
   void cut(int a, int b) throws IOException, InterruptedException {
-    network().cut(host(a), host(b));
+    network().bed().cut(network().host(a), network().host(b));
   }
 
   /** Undoes all cuts. */
   void heal() throws IOException, InterruptedException {
-    network().heal();
+    network().bed().heal();
   }
 
-  private NamespaceNetwork network() {
+  private NodeUplinks network() {
     if (links == null) {
       throw new IllegalStateException("this mesh has no network namespaces");
     }

@@ -5,7 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
-import io.rhizome.it.bench.faults.NamespaceNetwork;
+import io.rhizome.it.wan.WanBed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ final class PartitionRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason() throws IOException, InterruptedException {
-    return NamespaceNetwork.missing();
+    return WanBed.missing();
   }
 
   @Override

@@ -4,7 +4,7 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
-import io.rhizome.it.bench.faults.NamespaceNetwork;
+import io.rhizome.it.wan.WanBed;
 import io.rhizome.v1.JobInfo;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,7 +43,7 @@ final class SitesRow implements JobsRow {
 
   @Override
   public Optional<String> skipReason() throws IOException, InterruptedException {
-    return NamespaceNetwork.missing();
+    return WanBed.missing();
   }
 
   @Override
