@@ -50,6 +50,9 @@ final class SimHost {
   long outFreeNanos;
   long inFreeNanos;
 
+  /** The link that the host's site shares; null if it has none. */
+  @Nullable SimUplink uplink;
+
   /** The node instance that last started on this host. */
   @Nullable SimNode node;
 
@@ -65,6 +68,11 @@ final class SimHost {
 
   boolean isDeaf(long now) {
     return deafNanos > 0 && (now - deafSinceNanos) % deafEveryNanos < deafNanos;
+  }
+
+  /** True if a NAT lies between the other host and this one. */
+  boolean isHiddenFrom(SimHost other) {
+    return dialOutOnly && (uplink == null || uplink != other.uplink);
   }
 
   /** Creates or refreshes the NAT mapping for replies from the other host. */

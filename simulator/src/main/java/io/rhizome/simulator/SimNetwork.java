@@ -106,6 +106,11 @@ public final class SimNetwork {
     host(host).queueBytes = queueBytes;
   }
 
+  /** Puts a host behind an uplink, which carries its packets to all hosts that are not. */
+  public void uplink(String host, SimUplink uplink) {
+    host(host).uplink = uplink;
+  }
+
   /** Delays all packets to and from a host, which models frequent pauses. */
   public void slow(String host, long nanos) {
     host(host).slowNanos = nanos;
@@ -139,7 +144,7 @@ public final class SimNetwork {
 
   /**
    * Puts a host behind a NAT. Such a host accepts no connections, and receives datagrams only from
-   * hosts to which it sent one in the last 30 s.
+   * hosts to which it sent one in the last 30 s. Hosts behind the same uplink share the NAT.
    */
   public void dialOutOnly(String host, boolean behindNat) {
     host(host).dialOutOnly = behindNat;
@@ -220,7 +225,7 @@ public final class SimNetwork {
     if (from.dialOutOnly) {
       from.refreshNatMapping(now, to);
     }
-    if (to.dialOutOnly && !to.natAccepts(now, from)) {
+    if (to.isHiddenFrom(from) && !to.natAccepts(now, from)) {
       return LOST;
     }
     long delay = delayNanos(from, to, bytes);
@@ -237,7 +242,8 @@ public final class SimNetwork {
 
   /** The delay of a datagram or segment, or {@link #LOST}. */
   long delayNanos(SimHost from, SimHost to, int bytes) {
-    if (!carries(from, to) || isLost(from, to)) {
+    long shared = uplinkNanos(from, to, bytes);
+    if (shared == LOST || !carries(from, to) || isLost(from, to)) {
       return LOST;
     }
     long queued = queuedNanos(from, bytes);
@@ -246,7 +252,21 @@ public final class SimNetwork {
     }
     long base = latencyNanos(from, to);
     long spread = jitter == 0 ? 0 : (long) (base * jitter * random.nextDouble());
-    return queued + base + spread + from.slowNanos + to.slowNanos;
+    return shared + queued + base + spread + from.slowNanos + to.slowNanos;
+  }
+
+  private long uplinkNanos(SimHost from, SimHost to, int bytes) {
+    SimUplink out = from.uplink;
+    SimUplink in = to.uplink;
+    if (out == in) {
+      return 0;
+    }
+    long up = out == null ? 0 : out.cross(time.nowNanos(), true, bytes, random);
+    if (up == LOST) {
+      return LOST;
+    }
+    long down = in == null ? 0 : in.cross(time.nowNanos(), false, bytes, random);
+    return down == LOST ? LOST : up + down;
   }
 
   /** Returns the queueing delay on the receiver's link, or {@link #LOST}. */

@@ -138,7 +138,7 @@ final class SimStream {
     after(SECOND << attempt, () -> dial(attempt + 1));
     dialler.countSent(HEADER_BYTES);
     long delay =
-        target.dialOutOnly
+        target.isHiddenFrom(dialler.place())
             ? SimNetwork.LOST
             : network.delayNanos(dialler.place(), target, HEADER_BYTES);
     if (delay != SimNetwork.LOST) {
