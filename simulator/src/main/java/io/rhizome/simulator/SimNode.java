@@ -11,6 +11,8 @@ import io.rhizome.gossip.swim.GossipConfig;
 import io.rhizome.gossip.swim.Message;
 import io.rhizome.gossip.swim.NodeIdResolver;
 import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.RelayAdvice;
+import io.rhizome.gossip.swim.SiteLinks;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.SwimCounters;
 import io.rhizome.gossip.swim.SwimEvent;
@@ -189,6 +191,17 @@ public final class SimNode {
   public void publish(NodeState state) {
     swim.publish(localNanos(), state);
     scheduleTick();
+  }
+
+  /** Tells the node the sites of the members, and which links are metered. */
+  public void setLinks(SiteLinks links) {
+    swim.setLinks(localNanos(), links);
+    scheduleTick();
+  }
+
+  /** Tells the node what a daemon would know about its need for relays. */
+  public void adviseRelays(RelayAdvice advice) {
+    swim.adviseRelays(advice);
   }
 
   /** Sets the processing time per packet. Packets that arrive meanwhile are queued. */

@@ -76,6 +76,11 @@ final class AntiEntropy {
     return new Message.Summary(hashes(ranges()));
   }
 
+  /** Returns a summary of one range, whose size is independent of the mesh. */
+  Message.Summary checksum() {
+    return new Message.Summary(hashes(1));
+  }
+
   /** Sends the digests of randomly chosen ranges. */
   void sendDigests(PacketPacker packer) {
     int ranges = ranges();
@@ -86,9 +91,16 @@ final class AntiEntropy {
     sendDigests(all, ranges, packer);
   }
 
-  /** Replies to a summary with digests of some of the ranges that differ. */
-  void onSummary(long now, Message.Summary theirs, PacketPacker packer) {
+  /**
+   * Replies to a summary with digests of some of the ranges that differ. If a {@link #checksum}
+   * differs in a larger mesh, replies with a full summary, which narrows the exchange.
+   */
+  void onSummary(long now, Message.Summary theirs, boolean metered, PacketPacker packer) {
     if (!tryAcceptExchange(now)) {
+      return;
+    }
+    if (metered && theirs.hashes().size() == 1 && ranges() > 1 && !theirs.equals(checksum())) {
+      packer.add(new Message.Summary(hashes(ranges())));
       return;
     }
     List<Integer> ours = hashes(theirs.hashes().size());

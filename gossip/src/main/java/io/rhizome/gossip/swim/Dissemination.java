@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.NodeId;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +33,16 @@ final class Dissemination {
 
   private final BroadcastQueue pushed = new BroadcastQueue(QUEUE_CAPACITY);
   private final LazyPush lazyPush = new LazyPush();
+  private BiConsumer<Message, NodeId> listener = (update, author) -> {};
+
+  /** Reports each update that is spread from now on, with the member that signed it. */
+  void onUpdate(BiConsumer<Message, NodeId> listener) {
+    this.listener = listener;
+  }
 
   void add(SuspectMessage suspectMessage) {
     pushed.add(suspectMessage);
+    listener.accept(new Message.Suspect(suspectMessage), suspectMessage.source());
   }
 
   /**
@@ -43,6 +52,7 @@ final class Dissemination {
    */
   void spreadOwn(SignedRecord record, @Nullable SignedRecord replaced) {
     enqueue(record, replaced, lazyPush::add);
+    listener.accept(new Message.Statement(record), record.owner());
   }
 
   /**
@@ -51,6 +61,9 @@ final class Dissemination {
    * @param replaced the superseded record, which is no longer spread; null if none
    */
   void spreadReceived(SignedRecord record, @Nullable SignedRecord replaced) {
+    if (isUrgent(record) || lazyPush.isWanted(record)) {
+      listener.accept(new Message.Statement(record), record.owner());
+    }
     enqueue(record, replaced, lazyPush::addReceived);
   }
 

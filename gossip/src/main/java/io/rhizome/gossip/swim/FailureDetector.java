@@ -13,7 +13,8 @@ import java.util.function.Predicate;
 /**
  * SWIM's failure detector with the Lifeguard extensions. Sends and answers direct and indirect
  * probes, and suspects members that do not respond. {@link ProbeSchedule} times the probes, and
- * {@link MemberTable} applies the results.
+ * {@link MemberTable} applies the results. {@link Bridges} and {@link SiteWatch} choose the few
+ * probes that cross metered links.
  */
 final class FailureDetector {
   /** The expected number of members that immediately probe a new suspect. */
@@ -21,6 +22,9 @@ final class FailureDetector {
 
   /** Dead members are pinged more often if there is more than one per this many usable members. */
   private static final int FEW_DEAD = 4;
+
+  /** A probe of a metered member asks for help only with this ping: a stream costs kilobytes. */
+  private static final int METERED_HELP_PING = 3;
 
   /** The nonce of a ping whose ack is ignored. */
   private static final long UNAWAITED = 0;
@@ -36,7 +40,10 @@ final class FailureDetector {
   private final RelayedProbes relayed;
   private final RelaySelector relaySelector;
   private final Vivaldi vivaldi;
+  private final Bridges bridges;
+  private final SiteWatch siteWatch;
   private long nextDeadPingNanos;
+  private long nextMeteredDeadPingNanos;
 
   FailureDetector(
       GossipConfig config,
@@ -46,6 +53,7 @@ final class FailureDetector {
       PacketSender sender,
       AntiEntropy antiEntropy,
       RelaySelector relaySelector,
+      Bridges bridges,
       long nowNanos) {
     this.config = config;
     this.self = self;
@@ -57,6 +65,9 @@ final class FailureDetector {
     this.vivaldi = new Vivaldi(new Random(random.nextLong()));
     this.health = new LocalHealth(config.lifeguard().worstHealth());
     this.probes = new ProbeSchedule(config, random, table, health, nowNanos);
+    this.bridges = bridges;
+    this.siteWatch = new SiteWatch(random, table, probes::start);
+    this.nextMeteredDeadPingNanos = nowNanos;
     this.relayed = new RelayedProbes(config);
     this.nextDeadPingNanos = nowNanos + config.deadProbeIntervalNanos();
   }
@@ -73,7 +84,9 @@ final class FailureDetector {
   void onTick(long now, SwimOutput out) {
     for (RelayedProbes.Relay relay : relayed.unanswered(now)) {
       sender.send(
-          PacketSender.replyTo(relay.asker(), out), List.of(new Message.Nack(relay.nonce())));
+          relay.asker().id(),
+          PacketSender.replyTo(relay.asker(), out),
+          List.of(new Message.Nack(relay.nonce())));
     }
     probes.onTick(now, new ProbeActions(now, out));
   }
@@ -99,18 +112,39 @@ final class FailureDetector {
     probes.start(now, peer);
   }
 
-  /** Periodically pings a random dead member, without waiting for an ack. */
+  /**
+   * Starts the probes across metered links that are due. Call each second. Of all nodes on one side
+   * of an outage, only the root pings the dead on the other.
+   */
+  void reviewMetered(long now, SwimOutput out) {
+    siteWatch.review(now, out);
+    bridges.review(now, probes::start);
+    if (bridges.tree().isRoot() && now - nextMeteredDeadPingNanos >= 0) {
+      nextMeteredDeadPingNanos = now + config.deadProbeIntervalNanos();
+      // A member that can only dial out has to make contact itself.
+      pingAnyDead(
+          now, table.unusable(true).stream().filter(peer -> !peer.dialsOutOnly()).toList(), out);
+    }
+  }
+
+  /** Periodically pings a random dead near member, without waiting for an ack. */
   void pingDeadMember(long now, SwimOutput out) {
     if (now - nextDeadPingNanos < 0) {
       return;
     }
     // Many simultaneous deaths suggest a partition.
-    boolean many = table.all().size() - table.usable().size() > table.usableCount() / FEW_DEAD;
+    List<Peer> unusable = table.unusable(false);
+    boolean many = unusable.size() > table.nearCount() / FEW_DEAD;
     nextDeadPingNanos =
         now + (many ? config.probeIntervalNanos() : config.deadProbeIntervalNanos());
-    Peer dead = table.sampleDead(random);
-    if (dead != null) {
-      sender.send(sender.to(now, dead, out), ping(dead, UNAWAITED));
+    pingAnyDead(now, unusable, out);
+  }
+
+  private void pingAnyDead(long now, List<Peer> unusable, SwimOutput out) {
+    List<Peer> dead = unusable.stream().filter(peer -> peer.status == Member.Status.DEAD).toList();
+    if (!dead.isEmpty()) {
+      Peer peer = dead.get(random.nextInt(dead.size()));
+      sender.send(peer.id, sender.to(now, peer, out), ping(peer, UNAWAITED));
     }
   }
 
@@ -131,8 +165,10 @@ final class FailureDetector {
   }
 
   void onAck(long now, PacketSource from, Message.Ack ack, SwimOutput out) {
+    bridges.onAck(from.id(), ack.nonce());
     Probe probe = probes.find(ack.nonce());
     if (probe != null) {
+      table.sites().onHeard(now, probe.peer);
       if (from.id().equals(probe.peer.id)) {
         probes.onAnswered(now, probe);
         if (from.link() == PacketSource.Link.DATAGRAM || probe.pingedOnce()) {
@@ -144,7 +180,7 @@ final class FailureDetector {
         table.links().onAnswer(now, probe.peer, from.link(), out);
       } else {
         if (probe.relayedBy() == null && !sender.isOpen(now, probe.peer)) {
-          table.links().onRoundTrip(probe.peer, now - probe.startedNanos);
+          recordRoundTrip(probe.peer, now - probe.startedNanos);
         }
         probes.onRelayed(now, probe, from.id());
       }
@@ -152,6 +188,7 @@ final class FailureDetector {
     RelayedProbes.Relay relay = relayed.end(now, from.id(), ack.nonce());
     if (relay != null) {
       sender.send(
+          relay.asker().id(),
           PacketSender.replyTo(relay.asker(), out),
           List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
     }
@@ -162,8 +199,22 @@ final class FailureDetector {
     if (link == PacketSource.Link.DATAGRAM) {
       vivaldi.observe(peer.id, theirs, nanos);
     }
-    probes.onRoundTrip(nanos);
-    table.links().onRoundTrip(peer, nanos);
+    if (!peer.metered) {
+      probes.onRoundTrip(nanos);
+    }
+    recordRoundTrip(peer, nanos);
+  }
+
+  private void recordRoundTrip(Peer peer, long nanos) {
+    RemoteSite site = peer.site;
+    if (site != null) {
+      site.onRoundTrip(nanos, peer.coordinate);
+    }
+    if (site != null && peer.metered) {
+      table.links().adoptSiteRoundTrip(peer, site);
+    } else {
+      table.links().onRoundTrip(peer, nanos);
+    }
   }
 
   /** The local node's network coordinate. */
@@ -180,7 +231,7 @@ final class FailureDetector {
     if (target != null && target.status != Member.Status.LEFT) {
       long nonce = random.nextLong();
       relayed.begin(now, nonce, from, request.nonce(), target.id);
-      sender.send(sender.to(now, target, out), ping(target, nonce));
+      sender.send(target.id, sender.to(now, target, out), ping(target, nonce));
     }
   }
 
@@ -188,8 +239,9 @@ final class FailureDetector {
     Peer peer = table.get(suspectMessage.target());
     if (table.onSuspectMessage(now, suspectMessage, out)
         && peer != null
+        && !peer.metered
         && !peer.link.answeredSince(now - config.probeIntervalNanos())
-        && random.nextInt(table.usableCount()) < VERIFIERS) {
+        && random.nextInt(table.nearCount()) < VERIFIERS) {
       probes.start(now, peer);
     }
   }
@@ -201,6 +253,9 @@ final class FailureDetector {
     Message objection = table.correctionFor(target.id);
     if (objection != null) {
       messages.add(objection);
+    }
+    if (bridges.isCalled(target)) {
+      messages.add(antiEntropy.checksum());
     }
     return messages;
   }
@@ -226,7 +281,7 @@ final class FailureDetector {
         return;
       }
       List<Message> ping = ping(peer, probe.pingNonce());
-      sender.send(packet -> out.send(peer.contact.mesh(), packet), ping);
+      sender.send(peer.id, packet -> out.send(peer.contact.mesh(), packet), ping);
       if (sender.isStreamed(peer) || sender.usesRelays(peer)) {
         out.stream(peer.id, peer.contact.mesh(), ping);
       }
@@ -235,6 +290,14 @@ final class FailureDetector {
     @Override
     public void askOthers(Probe probe) {
       Peer peer = probe.peer;
+      boolean open = sender.isOpen(now, peer);
+      if (peer.metered && open && probe.pings() != METERED_HELP_PING) {
+        out.send(peer.contact.mesh(), ping(peer, probe.pingNonce()));
+        return;
+      }
+      if (peer.metered && !open && probe.pings() % METERED_HELP_PING != 1) {
+        return;
+      }
       List<Peer> helpers = new ArrayList<>();
       NodeId last = peer.link.relay();
       List<NodeId> preferred = new ArrayList<>(peer.contact.relays());
@@ -250,13 +313,14 @@ final class FailureDetector {
       if (!sender.usesRelays(peer)) {
         Predicate<Peer> other =
             helper -> helper != peer && helper.suspicion == null && !helpers.contains(helper);
-        helpers.addAll(sender.partners(now, random, config.indirectProbes(), other));
+        int count = peer.metered ? 1 : config.indirectProbes();
+        helpers.addAll(sender.partners(now, random, count, other));
       }
       Message request = new Message.PingRequest(probe.nonce, peer.id);
       for (Peer helper : helpers) {
-        sender.send(sender.to(now, helper, out), List.of(request));
+        sender.send(helper.id, sender.to(now, helper, out), List.of(request));
       }
-      if (sender.isOpen(now, peer)) {
+      if (open) {
         List<Message> ping = ping(peer, probe.pingNonce());
         out.send(peer.contact.mesh(), ping);
         if (!probe.isHelped()) {
@@ -283,7 +347,12 @@ final class FailureDetector {
     @Override
     public void failed(Probe probe, boolean heard) {
       silent(probe);
-      table.suspectMember(now, probe.peer, heard, out);
+      // A node that has no near member to hear from must still tell the metered ones.
+      boolean soleWitness = table.nearCount() <= 2 && table.usable().meteredCount() > 0;
+      table.suspectMember(now, probe.peer, heard || soleWitness || probe.peer.metered, out);
+      if (probe.peer.metered) {
+        siteWatch.onFailed(now, probe, bridges.tree().speaker());
+      }
     }
   }
 }

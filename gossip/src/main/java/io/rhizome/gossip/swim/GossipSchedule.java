@@ -91,7 +91,7 @@ final class GossipSchedule {
         && now - nextAnnounceNanos >= 0) {
       nextAnnounceNanos = now + config.announceIntervalNanos();
       for (Peer peer : sender.partners(now, random, announceTo, other -> true)) {
-        sender.send(sender.to(now, peer, out), List.of());
+        sender.send(peer.id, sender.to(now, peer, out), List.of());
       }
       announceTo = 1;
     }

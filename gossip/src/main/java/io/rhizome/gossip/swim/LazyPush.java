@@ -57,7 +57,7 @@ final class LazyPush {
    * is not announced, because only this node had missed it.
    */
   void addReceived(SignedRecord record) {
-    if (wanted.containsKey(record.id())) {
+    if (isWanted(record)) {
       add(record);
     } else {
       recent.add(record, 0);
@@ -65,8 +65,12 @@ final class LazyPush {
     }
   }
 
-  /** Treats a record received directly from its owner as wanted, so that it gets announced. */
-  void onReceivedFromOwner(long now, SignedRecord record) {
+  boolean isWanted(SignedRecord record) {
+    return wanted.containsKey(record.id());
+  }
+
+  /** Treats a record from its owner or from across a metered link as wanted, to announce it. */
+  void onReceivedFirst(long now, SignedRecord record) {
     if (recent.find(record.id()) == RecentRecords.NONE) {
       await(record.id(), now);
     }
@@ -84,6 +88,11 @@ final class LazyPush {
     while (recent.size() > recent.hotCount() + MAX_FINISHED) {
       recent.removeOldest();
     }
+  }
+
+  /** Forgets a record of a forgotten member, so that it is wanted again if the member returns. */
+  void forget(SignedRecord record) {
+    recent.forget(record.id());
   }
 
   /** Stops announcing a superseded record. */

@@ -64,6 +64,15 @@ final class LinkTracker {
     }
   }
 
+  /** Gives a metered member the measurements of its site, since it is rarely probed itself. */
+  void adoptSiteRoundTrip(Peer peer, RemoteSite site) {
+    if (site.rttNanos >= 0 && site.rttNanos != peer.rttNanos) {
+      peer.coordinate = site.coordinate;
+      peer.rttNanos = -1;
+      onRoundTrip(peer, site.rttNanos);
+    }
+  }
+
   /** Discards the round-trip time of a member that restarted. */
   void resetRoundTrip(Peer peer) {
     peer.rttNanos = -1;

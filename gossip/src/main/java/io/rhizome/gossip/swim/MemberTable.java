@@ -6,7 +6,6 @@ import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * "Stable and Consistent Membership at Scale with Rapid", ATC 2018, without its quorum, which a
  * partitioned edge site lacks.
  *
+ * <p>Only near members (see {@link SiteMap}) count as possible sources. A metered member dies of
+ * one unrefuted suspicion, since its site may have no second witness and confirmations would cross
+ * the link.
+ *
  * <p>Suspicions of another incarnation or of a departed member are ignored. An alive record of a
  * dead or tombstoned incarnation is answered with a challenge, so that its owner can refute. An
  * alive record with a higher boot epoch discards all earlier records of the member.
@@ -53,6 +56,7 @@ final class MemberTable {
   private final PeerIndex peers = new PeerIndex();
   private final UsableMembers usable = new UsableMembers();
   private final LinkTracker links;
+  private final SiteMap sites;
   private final Set<Peer> watched = new LinkedHashSet<>();
   private final MemberTombstones tombstones = new MemberTombstones();
   private final RecentSenders recentSenders = new RecentSenders();
@@ -75,6 +79,7 @@ final class MemberTable {
     this.dissemination = dissemination;
     this.counters = counters;
     this.links = new LinkTracker(usable, config.probeIntervalNanos());
+    this.sites = new SiteMap(self, usable);
   }
 
   @Nullable Peer get(NodeId id) {
@@ -107,15 +112,43 @@ final class MemberTable {
     return usable.size() + 1;
   }
 
-  /** Returns a random dead member, or null if there is none. */
-  @Nullable Peer sampleDead(Random random) {
-    List<Peer> dead = new ArrayList<>();
+  /** The number of usable members that are not metered, including this node. */
+  int nearCount() {
+    return usableCount() - usable.meteredCount();
+  }
+
+  /** The sites of the members. */
+  SiteMap sites() {
+    return sites;
+  }
+
+  /** True if the node is a member across a metered link. */
+  boolean isMetered(NodeId id) {
+    Peer peer = get(id);
+    return peer != null && peer.metered;
+  }
+
+  /** Returns the dead and departed members that are metered, or those that are near. */
+  List<Peer> unusable(boolean metered) {
+    return watched.stream()
+        .filter(peer -> !peer.status.usable() && peer.metered == metered)
+        .toList();
+  }
+
+  /** Returns the suspicions and leave records of near members, if open or ended since that time. */
+  List<Message> recentNearEnds(long sinceNanos) {
+    List<Message> ends = new ArrayList<>();
     for (Peer peer : watched) {
-      if (peer.status == Status.DEAD) {
-        dead.add(peer);
+      if (!peer.metered && (peer.status.usable() || peer.sinceNanos >= sinceNanos)) {
+        Suspicion suspicion = peer.suspicion;
+        if (peer.status == Status.LEFT) {
+          ends.add(new Message.Statement(peer.latestRecord()));
+        } else if (suspicion != null) {
+          suspicion.messages().forEach(message -> ends.add(new Message.Suspect(message)));
+        }
       }
     }
-    return dead.isEmpty() ? null : dead.get(random.nextInt(dead.size()));
+    return ends;
   }
 
   /** A counter that increases with every change to the view. */
@@ -196,6 +229,7 @@ final class MemberTable {
     }
     tombstones.remove(record.owner());
     Peer peer = new Peer(record, contact, now);
+    sites.classify(peer);
     peers.add(peer);
     usable.add(peer);
     spread(record, null);
@@ -301,7 +335,11 @@ final class MemberTable {
   private void addSuspicion(long now, Peer peer, SuspectMessage suspectMessage, SwimOutput out) {
     Suspicion suspicion = peer.suspicion;
     if (suspicion == null) {
-      suspicion = Suspicion.raise(now, config, usableCount());
+      long least = RemoteTimeouts.suspicionNanos(peer);
+      suspicion =
+          peer.metered
+              ? Suspicion.raiseMetered(now, least)
+              : Suspicion.raise(now, config, nearCount(), least);
       peer.suspicion = suspicion;
     }
     suspicion.add(suspectMessage);
@@ -318,7 +356,7 @@ final class MemberTable {
   /** Two sources are required, unless only the suspect has recently sent packets to this node. */
   private int requiredSources(long now, Peer suspect) {
     long since = now - config.suspicionNanos(usableCount());
-    return usableCount() > 2 && recentSenders.receivedSince(since, suspect.id) ? 2 : 1;
+    return nearCount() > 2 && recentSenders.receivedSince(since, suspect.id) ? 2 : 1;
   }
 
   /**
@@ -353,7 +391,7 @@ final class MemberTable {
       long now, Peer peer, Suspicion suspicion, Consumer<Peer> challenge, SwimOutput out) {
     suspicion.restartAt(peer.link.answeredNanos());
     if (suspicion.isExpired(now)) {
-      if (suspicion.sourceCount() >= requiredSources(now, peer)) {
+      if (peer.metered || suspicion.sourceCount() >= requiredSources(now, peer)) {
         setStatus(now, peer, Status.DEAD);
         updateWatched(peer);
         counters.membersDied++;
@@ -392,7 +430,10 @@ final class MemberTable {
   void onPacket(long now, PacketSource from) {
     Peer peer = get(from.id());
     if (peer != null) {
-      recentSenders.onPacket(now, peer.id);
+      sites.onHeard(now, peer);
+      if (!peer.metered) {
+        recentSenders.onPacket(now, peer.id);
+      }
       if (from.link() == PacketSource.Link.STREAM) {
         peer.link.onStreamSeen(now);
       }
@@ -464,6 +505,7 @@ final class MemberTable {
     usable.remove(peer);
     updateWatched(peer);
     tombstones.add(peer.latestRecord());
+    peer.records.ascending().forEach(dissemination.lazyPush()::forget);
     changes++;
   }
 }

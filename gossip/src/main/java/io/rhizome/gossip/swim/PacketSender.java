@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import java.util.List;
 import java.util.Random;
@@ -58,25 +59,21 @@ final class PacketSender {
   }
 
   /**
-   * Samples gossip partners from the directly reachable members. If there are none, includes the
-   * others, which may still receive packets.
+   * Samples gossip partners from the directly reachable near members. If there are none, includes
+   * the others, which may still receive packets.
    *
    * @param fits an additional filter
    */
   List<Peer> partners(long now, Random random, int count, Predicate<Peer> fits) {
-    List<Peer> near =
+    Predicate<Peer> open = peer -> !peer.metered && fits.test(peer) && isOpen(now, peer);
+    List<Peer> direct =
         table
             .usable()
             .sample(
                 random,
                 count,
-                peer ->
-                    fits.test(peer)
-                        && peer.shownReachability.equals(Reachability.DIRECT)
-                        && isOpen(now, peer));
-    return near.isEmpty()
-        ? table.usable().sample(random, count, peer -> fits.test(peer) && isOpen(now, peer))
-        : near;
+                peer -> open.test(peer) && peer.shownReachability.equals(Reachability.DIRECT));
+    return direct.isEmpty() ? table.usable().sample(random, count, open) : direct;
   }
 
   /** True if the member can only dial out, and is not known to share this node's network. */
@@ -97,16 +94,18 @@ final class PacketSender {
   }
 
   /** Sends messages with piggybacked updates. Sends nothing if there are neither. */
-  void send(PacketSink sink, List<Message> messages) {
+  void send(NodeId to, PacketSink sink, List<Message> messages) {
     PacketPacker packer = new PacketPacker(sink);
     messages.forEach(packer::add);
-    send(packer);
+    send(to, packer);
   }
 
-  /** Fills the last packet with updates and sends it. */
-  void send(PacketPacker packer) {
-    dissemination.push(packer, config.retransmits(table.usableCount()));
-    dissemination.announce(packer);
+  /** Sends the last packet, filled with updates unless it crosses a metered link. */
+  void send(NodeId to, PacketPacker packer) {
+    if (!table.isMetered(to)) {
+      dissemination.push(packer, config.retransmits(table.usableCount()));
+      dissemination.announce(packer);
+    }
     packer.flush();
   }
 

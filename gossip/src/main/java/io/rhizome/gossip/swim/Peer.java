@@ -27,6 +27,15 @@ final class Peer {
   long sinceNanos;
   long rttNanos = -1;
 
+  /** The member's site; null if it is this node's. */
+  @Nullable RemoteSite site;
+
+  /** True if the member lies across a metered link. Only {@link UsableMembers} changes it. */
+  boolean metered;
+
+  /** The time at which this node last began a probe of the member. */
+  long probedNanos = Long.MIN_VALUE / 2;
+
   /** The coordinate from the last ack; null before the first. */
   @Nullable Coordinate coordinate;
 
@@ -99,6 +108,12 @@ final class Peer {
   SignedRecord latestRecord() {
     SignedRecord leaveRecord = leave;
     return leaveRecord == null || leaveRecord.version() < alive.version() ? alive : leaveRecord;
+  }
+
+  /** True if the node is a source of the member's suspicion. */
+  boolean isSuspectedBy(NodeId source) {
+    Suspicion open = suspicion;
+    return open != null && open.hasSource(source);
   }
 
   int epoch() {

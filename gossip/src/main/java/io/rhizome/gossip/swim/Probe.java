@@ -175,6 +175,11 @@ final class Probe {
     return sentNanos[(int) (pingNonce & (PINGS - 1))];
   }
 
+  /** The number of pings sent. */
+  int pings() {
+    return pings;
+  }
+
   /** True if exactly one ping was sent. */
   boolean pingedOnce() {
     return pings == 1;

@@ -11,14 +11,15 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules probes. Each round visits every member once in a new random order, which bounds the
- * detection time (SWIM, 4.3). Each interval also probes one unreachable member, to notice recovery
- * quickly. Members that others suspect are probed on demand. Every {@link Probe} runs
+ * Schedules probes. Each round visits every near member once in a new random order, which bounds
+ * the detection time (SWIM, 4.3). Each interval also probes one unreachable member, to notice
+ * recovery quickly. Members that others suspect are probed on demand. Every {@link Probe} runs
  * independently, with a random nonce.
  *
  * <p>The time-out is three round-trip times, within bounds. A probe lasts one interval or six
  * time-outs, whichever is longer. {@link LocalHealth} scales these times and is updated by each
- * result.
+ * result. Probes of metered members start only on demand, and are independent of local health, so
+ * that an outage does not slow the detection of failures within the site.
  */
 final class ProbeSchedule {
   /** Maximum number of concurrent probes. */
@@ -104,9 +105,11 @@ final class ProbeSchedule {
           return;
         }
         case FAILED -> {
-          health.degrade(probe.missing());
           boolean heard = lastReplyNanos - probe.startedNanos >= 0;
-          probesWithoutReply = heard ? 0 : probesWithoutReply + 1;
+          if (!probe.peer.metered) {
+            health.degrade(probe.missing());
+            probesWithoutReply = heard ? 0 : probesWithoutReply + 1;
+          }
           end(probe);
           steps.failed(probe, heard);
           return;
@@ -121,8 +124,12 @@ final class ProbeSchedule {
         || active.values().stream().anyMatch(probe -> probe.peer == peer)) {
       return;
     }
-    long timeout = health.scale(timeoutNanos(peer.rttNanos));
-    long length = health.scale(config.probeIntervalNanos());
+    peer.probedNanos = now;
+    long timeout =
+        peer.metered
+            ? RemoteTimeouts.meteredProbeNanos(peer)
+            : Math.max(health.scale(timeoutNanos(peer.rttNanos)), RemoteTimeouts.probeNanos(peer));
+    long length = peer.metered ? 0 : health.scale(config.probeIntervalNanos());
     Probe probe = new Probe(peer, random.nextLong(), now, timeout, length);
     active.put(probe.nonce, probe);
   }
@@ -201,7 +208,7 @@ final class ProbeSchedule {
     }
     while (!order.isEmpty()) {
       Peer peer = table.get(order.remove(order.size() - 1));
-      if (peer != null && peer.status.usable()) {
+      if (peer != null && peer.status.usable() && !peer.metered) {
         return peer;
       }
     }

@@ -109,6 +109,14 @@ final class RecentRecords {
     records[slot(entry)] = null;
   }
 
+  /** Drops all entries of a record id, so that the id is unknown again. */
+  void forget(int id) {
+    for (long entry = find(id); entry != NONE; entry = find(id)) {
+      clear(entry);
+      ids[slot(entry)] = ~id;
+    }
+  }
+
   void removeOldest() {
     clear(oldest);
     oldest++;

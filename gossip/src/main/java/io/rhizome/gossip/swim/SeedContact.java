@@ -15,9 +15,14 @@ import java.util.Set;
  * Schedules join requests to seeds. An isolated node retries its seeds indefinitely with capped
  * exponential back-off. A joined node occasionally contacts a seed that is not a usable member, so
  * that the sides of a long partition merge again.
+ *
+ * <p>In a mesh with metered links, any such seed may lie across one. Only the root of the {@link
+ * SiteTree} then keeps the full rate, and all other nodes together make as many attempts as one.
  */
 final class SeedContact {
   private static final int MAX_SEEDS_AT_ONCE = 8;
+
+  private static final int MAX_METERED_SEEDS_AT_ONCE = 2;
 
   private final GossipConfig config;
   private final Random random;
@@ -72,16 +77,21 @@ final class SeedContact {
   }
 
   /** Sends join requests if an attempt is due. */
-  void onTick(long now, UsableMembers inUse, OwnRecords own, SwimOutput out) {
+  void onTick(long now, MemberTable table, SiteTree tree, OwnRecords own, SwimOutput out) {
     if (!isDue(now)) {
       return;
     }
-    Attempt attempt = attempt(now, inUse);
+    Attempt attempt = attempt(now, table.usable());
+    List<Endpoint> chosen = attempt.seeds();
+    if (table.sites().wasEverMetered()) {
+      boolean turn = tree.isRoot() || random.nextInt(table.usableCount()) == 0;
+      chosen = first(chosen, turn ? MAX_METERED_SEEDS_AT_ONCE : 0);
+    }
     if (attempt.nobodyAnswered()) {
       out.onEvent(new SwimEvent.NoSeedReachable(attempt.seeds(), attempt.retryNanos()));
     }
     List<Message> join = List.of(new Message.Join(own.alive()));
-    for (Endpoint seed : attempt.seeds()) {
+    for (Endpoint seed : chosen) {
       out.send(seed, join);
       if (attempt.nobodyAnswered()) {
         out.streamToSeed(seed, join);

@@ -38,13 +38,23 @@ final class Suspicion {
     this.challengeNanos = nowNanos + shortestNanos / 2;
   }
 
-  /** Starts the clock: the time to refute grows with the logarithm of the mesh (SWIM, 4.2). */
-  static Suspicion raise(long nowNanos, GossipConfig config, int members) {
+  /**
+   * Starts the clock: the time to refute grows with the logarithm of the mesh (SWIM, 4.2).
+   *
+   * @param leastNanos the time that the link to the suspect needs for a refutation
+   */
+  static Suspicion raise(long nowNanos, GossipConfig config, int members, long leastNanos) {
     // Neither the first source nor the suspect can confirm.
     int wanted = Math.max(0, Math.min(config.lifeguard().confirmations(), members - 2));
     long shortest = config.suspicionNanos(members);
     long longest = wanted > 0 ? shortest * config.lifeguard().unconfirmedFactor() : shortest;
-    return new Suspicion(nowNanos, shortest, longest, wanted);
+    return new Suspicion(
+        nowNanos, Math.max(leastNanos, shortest), Math.max(leastNanos, longest), wanted);
+  }
+
+  /** Starts a fixed time-out for a metered member, which this node does not probe to confirm. */
+  static Suspicion raiseMetered(long nowNanos, long timeoutNanos) {
+    return new Suspicion(nowNanos, timeoutNanos, timeoutNanos, 1);
   }
 
   /** Adds a suspect message; false if its source is known or no more confirmations are needed. */
@@ -56,6 +66,10 @@ final class Suspicion {
   /** True if a message from this source would count. */
   boolean isWanted(NodeId source) {
     return messages.size() <= wanted && !messages.containsKey(source);
+  }
+
+  boolean hasSource(NodeId source) {
+    return messages.containsKey(source);
   }
 
   /** The number of distinct sources. */

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link OwnRecords} and {@link OwnIncarnation} maintain this node's advertised state.
  *   <li>{@link RecordVerifier} checks signatures.
  *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.
+ *   <li>{@link Bridges} takes their place across metered links.
  *   <li>{@link SeedContact} joins the mesh.
  *   <li>{@link RelaySelector} picks relays if this node cannot be reached directly.
  * </ul>
@@ -39,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 public final class Swim {
   /** Maximum number of former members used as seeds after a long suspension. */
   private static final int MAX_REJOIN_SEEDS = 16;
+
+  /** The interval at which links are classified and the metered ones are reviewed. */
+  private static final long REVIEW_NANOS = 1_000_000_000L;
 
   private final NodeId self;
   private final GossipConfig config;
@@ -60,6 +64,15 @@ public final class Swim {
   private RelaySelector relaySelector;
   private FailureDetector detector;
   private GossipSchedule schedule;
+  private Bridges bridges;
+
+  private SiteLinks links = SiteLinks.ONE_SITE;
+  private long reviewNanos = Long.MAX_VALUE;
+
+  /** The updates that the current call has spread, which the bridges get at its end. */
+  private final List<Update> updates = new ArrayList<>();
+
+  private record Update(Message message, NodeId author) {}
 
   private RelayAdvice relayAdvice = RelayAdvice.NONE;
   private boolean left;
@@ -111,8 +124,12 @@ public final class Swim {
     sender = new PacketSender(config, own, table, dissemination);
     antiEntropy = new AntiEntropy(self, own, table, random);
     relaySelector = new RelaySelector(table, () -> relayAdvice, now);
+    table.sites().setLinks(links);
+    bridges = new Bridges(self, own, random, table, sender);
+    dissemination.onUpdate(this::onUpdate);
     detector =
-        new FailureDetector(config, self, random, table, sender, antiEntropy, relaySelector, now);
+        new FailureDetector(
+            config, self, random, table, sender, antiEntropy, relaySelector, bridges, now);
     schedule = new GossipSchedule(config, random, table, sender, dissemination, antiEntropy, now);
     alone = true;
     dueNanos = now;
@@ -137,6 +154,13 @@ public final class Swim {
     out.onEvent(new SwimEvent.StartedAfresh(late));
   }
 
+  /** Sets the source of sites and metered links. Until then, all members are in one site. */
+  public void setLinks(long nowNanos, SiteLinks siteLinks) {
+    links = siteLinks;
+    table.sites().setLinks(siteLinks);
+    reviewNanos = nowNanos;
+  }
+
   /** Sets the seeds. They are contacted from the next tick on; see {@link SeedContact}. */
   public void join(long nowNanos, List<Endpoint> seedAddresses) {
     List<Endpoint> others = new ArrayList<>(seedAddresses);
@@ -153,6 +177,7 @@ public final class Swim {
     own.publish(state).forEach(this::spreadOwnRecord);
     ownChanges++;
     schedule.announceNow(nowNanos);
+    forwardUpdates(nowNanos, null);
   }
 
   /** Throws {@link IllegalArgumentException} if {@link #publish} would reject the state. */
@@ -164,7 +189,9 @@ public final class Swim {
   public void leave(long nowNanos, SwimOutput out) {
     left = true;
     ownChanges++;
-    spreadOwnRecord(own.leave());
+    SignedRecord leave = own.leave();
+    bridges.leave(nowNanos, leave, out);
+    spreadOwnRecord(leave);
     schedule.push(nowNanos, 3 * config.gossipFanout(), out);
   }
 
@@ -191,7 +218,7 @@ public final class Swim {
 
   /** True if the leave record has been fully gossiped, or no member is left to receive it. */
   public boolean hasLeft() {
-    return left && (!dissemination.isUrgent() || table.usableCount() == 1);
+    return left && (!dissemination.isUrgent() || table.nearCount() == 1);
   }
 
   /** Returns a resolver for the id prefixes of this node and its known members. */
@@ -225,10 +252,22 @@ public final class Swim {
       onMessage(nowNanos, from, message, answers, out);
     }
     if (pinged && !answers.isEmpty()) {
-      sender.send(answers);
+      sender.send(from.id(), answers);
     } else {
       answers.flush();
     }
+    forwardUpdates(nowNanos, table.get(from.id()));
+  }
+
+  private void onUpdate(Message message, NodeId author) {
+    if (bridges.isAnyOpen()) {
+      updates.add(new Update(message, author));
+    }
+  }
+
+  private void forwardUpdates(long now, @Nullable Peer from) {
+    updates.forEach(update -> bridges.forward(now, update.message(), update.author(), from));
+    updates.clear();
   }
 
   /**
@@ -277,7 +316,7 @@ public final class Swim {
     } else if (message instanceof Message.Want want) {
       onWant(want, answers);
     } else if (message instanceof Message.Summary summary) {
-      antiEntropy.onSummary(nowNanos, summary, answers);
+      onSummary(nowNanos, from, summary, answers);
     } else if (message instanceof Message.Digest digest) {
       onDigest(nowNanos, digest, answers, out);
     } else if (message instanceof Message.Pull pull) {
@@ -292,7 +331,12 @@ public final class Swim {
     }
     if (!left) {
       rejoinAfterSuspension(nowNanos, out);
-      seeds.onTick(nowNanos, table.usable(), own, out);
+      if (reviewNanos != Long.MAX_VALUE && nowNanos - reviewNanos >= 0) {
+        reviewNanos = nowNanos + REVIEW_NANOS;
+        table.sites().classifyAll(table.all());
+        detector.reviewMetered(nowNanos, out);
+      }
+      seeds.onTick(nowNanos, table, bridges.tree(), own, out);
       detector.onTick(nowNanos, out);
       table.onTick(nowNanos, suspect -> challenge(nowNanos, suspect, out), out);
       rejoinIfAlone(nowNanos);
@@ -302,6 +346,8 @@ public final class Swim {
       }
       detector.keepRelaysAlive(nowNanos, out);
       detector.pingDeadMember(nowNanos, out);
+      forwardUpdates(nowNanos, null);
+      bridges.onTick(nowNanos, out);
     }
     schedule.onTick(nowNanos, left, out);
     dueNanos = nextDeadlineNanos();
@@ -314,7 +360,7 @@ public final class Swim {
       return next;
     }
     next = Math.min(next, Math.min(detector.nextDeadlineNanos(), seeds.nextDeadlineNanos()));
-    return table.nextDeadlineNanos(next);
+    return table.nextDeadlineNanos(bridges.nextDeadlineNanos(Math.min(next, reviewNanos)));
   }
 
   /** The membership as of now; the same object until something changes. */
@@ -352,6 +398,15 @@ public final class Swim {
     return counters.snapshot();
   }
 
+  private void onSummary(
+      long now, PacketSource from, Message.Summary summary, PacketPacker answers) {
+    Peer peer = table.get(from.id());
+    if (peer != null && peer.metered) {
+      bridges.onSummary(now, peer, from);
+    }
+    antiEntropy.onSummary(now, summary, table.isMetered(from.id()), answers);
+  }
+
   private void onDigest(long now, Message.Digest digest, PacketPacker answers, SwimOutput out) {
     for (Message.Digest.Entry entry : digest.entries()) {
       if (entry.owner() == self.prefix() && entry.status().compareTo(Status.ALIVE) > 0) {
@@ -365,7 +420,20 @@ public final class Swim {
     }
   }
 
+  /**
+   * Asks a suspect for its refutation. Across a metered link, only the ends of bridges and the node
+   * that probed it do so. The others ask a near member.
+   */
   private void challenge(long now, Peer suspect, SwimOutput out) {
+    boolean probed = suspect.probedNanos > suspect.link.answeredNanos();
+    if (suspect.metered && !probed && !bridges.isAnyOpen()) {
+      for (Peer partner : sender.partners(now, random, 1, peer -> true)) {
+        PacketPacker packer = new PacketPacker(sender.to(now, partner, out));
+        antiEntropy.pulls(suspect.id).forEach(packer::add);
+        packer.flush();
+      }
+      return;
+    }
     sender
         .to(now, suspect, out)
         .send(List.of(new Message.Challenge(suspect.id, suspect.incarnation())));
@@ -420,7 +488,7 @@ public final class Swim {
    * lost while outgoing ones still arrive.
    */
   private void refuteIfIsolated(long now, SwimOutput out) {
-    if (detector.isIsolated(now) && table.usableCount() > 2) {
+    if (detector.isIsolated(now) && table.nearCount() > 2) {
       incarnation.refutePreemptively(now, out);
     }
   }
@@ -440,8 +508,8 @@ public final class Swim {
       incarnation.raiseEpochIfForeign(now, record, out);
       return;
     }
-    if (record.owner().equals(from.id())) {
-      dissemination.lazyPush().onReceivedFromOwner(now, record);
+    if (record.owner().equals(from.id()) || table.isMetered(from.id())) {
+      dissemination.lazyPush().onReceivedFirst(now, record);
     }
     switch (record.key().kind()) {
       case ALIVE -> onAlive(now, from, record, answers, out);
@@ -469,10 +537,15 @@ public final class Swim {
         || !join.alive().owner().equals(from.id())) {
       return;
     }
+    // A metered member that was known already compares its state through its bridge.
+    boolean upToDate =
+        table.isMetered(from.id())
+            && isUsable(from.id())
+            && incarnation(from.id()) == join.alive().version();
     onStatement(now, from, join.alive(), answers, out);
     if (isUsable(from.id())) {
       answers.add(new Message.Statement(own.alive()));
-      if (antiEntropy.tryAcceptExchange(now)) {
+      if (!upToDate && antiEntropy.tryAcceptExchange(now)) {
         antiEntropy.sendDigests(answers);
       }
     }

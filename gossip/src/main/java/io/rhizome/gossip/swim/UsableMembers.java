@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The alive and suspect members, in a deterministic order, with constant-time random sampling. Also
- * tracks those that are not directly reachable.
+ * tracks the near members that are not directly reachable.
  */
 final class UsableMembers implements Iterable<Peer> {
   /** Random draws per requested member before falling back to a full scan. */
@@ -23,9 +23,26 @@ final class UsableMembers implements Iterable<Peer> {
   private final Set<Peer> unreached = new LinkedHashSet<>();
   private final RangeSums sums = new RangeSums();
   private long churn;
+  private int metered;
 
   int size() {
     return peers.size();
+  }
+
+  /** The number of members across metered links. */
+  int meteredCount() {
+    return metered;
+  }
+
+  /** Marks a member, usable or not, as metered or near. */
+  void setMetered(Peer peer, boolean now) {
+    if (peer.metered != now) {
+      peer.metered = now;
+      if (peer.usableIndex >= 0) {
+        metered += now ? 1 : -1;
+      }
+      onReachability(peer);
+    }
   }
 
   /** The total number of joins, departures and restarts. */
@@ -47,6 +64,7 @@ final class UsableMembers implements Iterable<Peer> {
     if (peer.usableIndex < 0) {
       peer.usableIndex = peers.size();
       peers.add(peer);
+      metered += peer.metered ? 1 : 0;
       churn++;
       onRecordsChanged(peer);
       onReachability(peer);
@@ -61,6 +79,7 @@ final class UsableMembers implements Iterable<Peer> {
         last.usableIndex = peer.usableIndex;
       }
       peer.usableIndex = -1;
+      metered -= peer.metered ? 1 : 0;
       churn++;
       onRecordsChanged(peer);
       unreached.remove(peer);
@@ -81,6 +100,7 @@ final class UsableMembers implements Iterable<Peer> {
   void onReachability(Peer peer) {
     // For a member that can only dial out, a relayed path is the normal state.
     if (peer.usableIndex < 0
+        || peer.metered
         || peer.shownReachability.equals(Reachability.DIRECT)
         || (peer.dialsOutOnly() && peer.shownReachability instanceof Reachability.Via)) {
       unreached.remove(peer);
@@ -89,7 +109,7 @@ final class UsableMembers implements Iterable<Peer> {
     }
   }
 
-  /** Cycles through the members that are not directly reachable; null if there are none. */
+  /** Cycles through the near members that are not directly reachable; null if there are none. */
   @Nullable Peer nextUnreached() {
     if (unreached.isEmpty()) {
       return null;

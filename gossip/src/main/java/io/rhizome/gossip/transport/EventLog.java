@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.SwimEvent;
+import java.util.function.Function;
 import org.slf4j.Logger;
 
 /** Logs membership events. */
 final class EventLog {
   private final Logger log;
+  private Function<NodeId, String> names = id -> "";
   private boolean hasJoined;
   private int unanswered;
 
@@ -14,10 +17,21 @@ final class EventLog {
     this.log = log;
   }
 
+  /** Sets the description that follows a member's id, such as its name and site. */
+  void setNames(Function<NodeId, String> names) {
+    this.names = names;
+  }
+
+  private String named(NodeId id) {
+    String name = names.apply(id);
+    return name.isEmpty() ? "" : " (" + name + ")";
+  }
+
   void write(SwimEvent event) {
     if (event instanceof SwimEvent.Joined joined) {
       hasJoined = true;
-      log.info("member {} joined at {}", joined.id().shortName(), joined.mesh());
+      log.info(
+          "member {} joined at {}{}", joined.id().shortName(), joined.mesh(), named(joined.id()));
     } else if (event instanceof SwimEvent.Suspected suspected) {
       log.info(
           "member {} is suspected by {}",
@@ -26,11 +40,11 @@ final class EventLog {
     } else if (event instanceof SwimEvent.Cleared cleared) {
       log.info("member {} is no longer suspected", cleared.id().shortName());
     } else if (event instanceof SwimEvent.Died died) {
-      log.info("member {} is dead", died.id().shortName());
+      log.info("member {} is dead{}", died.id().shortName(), named(died.id()));
     } else if (event instanceof SwimEvent.ReachabilityChanged changed) {
       log.debug("member {} is now reached: {}", changed.id().shortName(), changed.now());
     } else if (event instanceof SwimEvent.Departed departed) {
-      log.info("member {} left", departed.id().shortName());
+      log.info("member {} left{}", departed.id().shortName(), named(departed.id()));
     } else if (event instanceof SwimEvent.Refuted refuted) {
       log.info("refuted a suspicion with incarnation {}", refuted.incarnation());
     } else if (event instanceof SwimEvent.EpochRaised raised) {

@@ -18,6 +18,7 @@ import io.rhizome.gossip.swim.Message;
 import io.rhizome.gossip.swim.PacketSource;
 import io.rhizome.gossip.swim.RecordAuthority;
 import io.rhizome.gossip.swim.RelayAdvice;
+import io.rhizome.gossip.swim.SiteLinks;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.SwimEvent;
 import io.rhizome.gossip.swim.SwimOutput;
@@ -33,6 +34,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -179,6 +181,16 @@ public final class GossipLoop implements AutoCloseable {
   public void publish(NodeState state) {
     Swim.check(state);
     run(() -> swim.publish(System.nanoTime(), state));
+  }
+
+  /** Sets the source of sites and metered links, which is called on the gossip thread. */
+  public void setLinks(SiteLinks links) {
+    run(() -> swim.setLinks(System.nanoTime(), links));
+  }
+
+  /** Sets the description of a member in the log; empty for none. Called on the gossip thread. */
+  public void setNames(Function<NodeId, String> names) {
+    run(() -> events.setNames(names));
   }
 
   /** Reports all later datagrams to an observer. */

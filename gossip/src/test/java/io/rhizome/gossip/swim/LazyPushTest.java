@@ -72,7 +72,7 @@ class LazyPushTest {
     SignedRecord other = own(2, 1).announce().get(0);
     lazyPush.onHave(0, List.of(labels.id()));
     lazyPush.addReceived(labels);
-    lazyPush.onReceivedFromOwner(0, other);
+    lazyPush.onReceivedFirst(0, other);
     lazyPush.addReceived(other);
     assertThat(lazyPush.announce(10)).containsExactly(labels.id(), other.id());
   }

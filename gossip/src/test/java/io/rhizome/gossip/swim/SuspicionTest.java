@@ -14,7 +14,7 @@ class SuspicionTest {
   private final long shortest = config.suspicionNanos(MEMBERS);
 
   private Suspicion raise(int members) {
-    Suspicion suspicion = Suspicion.raise(-SECOND, config, members);
+    Suspicion suspicion = Suspicion.raise(-SECOND, config, members, 0);
     suspicion.add(suspectMessage(9, 1));
     return suspicion;
   }

@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
+import org.slf4j.helpers.MessageFormatter;
+import org.slf4j.helpers.SubstituteLogger;
 
 class EventLogTest {
   private final List<String> lines = new ArrayList<>();
@@ -33,6 +35,34 @@ class EventLogTest {
     log.write(new SwimEvent.Joined(NodeId.of(new byte[32]), new Endpoint("b.example", 7700)));
     log.write(nobody);
     assertThat(lines.get(4)).startsWith("warn no seed reachable");
+  }
+
+  @Test
+  void namesAMemberThatDiesOrReturns() {
+    List<String> formatted = new ArrayList<>();
+    EventLog named =
+        new EventLog(
+            new SubstituteLogger("test", null, true) {
+              @Override
+              public void info(String format, Object one, Object two) {
+                info(format, new Object[] {one, two});
+              }
+
+              @Override
+              public void info(String format, Object... arguments) {
+                formatted.add(MessageFormatter.basicArrayFormat(format, arguments));
+              }
+            });
+    named.setNames(id -> "node-3, site ship");
+    NodeId id = NodeId.of(new byte[32]);
+
+    named.write(new SwimEvent.Died(id));
+    named.write(new SwimEvent.Joined(id, new Endpoint("b.example", 7700)));
+
+    assertThat(formatted)
+        .containsExactly(
+            "member " + id.shortName() + " is dead (node-3, site ship)",
+            "member " + id.shortName() + " joined at b.example:7700 (node-3, site ship)");
   }
 
   @Test
