@@ -21,6 +21,7 @@ import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.mesh.GossipSiteLinks;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.LinkTraffic;
@@ -125,6 +126,11 @@ final class ClusterWiring {
     return enrolled.labels(node).getOrDefault("site", "");
   }
 
+  private String describe(NodeId node) {
+    String name = enrolled.name(node).orElse(node.shortName());
+    return siteOf(node).isEmpty() ? name : name + ", site " + siteOf(node);
+  }
+
   /** True if the node never ran before. Valid only before gossip starts. */
   boolean isFirstStart() {
     return !Files.exists(epochFile());
@@ -134,6 +140,8 @@ final class ClusterWiring {
   GossipLoop startGossip(GossipStreams streams) throws IOException {
     GossipLoop gossip = shutdown.add(GossipLoop.start(gossipSettings(streams)));
     shutdown.add(() -> leave(gossip));
+    gossip.setNames(this::describe);
+    gossip.setLinks(new GossipSiteLinks(channels.links()));
     List<Endpoint> seeds = advertisement.otherSeeds();
     advertisement.startPublishing(
         gossip,

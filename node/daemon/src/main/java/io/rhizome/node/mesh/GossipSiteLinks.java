@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.mesh;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.SiteLinks;
+
+/** Tells gossip the admitted site of each node, and which links are metered. */
+public final class GossipSiteLinks implements SiteLinks {
+  private final LinkProfiles links;
+
+  public GossipSiteLinks(LinkProfiles links) {
+    this.links = links;
+  }
+
+  @Override
+  public String siteOf(NodeId node) {
+    return links.traffic().siteOf(node);
+  }
+
+  @Override
+  public boolean isMetered(NodeId peer) {
+    return links.to(peer).isMetered();
+  }
+}
