@@ -2,7 +2,9 @@
 package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
+import java.util.Collections;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * What the driver knows about this node's need for relays, and gossip cannot see.
@@ -13,10 +15,10 @@ import java.util.Set;
  */
 public record RelayAdvice(boolean unreachable, Set<NodeId> restricted, Set<NodeId> metered) {
   /** Leaves every decision to gossip. */
-  public static final RelayAdvice NONE = new RelayAdvice(false, Set.of(), Set.of());
+  public static final RelayAdvice NONE = new RelayAdvice(false, new TreeSet<>(), new TreeSet<>());
 
   public RelayAdvice {
-    restricted = Set.copyOf(restricted);
-    metered = Set.copyOf(metered);
+    restricted = Collections.unmodifiableSet(new TreeSet<>(restricted));
+    metered = Collections.unmodifiableSet(new TreeSet<>(metered));
   }
 }

@@ -5,10 +5,11 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -51,7 +52,7 @@ final class RelaySelector {
 
   private final MemberTable table;
   private final Supplier<RelayAdvice> advice;
-  private final Map<NodeId, Long> keptAliveNanos = new HashMap<>();
+  private final Map<NodeId, Long> keptAliveNanos = new TreeMap<>();
   private List<NodeId> relays = List.of();
   private boolean missesPings;
   private int pings;
@@ -102,7 +103,7 @@ final class RelaySelector {
       List<NodeId> chosen = choose(windowEnded);
       next = chosen.isEmpty() ? relays : chosen;
     }
-    if (Set.copyOf(next).equals(Set.copyOf(relays))) {
+    if (new TreeSet<>(next).equals(new TreeSet<>(relays))) {
       return false;
     }
     relays = next;
@@ -160,7 +161,8 @@ final class RelaySelector {
   }
 
   private Comparator<Peer> preference(List<Peer> chosen) {
-    Set<NodeId> restricted = chosen.size() < MIN_RELAYS ? advice.get().restricted() : Set.of();
+    Set<NodeId> restricted =
+        chosen.size() < MIN_RELAYS ? advice.get().restricted() : new TreeSet<>();
     return Comparator.comparing((Peer peer) -> restricted.contains(peer.id))
         .thenComparing(peer -> chosen.stream().anyMatch(other -> peer.isIn(other.site())))
         .thenComparingLong(this::distanceNanos)
