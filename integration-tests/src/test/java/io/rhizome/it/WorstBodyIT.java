@@ -36,6 +36,7 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
+import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSpec;
@@ -501,6 +502,12 @@ final class WorstBodyIT {
             rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
             rows(policy, Needs.VIEWER, SMALL, "", "GetPolicy", "PolicyStatus"),
             rows(policy, Needs.OPERATOR, SMALL, "", "Recover"),
+            rows(
+                EntryServiceGrpc.getServiceDescriptor(),
+                Needs.CLIENT,
+                SMALL,
+                "wants_list: true",
+                "ListEntries"),
             rows(jobs, Needs.CLIENT, SMALL, "", "ListJobs"),
             rows(
                 jobs,

@@ -14,6 +14,7 @@ import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.EnginesFeature;
+import io.rhizome.node.entries.EntriesFeature;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
@@ -119,6 +120,7 @@ public final class Node implements AutoCloseable {
     add(new RolloutFeature(node, placement));
     OverviewFeature overview = add(new OverviewFeature(node, sites));
     add(new AdminFeature(node, overview));
+    add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
   }
 
   private <T extends Feature> T add(T feature) {

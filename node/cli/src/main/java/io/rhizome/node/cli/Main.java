@@ -7,6 +7,7 @@ import io.rhizome.node.cli.access.ReplaceKeyCommand;
 import io.rhizome.node.cli.access.RevokeCommand;
 import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.TokenCommand;
+import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
@@ -89,6 +90,7 @@ public final class Main implements Runnable {
           DrainCommand.class,
           PauseCommand.class,
           ResumeCommand.class,
+          ConnectCommand.class,
           InferCommand.class,
           JobCommand.class,
           ApplyCommand.class,

@@ -7,6 +7,7 @@ import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,11 @@ public record Credentials(
   /** Returns a copy that expects the given node's key. */
   public Credentials expecting(NodeId node) {
     return new Credentials(apiKey, client, operator, known.of(node));
+  }
+
+  /** Returns the trust manager that verifies a node's ports, as {@link NodeClient} does. */
+  public X509ExtendedTrustManager trustFor(NodeAddress node) {
+    return new NodeTrust(node, known);
   }
 
   /** Reads an operator's key file. */

@@ -9,7 +9,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
 /** Detects whether a port uses TLS, for addresses without a scheme. */
-final class PortProbe {
+public final class PortProbe {
   private static final int CONNECT_MILLIS = 3_000;
   private static final int ANSWER_MILLIS = 3_000;
 
@@ -23,7 +23,7 @@ final class PortProbe {
    * Returns whether the port uses TLS. Returns false if it is unreachable; the next call reports
    * that.
    */
-  static boolean speaksTls(Endpoint endpoint) {
+  public static boolean speaksTls(Endpoint endpoint) {
     try (Socket socket = new Socket()) {
       try {
         socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.connect;
+
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.KnownMesh;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.entry.EntryDriver;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.cli.options.ApiKeyFile;
+import io.rhizome.store.Digest;
+import io.rhizome.text.ConfigException;
+import java.io.PrintWriter;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome connect}: runs a local endpoint until a signal stops it. */
+@Command(
+    name = "connect",
+    description = "Run a local endpoint that passes requests to the nearest node that answers.")
+public final class ConnectCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Parameters(
+      paramLabel = "ADDRESS",
+      description =
+          "The public gRPC address of any node: HOST[:PORT], or tls://HOST:PORT#ID to accept the"
+              + " node with that id.")
+  String address = "";
+
+  @Option(
+      names = "--ca",
+      paramLabel = "FILE",
+      defaultValue = "${env:RHIZOME_CA:-}",
+      description = "CA certificates for verifying nodes, as PEM (RHIZOME_CA).")
+  String ca = "";
+
+  @Option(
+      names = "--api-key",
+      paramLabel = "KEY",
+      defaultValue = "${env:RHIZOME_API_KEY:-}",
+      description =
+          "The API key that is added to each request (RHIZOME_API_KEY). Visible in the process "
+              + "list: prefer the variable or --api-key-file.")
+  String apiKey = "";
+
+  @Option(
+      names = "--api-key-file",
+      paramLabel = "FILE",
+      description = "A file that holds the API key, in place of --api-key.")
+  @Nullable Path apiKeyFile;
+
+  @Option(
+      names = "--listen",
+      paramLabel = "HOST:PORT",
+      description =
+          "The local address for HTTP and gRPC (default 127.0.0.1:8000). Whoever reaches it uses"
+              + " the key.")
+  String listen = "127.0.0.1:" + NodeAddress.REST_PORT;
+
+  @Option(
+      names = "--state",
+      paramLabel = "FILE",
+      description =
+          "The file in which entry nodes are remembered (default: in ~/.local/state/rhizome).")
+  @Nullable Path state;
+
+  @Option(
+      names = "--allow-origin",
+      paramLabel = "ORIGIN",
+      description =
+          "Let web pages of this origin, such as http://localhost:3000, call; repeatable.")
+  List<String> origins = new ArrayList<>();
+
+  @Option(
+      names = "--allow-host",
+      paramLabel = "NAME",
+      description = "A name besides localhost by which clients call the endpoint; repeatable.")
+  List<String> hosts = new ArrayList<>();
+
+  @Override
+  public Integer call() throws Exception {
+    PrintWriter out = spec.commandLine().getOut();
+    NodeAddress seed = seed();
+    InetSocketAddress local = local();
+    PageGuard guard = new PageGuard(origins, hosts);
+    KnownMesh known = ca.isEmpty() ? KnownMesh.NOTHING : KnownMesh.NOTHING.with(Path.of(ca));
+    Credentials credentials = new Credentials(key(), null, null, known);
+    try (EntryDriver<EntryConnection> entries =
+            EntryDriver.start(
+                seed, credentials, stateFile(seed), EntryConnection.TRANSPORT, out::println);
+        LocalEndpoint endpoint = LocalEndpoint.start(local, guard, entries)) {
+      if (!local.getAddress().isLoopbackAddress()) {
+        spec.commandLine()
+            .getErr()
+            .println(
+                "warning: whoever reaches %s acts with this API key, and its requests cross the network in the clear"
+                    .formatted(listen));
+      }
+      out.println("ready: http://" + new Endpoint(local.getHostString(), endpoint.port()));
+      new CountDownLatch(1).await();
+    }
+    return 0;
+  }
+
+  private NodeAddress seed() {
+    if (address.startsWith("http://") || address.startsWith("https://")) {
+      throw new ConfigException(
+          "ADDRESS: '%s' is a URL; give the node's gRPC port, as in HOST:%d"
+              .formatted(address, NodeAddress.PORT));
+    }
+    return NodeAddress.parse(address.contains(":") ? address : address + ":" + NodeAddress.PORT);
+  }
+
+  private InetSocketAddress local() {
+    try {
+      Endpoint endpoint = Endpoint.parse(listen);
+      InetSocketAddress local = new InetSocketAddress(endpoint.host(), endpoint.port());
+      if (local.isUnresolved()) {
+        throw new ConfigException("--listen: unknown host '" + endpoint.host() + "'");
+      }
+      return local;
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException("--listen: " + e.getMessage(), e);
+    }
+  }
+
+  private String key() {
+    String key =
+        apiKeyFile == null ? apiKey.strip() : ApiKeyFile.read("--api-key-file", apiKeyFile);
+    if (!key.matches("[!-~]*")) {
+      throw new ConfigException("the API key must be one word of the form rzk1.ID.SECRET");
+    }
+    return key;
+  }
+
+  private Path stateFile(NodeAddress seed) {
+    if (state != null) {
+      return state;
+    }
+    String home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
+    String directory = System.getenv().getOrDefault("XDG_STATE_HOME", "");
+    String name = Digest.sha256(seed.toString().getBytes(StandardCharsets.UTF_8)).shortName();
+    return (directory.isEmpty() ? Path.of(home, ".local", "state") : Path.of(directory))
+        .resolve("rhizome")
+        .resolve("entries-" + name);
+  }
+}

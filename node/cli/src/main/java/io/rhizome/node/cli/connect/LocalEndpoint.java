@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.connect;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.cors.CorsService;
+import io.rhizome.client.entry.EntryDriver;
+import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The local port, for HTTP/1.1, HTTP/2 and gRPC in plain text. It keeps a request's body in memory,
+ * so that a {@link PassedRequest} can be sent again. Uploads and bodies that do not fit are passed
+ * on as they arrive.
+ */
+final class LocalEndpoint implements AutoCloseable {
+  /** The default of a node's {@code request.maxBytes}, with room for gRPC's framing. */
+  private static final long MAX_BODY_BYTES = 17 << 20;
+
+  /** A quarter of the command's heap. */
+  private static final long MAX_BUFFERED_BYTES = 64 << 20;
+
+  private static final int MAX_CONNECTIONS = 1_024;
+  private static final int MAX_HEADER_BYTES = 16 << 10;
+
+  /** As on a node: clients must not send a request on a connection that is being closed. */
+  private static final Duration IDLE_LIMIT = Duration.ofMinutes(65);
+
+  private final EntryDriver<EntryConnection> entries;
+  private final AtomicLong bufferedBytes = new AtomicLong();
+  private final Server server;
+
+  private LocalEndpoint(
+      InetSocketAddress address, PageGuard guard, EntryDriver<EntryConnection> entries) {
+    this.entries = entries;
+    server =
+        Server.builder()
+            .http(address)
+            .disableServerHeader()
+            .maxNumConnections(MAX_CONNECTIONS)
+            .http1MaxHeaderSize(MAX_HEADER_BYTES)
+            .idleTimeout(IDLE_LIMIT)
+            .requestTimeoutMillis(0)
+            .maxRequestLength(0)
+            .serviceUnder("/", this::serve)
+            .decorator(
+                CorsService.builder(guard::allowsOrigin)
+                    .allowRequestMethods(HttpMethod.GET, HttpMethod.POST)
+                    .allowAllRequestHeaders(true)
+                    .exposeHeaders("retry-after", "inference-header-content-length")
+                    .newDecorator())
+            .decorator(
+                (next, ctx, request) -> {
+                  Optional<String> objection = guard.objection(request.headers());
+                  return objection.isEmpty()
+                      ? next.serve(ctx, request)
+                      : LocalErrors.response(
+                          ctx, new ServingError(ErrorCode.FORBIDDEN, objection.get()));
+                })
+            .build();
+  }
+
+  /** Starts the endpoint, and blocks until it listens. */
+  static LocalEndpoint start(
+      InetSocketAddress address, PageGuard guard, EntryDriver<EntryConnection> entries)
+      throws IOException {
+    LocalEndpoint endpoint = new LocalEndpoint(address, guard, entries);
+    try {
+      endpoint.server.start().join();
+    } catch (CompletionException e) {
+      throw new IOException(
+          "cannot listen on %s:%d: %s; name another address with --listen"
+              .formatted(
+                  address.getHostString(), address.getPort(), ApiErrors.unwrap(e).getMessage()),
+          e);
+    }
+    return endpoint;
+  }
+
+  int port() {
+    return server.activeLocalPort();
+  }
+
+  private HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
+    long length = request.headers().contentLength();
+    if (PassedRequest.isUpload(ctx) || length > MAX_BODY_BYTES) {
+      return PassedRequest.send(entries, ctx, request, null);
+    }
+    AtomicLong held = new AtomicLong();
+    var unused = ctx.log().whenComplete().thenRun(() -> bufferedBytes.addAndGet(-held.get()));
+    if (length >= 0 && !reserve(held, length)) {
+      return PassedRequest.send(entries, ctx, request, null);
+    }
+    HttpRequest counted = length >= 0 ? request : request.peekData(data -> count(held, data));
+    return HttpResponse.of(
+        counted
+            .aggregate()
+            .handle(
+                (whole, failure) ->
+                    whole != null
+                        ? PassedRequest.send(entries, ctx, request, whole.content().array())
+                        : LocalErrors.response(ctx, errorOf(failure))));
+  }
+
+  private boolean reserve(AtomicLong held, long bytes) {
+    if (bufferedBytes.addAndGet(bytes) > MAX_BUFFERED_BYTES) {
+      bufferedBytes.addAndGet(-bytes);
+      return false;
+    }
+    held.addAndGet(bytes);
+    return true;
+  }
+
+  private void count(AtomicLong held, HttpData data) {
+    if (held.get() + data.length() > MAX_BODY_BYTES) {
+      throw new CompletionException(
+          new RefusedException(
+              ErrorCode.TOO_LARGE,
+              "rhizome connect takes 17 MiB of a body without Content-Length; send that header"));
+    }
+    if (!reserve(held, data.length())) {
+      throw new CompletionException(
+          new RefusedException(
+              ErrorCode.OVERLOADED, "rhizome connect holds 64 MiB of requests; try again shortly"));
+    }
+  }
+
+  private static ServingError errorOf(Throwable failure) {
+    return ApiErrors.unwrap(failure) instanceof RefusedException refused
+        ? refused.error()
+        : new ServingError(ErrorCode.CANCELLED, "the request ended before its body was read");
+  }
+
+  @Override
+  public void close() {
+    server.close();
+  }
+}

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.connect;
+
+import com.linecorp.armeria.client.UnprocessedRequestException;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpObject;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.util.Exceptions;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.Status;
+import io.rhizome.client.entry.EntryDriver;
+import io.rhizome.client.entry.Repeatability;
+import io.rhizome.client.entry.RoamingRequest;
+import io.rhizome.client.entry.RoamingRequest.Verdict;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscriber;
+import org.reactivestreams.Subscription;
+
+/** One request of a local client, and the answer that is passed back at that client's pace. */
+final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
+  /** The response header that names the entry. */
+  private static final String ENTRY = "rhizome-entry";
+
+  /** The headers of the local hop. Clients send placeholders for keys, which must not arrive. */
+  private static final List<String> DROPPED =
+      List.of(
+          ":authority",
+          ":scheme",
+          "host",
+          "connection",
+          "keep-alive",
+          "upgrade",
+          "expect",
+          "transfer-encoding",
+          "origin",
+          "cookie",
+          "authorization",
+          "proxy-authorization",
+          "x-api-key");
+
+  /** Calls whose body has no bound, or waits for the answer. */
+  private static final Pattern UPLOAD =
+      Pattern.compile(
+          "/v1/jobs/?|/[\\w.]+/(ModelStreamInfer|SubmitJob|PushModel|ServerReflectionInfo)");
+
+  private final ServiceRequestContext ctx;
+  private final HttpRequest request;
+  private final byte @Nullable [] body;
+  private final boolean grpc;
+  private final CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+  private final HttpResponseWriter answer = HttpResponse.streaming();
+
+  private PassedRequest(ServiceRequestContext ctx, HttpRequest request, byte @Nullable [] body) {
+    this.ctx = ctx;
+    this.request = request;
+    this.body = body;
+    this.grpc = LocalErrors.isGrpc(ctx);
+  }
+
+  static boolean isUpload(ServiceRequestContext ctx) {
+    return ctx.method() == HttpMethod.POST && UPLOAD.matcher(ctx.path()).matches();
+  }
+
+  /**
+   * Sends a request and returns its response.
+   *
+   * @param body the whole body; null to read it from {@code request}, which works only once
+   */
+  static HttpResponse send(
+      EntryDriver<EntryConnection> entries,
+      ServiceRequestContext ctx,
+      HttpRequest request,
+      byte @Nullable [] body) {
+    PassedRequest passed = new PassedRequest(ctx, request, body);
+    Runnable cancel = RoamingRequest.start(entries, passed);
+    var unused = ctx.log().whenComplete().thenRun(cancel);
+    return HttpResponse.of(passed.response);
+  }
+
+  @Override
+  public void send(EntryConnection connection, RoamingRequest<EntryConnection>.Attempt attempt) {
+    RequestHeadersBuilder headers = request.headers().toBuilder();
+    DROPPED.forEach(headers::remove);
+    HttpRequest sent =
+        body == null
+            ? request.withHeaders(headers)
+            : HttpRequest.of(headers.build(), HttpData.wrap(body));
+    CompletableFuture<HttpResponse> started = new CompletableFuture<>();
+    attempt.cancelWith(
+        () -> {
+          var unused = started.thenAccept(HttpResponse::abort);
+        });
+    // Armeria forbids a call within the context of another request, in which this may run.
+    ctx.eventLoop()
+        .withoutContext()
+        .execute(
+            () -> {
+              try {
+                HttpResponse upstream = connection.send(sent, grpc);
+                upstream.subscribe(new Relay(attempt), ctx.eventLoop().withoutContext());
+                started.complete(upstream);
+              } catch (RuntimeException e) {
+                attempt.onBroken(e.toString());
+              }
+            });
+  }
+
+  @Override
+  public boolean isBuffered() {
+    return body != null;
+  }
+
+  @Override
+  public boolean isRepeatable(List<String> unrepeatableModels) {
+    RequestHeaders headers = request.headers();
+    if (headers.method() != HttpMethod.POST || Repeatability.isHarmless(ctx.path())) {
+      return true;
+    }
+    boolean packed =
+        !headers
+            .get(grpc ? "grpc-encoding" : HttpHeaderNames.CONTENT_ENCODING, "identity")
+            .equals("identity");
+    if (body == null || packed) {
+      // The body cannot be searched, so only the path can show that repeating it is safe.
+      return unrepeatableModels.isEmpty()
+          && Repeatability.isRepeatable(ctx.path(), new byte[0], List.of());
+    }
+    return Repeatability.isRepeatable(ctx.path(), body, unrepeatableModels);
+  }
+
+  @Override
+  public void fail(RoamingRequest.Failure failure, String message) {
+    ServingError error =
+        new ServingError(
+            failure == RoamingRequest.Failure.MAY_HAVE_RUN
+                ? ErrorCode.MAY_HAVE_RUN
+                : ErrorCode.UNAVAILABLE,
+            message);
+    if (!response.isDone()) {
+      response.complete(LocalErrors.response(ctx, error));
+    } else if (grpc && answer.tryWrite(LocalErrors.grpcTrailers(error))) {
+      answer.close();
+    } else {
+      // The connection is closed without the body's end, so the client sees a broken answer.
+      answer.close(new IOException(message));
+    }
+  }
+
+  private Verdict verdict(ResponseHeaders headers) {
+    int status = headers.status().code();
+    int grpcStatus = headers.getInt(LocalErrors.GRPC_STATUS, 0);
+    if (status == 503 || grpcStatus == Status.Code.UNAVAILABLE.value()) {
+      return Verdict.UNAVAILABLE;
+    }
+    boolean unknown = status == 404 || grpcStatus == Status.Code.NOT_FOUND.value();
+    return unknown && Repeatability.isAboutAJob(ctx.path()) ? Verdict.UNKNOWN_JOB : Verdict.FINAL;
+  }
+
+  /** Passes one attempt's response on, one piece at a time. */
+  private final class Relay implements Subscriber<HttpObject> {
+    private final RoamingRequest<EntryConnection>.Attempt attempt;
+    private final CompletableFuture<Void> delivered = new CompletableFuture<>();
+    private @Nullable Subscription subscription;
+
+    Relay(RoamingRequest<EntryConnection>.Attempt attempt) {
+      this.attempt = attempt;
+    }
+
+    @Override
+    public void onSubscribe(Subscription given) {
+      subscription = given;
+      given.request(1);
+    }
+
+    @Override
+    public void onNext(HttpObject piece) {
+      if (!(piece instanceof ResponseHeaders headers)) {
+        attempt.onProgress();
+        pass(piece);
+      } else if (headers.status().isInformational()) {
+        requestNext();
+      } else {
+        attempt.onAnswer(
+            verdict(headers),
+            () -> {
+              response.complete(answer);
+              pass(headers.toBuilder().set(ENTRY, attempt.entry().toString()).build());
+              delivered.complete(null);
+            });
+      }
+    }
+
+    private void pass(HttpObject piece) {
+      if (answer.tryWrite(piece)) {
+        var unused = answer.whenConsumed().thenRun(this::requestNext);
+      }
+    }
+
+    private void requestNext() {
+      Objects.requireNonNull(subscription).request(1);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      Throwable cause = Exceptions.peel(failure);
+      if (cause instanceof UnprocessedRequestException unsent) {
+        attempt.onUnsent(String.valueOf(unsent.getCause()));
+      } else {
+        attempt.onBroken("the connection broke");
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      var unused =
+          delivered.thenRun(
+              () -> {
+                attempt.onComplete();
+                answer.close();
+              });
+    }
+  }
+}
