@@ -115,7 +115,9 @@ final class ServingWiring {
             local.source(),
             cluster.signing,
             cluster.membership,
+            serving.missing(),
             ModelsConfig.DEFAULT.manifestTimeout().toNanos());
+    serving.missing().watch(policy.store());
     names = ModelNames.watching(policy.store(), serving::holders);
     served =
         new ServedModels(

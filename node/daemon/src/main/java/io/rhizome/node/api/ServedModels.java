@@ -23,6 +23,8 @@ import io.rhizome.node.protocol.inference.ServerMetadataResponse;
 import io.rhizome.node.protocol.inference.StatisticDuration;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.stats.ModelCounters;
 import io.rhizome.node.serving.stats.RequestCounters;
 import io.rhizome.node.serving.stats.RequestCounters.ModelKey;
@@ -32,6 +34,7 @@ import io.rhizome.store.TensorSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -99,6 +102,26 @@ public final class ServedModels {
     Target wanted = names.described(name, RequestHead.parseVersion(version));
     return readyVersions(wanted.model()).stream()
         .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
+  }
+
+  /** Returns a message if the name stands for a known model that no usable node serves. */
+  public Optional<String> whyAway(String name, long version) {
+    Target wanted = names.current(name, version);
+    boolean served =
+        readyVersions(wanted.model()).stream()
+            .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
+    return served
+        ? Optional.empty()
+        : manifests.missing().whyAway(wanted.model(), wanted.version());
+  }
+
+  /**
+   * Returns the error for a name that no usable node serves: unavailable if known, else unknown.
+   */
+  public ServingError notServed(String name, long version, String ifUnknown) {
+    return whyAway(name, version)
+        .map(why -> new ServingError(ErrorCode.UNAVAILABLE, why))
+        .orElse(new ServingError(ErrorCode.UNKNOWN_MODEL, ifUnknown));
   }
 
   /** Returns a model's metadata; fails with a {@link ModelException}. */
@@ -243,9 +266,13 @@ public final class ServedModels {
       }
       found.keySet().removeIf(key -> wanted != 0 && key.version() != wanted);
       if (found.isEmpty()) {
-        throw new ModelException(
-            ModelException.Code.NOT_FOUND,
-            "no model '%s'%s is served".formatted(name, wanted == 0 ? "" : " version " + wanted));
+        throw whyAway(name, wanted)
+            .map(why -> new ModelException(ModelException.Code.UNAVAILABLE, why))
+            .orElse(
+                new ModelException(
+                    ModelException.Code.NOT_FOUND,
+                    "no model '%s'%s is served"
+                        .formatted(name, wanted == 0 ? "" : " version " + wanted)));
       }
     }
     return ModelStatisticsResponse.newBuilder().addAllModelStats(found.values()).build();

@@ -39,6 +39,7 @@ public final class ManifestResolver {
   private final ModelSource source;
   private final Signers signers;
   private final Supplier<MembershipView> membership;
+  private final MissingModels missing;
   private final long timeoutNanos;
   private final Map<Digest, Manifest> cache =
       Collections.synchronizedMap(
@@ -61,18 +62,25 @@ public final class ManifestResolver {
       ModelSource source,
       Signers signers,
       Supplier<MembershipView> membership,
+      MissingModels missing,
       long timeoutNanos) {
     this.models = models;
     this.source = source;
     this.signers = signers;
     this.membership = membership;
+    this.missing = missing;
     this.timeoutNanos = timeoutNanos;
+  }
+
+  /** Returns what is known of the models that no usable node serves. */
+  public MissingModels missing() {
+    return missing;
   }
 
   /**
    * Finds the manifest of a served model, or else of a stored one, which a request may load on
-   * demand. Fails with a {@link ModelException}: {@code NOT_FOUND}, or {@code UNAVAILABLE} if no
-   * holder returns it.
+   * demand. Fails with a {@link ModelException}: {@code NOT_FOUND}, or {@code UNAVAILABLE} if the
+   * holders are away or none returns it.
    *
    * @param version the version counter; 0 for the newest
    */
@@ -86,10 +94,8 @@ public final class ManifestResolver {
     NavigableMap<ModelVersion, List<NodeId>> held =
         served.isEmpty() ? held(name, version, false) : served;
     if (held.isEmpty()) {
-      String which = version == 0 ? "" : " version " + version;
       return CompletableFuture.failedFuture(
-          new ModelException(
-              Code.NOT_FOUND, "no model '" + name + "'" + which + ": no usable node holds it"));
+          missing.error(name, version, "no usable node holds it"));
     }
     Digest id = held.lastKey().manifest();
     Manifest known =
@@ -122,8 +128,10 @@ public final class ManifestResolver {
   private CompletableFuture<Manifest> ask(
       Iterator<NodeId> holders, Wanted wanted, String lastError) {
     if (!holders.hasNext()) {
+      String sites = missing.holderSites(wanted.name(), wanted.version().counter());
       return CompletableFuture.failedFuture(
-          new ModelException(Code.UNAVAILABLE, "no holder gave the manifest: " + lastError));
+          new ModelException(
+              Code.UNAVAILABLE, "no holder gave the manifest: " + lastError + sites));
     }
     NodeId holder = holders.next();
     return source

@@ -7,8 +7,10 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Load;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,11 +19,13 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The names that the engines of the whole mesh use for their models. Gossip carries only mesh
- * names, so this class asks each advertising node once. Thread-safe.
+ * names, so this class asks each advertising node once. The names of an absent node are kept, so
+ * that they still lead to its model. Thread-safe.
  */
 public final class EngineNames {
   private static final int MAX_QUERIES_PER_TICK = 16;
@@ -30,14 +34,17 @@ public final class EngineNames {
 
   private final AttachedEngines engines;
   private final Forwarder forwarder;
+  private final AbsentHolders absent;
   private final Map<Advertisement, List<String>> known = new ConcurrentHashMap<>();
   private final Queue<Advertisement> unknown = new ConcurrentLinkedQueue<>();
+  private volatile Set<Advertisement> present = Set.of();
   private long seenVersion = -1;
 
   /** An advertised model. The digest changes with the engine's own name. */
   private record Advertisement(NodeId node, String model, String digest) {}
 
-  EngineNames(AttachedEngines engines, Forwarder forwarder) {
+  EngineNames(AttachedEngines engines, Forwarder forwarder, AbsentHolders absent) {
+    this.absent = absent;
     this.engines = engines;
     this.forwarder = forwarder;
   }
@@ -57,12 +64,15 @@ public final class EngineNames {
         .toList();
   }
 
-  /** Returns the mesh name of the model that an engine calls {@code ownName}. */
+  /** Returns the mesh name of the model that an engine calls {@code ownName}. Usable nodes win. */
   public Optional<String> meshName(String ownName) {
     return known.entrySet().stream()
         .filter(entry -> entry.getValue().contains(ownName))
-        .map(entry -> entry.getKey().model())
-        .min(String::compareTo);
+        .map(Map.Entry::getKey)
+        .min(
+            Comparator.comparing((Advertisement each) -> !present.contains(each))
+                .thenComparing(Advertisement::model))
+        .map(Advertisement::model);
   }
 
   /** Follows the membership and sends due queries. Never call it concurrently. */
@@ -70,7 +80,21 @@ public final class EngineNames {
     if (members.version() != seenVersion) {
       seenVersion = members.version();
       Set<Advertisement> advertised = advertisements(members);
-      known.keySet().retainAll(advertised);
+      present = advertised;
+      Set<Advertisement> away =
+          absent
+              .all()
+              .map(
+                  each ->
+                      new Advertisement(each.node(), each.model().model(), each.model().manifest()))
+              .collect(Collectors.toSet());
+      // An absent node that has not answered yet is asked when it returns.
+      known
+          .entrySet()
+          .removeIf(
+              entry ->
+                  !advertised.contains(entry.getKey())
+                      && (entry.getValue().isEmpty() || !away.contains(entry.getKey())));
       advertised.stream()
           .filter(each -> known.putIfAbsent(each, List.of()) == null)
           .forEach(unknown::add);

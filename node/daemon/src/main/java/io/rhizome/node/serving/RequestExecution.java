@@ -20,6 +20,7 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.Step;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -206,10 +207,15 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (objection != null && unsuitableCount == rejections && code.outcome() == Outcome.REFUSED) {
       return objection;
     }
-    // A model that any member advertises is unavailable, not unknown.
-    if (code == ErrorCode.UNKNOWN_MODEL
-        && node.view().isKnown(request.model(), request.version())) {
-      code = ErrorCode.UNAVAILABLE;
+    String message = error.message();
+    if (code == ErrorCode.UNKNOWN_MODEL) {
+      Optional<String> away = node.missing().whyAway(request.model(), request.version());
+      message = away.orElse(message);
+      if (away.isPresent() || node.missing().isStored(request.model(), request.version())) {
+        code = ErrorCode.UNAVAILABLE;
+      }
+    } else if (code == ErrorCode.UNAVAILABLE && request.isEntering()) {
+      message += node.missing().holderSites(request.model(), request.version());
     }
     // The attempt may have executed. Report that, or the entry node would retry a request that is
     // not idempotent.
@@ -224,7 +230,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
       retryNanos = Math.min(retryNanos, error.retryNanos());
     }
     long retry = code.retryLater() && retryNanos != Long.MAX_VALUE ? retryNanos : 0;
-    return new ServingError(code, error.message(), retry);
+    return new ServingError(code, message, retry);
   }
 
   /** Handles a failed attempt. {@code report} is null unless a peer sent one. */

@@ -11,6 +11,8 @@ import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.models.AbsentHolders;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.runtime.Timers;
@@ -69,6 +71,7 @@ public final class Serving {
   private final ClusterViewBuilder view;
   private final RouterPayloads payloads;
   private final LoadDomains domains;
+  private final MissingModels missing;
   private final EngineNames engineNames;
   private final AdmissionDriver admission;
   private final ReadyModels models;
@@ -153,7 +156,9 @@ public final class Serving {
             clock.getAsLong());
     this.payloads = new RouterPayloads(self, routing, peers, clock);
     this.membership = dependencies.membership();
-    this.engineNames = new EngineNames(dependencies.engines(), dependencies.forwarder());
+    this.missing = new MissingModels(membership, new AbsentHolders(membership));
+    this.engineNames =
+        new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
     this.domains =
         new LoadDomains(
             domain("", peers, admission::load, dependencies.onUnreachable()),
@@ -168,6 +173,7 @@ public final class Serving {
         new ServingContext(
             self,
             view,
+            missing,
             domains,
             payloads,
             admission,
@@ -180,6 +186,11 @@ public final class Serving {
             counters,
             clock,
             tracing);
+  }
+
+  /** Returns what is known of the models that no usable node serves. */
+  public MissingModels missing() {
+    return missing;
   }
 
   private LoadDomain domain(

@@ -4,6 +4,7 @@ package io.rhizome.node.serving;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.serving.stats.RequestCounters;
 import io.rhizome.node.serving.view.ClusterViewBuilder;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 record ServingContext(
     NodeId self,
     ClusterViewBuilder view,
+    MissingModels missing,
     LoadDomains domains,
     RouterPayloads payloads,
     AdmissionDriver admission,

@@ -103,6 +103,7 @@ class InferenceItemRunnerTest {
                 nothing,
                 (signer, id, signature) -> true,
                 InferenceItemRunnerTest::alone,
+                serving.missing(),
                 1),
             ModelNames.watching(policy.store(), model -> Holders.NONE),
             InferenceItemRunnerTest::alone,

@@ -58,10 +58,12 @@ public final class ModelResponses {
           .grpc()
           .toStatus()
           .withDescription(refused.error().message())
-          .asException();
+          .asException(RetryHint.trailers(refused.error()));
     }
     if (cause instanceof ModelException failure) {
-      return status(failure.code()).withDescription(failure.getMessage()).asException();
+      return status(failure.code())
+          .withDescription(failure.getMessage())
+          .asException(RetryHint.trailers(ApiErrors.of(failure)));
     }
     log.error("unexpected error in a model operation", cause);
     return Status.INTERNAL.withDescription("internal error").asException();

@@ -11,6 +11,8 @@ import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.serving.EngineNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -77,6 +79,15 @@ public final class LanguageModels {
                   });
               return models;
             });
+  }
+
+  /** Returns the error for a name that {@link #list} lacks. */
+  public ServingError notListed(Caller caller, String asked) {
+    String name = meshName(asked);
+    String unknown = "no model '" + asked + "'; GET /v1/models has all";
+    return mayUse(caller, name)
+        ? served.notServed(name, 0, unknown)
+        : new ServingError(ErrorCode.UNKNOWN_MODEL, unknown);
   }
 
   private static Residency better(Residency one, Residency other) {

@@ -5,9 +5,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import io.rhizome.node.api.openai.ApiStyle;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.Reply;
@@ -87,7 +91,8 @@ final class DetectionReply implements Reply {
   public void fail(ServingError error) {
     String body =
         JSON.createObjectNode().put("success", false).put("error", error.message()).toString();
-    response.complete(
-        HttpResponse.of(HttpStatus.valueOf(error.code().http()), MediaType.JSON, body));
+    ResponseHeadersBuilder headers = ResponseHeaders.builder(error.code().http());
+    ApiStyle.OLLAMA.errorHeaders(error).forEach(headers::add);
+    response.complete(HttpResponse.of(headers.build(), HttpData.ofUtf8(body)));
   }
 }

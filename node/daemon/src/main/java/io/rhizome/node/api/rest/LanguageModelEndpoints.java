@@ -14,8 +14,6 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.openai.LanguageModels;
-import io.rhizome.node.serving.reply.ErrorCode;
-import io.rhizome.node.serving.reply.ServingError;
 import java.util.SortedMap;
 
 /** The lists of models in the forms of OpenAI's API and of Ollama's. */
@@ -78,10 +76,7 @@ final class LanguageModelEndpoints {
     String name = models.meshName(asked);
     return usable.containsKey(name)
         ? json(openAi(name).toString())
-        : RestErrors.respond(
-            ctx,
-            new ServingError(
-                ErrorCode.UNKNOWN_MODEL, "no model '" + asked + "'; GET /v1/models has all"));
+        : RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked));
   }
 
   private ObjectNode openAi(String name) {

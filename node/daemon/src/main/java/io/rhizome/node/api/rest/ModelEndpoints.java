@@ -25,6 +25,7 @@ import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse.ModelIndex;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
@@ -213,8 +214,9 @@ final class ModelEndpoints {
     }
     String which = version.isEmpty() ? "" : " version " + version;
     return RestErrors.respond(
-        new ServingError(
-            ErrorCode.UNKNOWN_MODEL,
+        served.notServed(
+            model,
+            RequestHead.parseVersion(version),
             "no model '" + model + "'" + which + ": no usable node serves it"));
   }
 

@@ -91,18 +91,6 @@ public final class ClusterViewBuilder {
     return new Index(members, own, nowNanos);
   }
 
-  /** Returns whether any member, usable or not, advertises the model. Version 0 matches any. */
-  public boolean isKnown(String model, long version) {
-    for (Member member : membership.get().members().values()) {
-      for (Residency held : member.state().models()) {
-        if (held.model().equals(model) && (version == 0 || held.version() == version)) {
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
   /** Returns whether the id belongs to a member other than this node. */
   boolean isMember(NodeId id) {
     MembershipView members = membership.get();

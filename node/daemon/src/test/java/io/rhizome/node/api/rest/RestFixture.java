@@ -112,6 +112,9 @@ final class RestFixture implements AutoCloseable {
   /** The node's policy, initially empty. */
   final TestPolicy policy = new TestPolicy(0);
 
+  /** The dead and departed members. */
+  final List<Member> absent = new CopyOnWriteArrayList<>();
+
   /** Jobs of its site. */
   final FakeJobs jobs = new FakeJobs();
 
@@ -143,7 +146,7 @@ final class RestFixture implements AutoCloseable {
   /** The port, and a client that speaks this version of HTTP to it. */
   RestFixture(HttpClient.Version version) {
     http = HttpClient.newBuilder().version(version).build();
-    NoPeers none = new NoPeers(engines);
+    NoPeers none = new NoPeers(engines, absent);
     serving =
         new Serving(
             new Serving.Dependencies(
@@ -162,10 +165,17 @@ final class RestFixture implements AutoCloseable {
             memory,
             System::nanoTime,
             () -> new Random(1));
+    serving.missing().watch(policy.store());
     ServedModels served =
         new ServedModels(
             none,
-            new ManifestResolver(none, none, (signer, id, signature) -> true, none::membership, 1),
+            new ManifestResolver(
+                none,
+                none,
+                (signer, id, signature) -> true,
+                none::membership,
+                serving.missing(),
+                1),
             ModelNames.watching(policy.store(), model -> Holders.NONE),
             none::membership,
             serving.counters(),
@@ -288,7 +298,8 @@ final class RestFixture implements AutoCloseable {
   }
 
   /** A model source without peers. */
-  private record NoPeers(ScriptedEngines engines) implements ReadyModels, ModelSource, Forwarder {
+  private record NoPeers(ScriptedEngines engines, List<Member> absent)
+      implements ReadyModels, ModelSource, Forwarder {
     @Override
     public Executor.Cancellable forward(
         NodeId to,
@@ -340,7 +351,8 @@ final class RestFixture implements AutoCloseable {
       NodeState state = new NodeState(address, address, "", new TreeMap<>(), held);
       TreeMap<NodeId, Member> members = new TreeMap<>();
       members.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
-      return new MembershipView(SELF, held.size(), members);
+      absent.forEach(member -> members.put(member.id(), member));
+      return new MembershipView(SELF, held.size() + absent.size(), members);
     }
 
     @Override
