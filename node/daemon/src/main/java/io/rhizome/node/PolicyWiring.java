@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.cluster.EnrollmentsWriter;
@@ -139,6 +140,13 @@ final class PolicyWiring {
             ? null
             : new BootstrapProposer(
                 founding, cluster.identity, store(), cluster.enrolled, quorum.thread());
-    return new PolicyFeature(cluster.id, cluster.meshId, quorum, epochs, voters, founder);
+    return new PolicyFeature(
+        cluster.id,
+        cluster.meshId,
+        quorum,
+        epochs,
+        voters,
+        follower -> FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
+        founder);
   }
 }

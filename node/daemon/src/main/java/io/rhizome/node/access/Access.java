@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.access;
 
+import io.rhizome.node.policy.PolicyStatus;
+import java.util.function.Supplier;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.access.AccessException.Reason;
 import io.rhizome.node.policy.ExpiryClock;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class Access implements AutoCloseable {
   private static final long AGE_SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final LongSupplier policyAgeNanos;
+  private final Supplier<PolicyStatus> policyStatus;
   private final String region;
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
@@ -39,10 +41,10 @@ public final class Access implements AutoCloseable {
   private final Map<String, TenantUsage> uses = new ConcurrentHashMap<>();
   private volatile AccessIndex index = AccessIndex.EMPTY;
   private volatile BooleanSupplier policyAwaited = () -> false;
-  private volatile AgeSample age = new AgeSample(0, Long.MIN_VALUE);
+  private volatile AgeSample age = new AgeSample(0, 0, Long.MIN_VALUE);
   private Runnable stop = () -> {};
 
-  private record AgeSample(long ageNanos, long atNanos) {}
+  private record AgeSample(long ageNanos, long expectedNanos, long atNanos) {}
 
   /** The permit of an admitted request. */
   @FunctionalInterface
@@ -52,12 +54,12 @@ public final class Access implements AutoCloseable {
   }
 
   private Access(
-      LongSupplier policyAgeNanos,
+      Supplier<PolicyStatus> policyStatus,
       String region,
       LongSupplier nanoTime,
       LongSupplier wallMillis,
       KeyCheck keyCheck) {
-    this.policyAgeNanos = policyAgeNanos;
+    this.policyStatus = policyStatus;
     this.region = region;
     this.nanoTime = nanoTime;
     this.wallMillis = wallMillis;
@@ -84,7 +86,7 @@ public final class Access implements AutoCloseable {
       LongSupplier wallMillis,
       KeyCheck keyCheck) {
     Access access =
-        new Access(() -> store.status().ageNanos(), region, nanoTime, wallMillis, keyCheck);
+        new Access(store::status, region, nanoTime, wallMillis, keyCheck);
     access.stop = store.watch(0, access.new IndexUpdater());
     return access;
   }
@@ -295,14 +297,21 @@ public final class Access implements AutoCloseable {
 
   /** Returns the policy age for clients: seconds or {@code unknown}; empty if fresh. */
   public Optional<String> policyAge() {
-    return PolicyAge.headerValue(ageNanos());
+    long ageNanos = ageNanos();
+    return PolicyAge.headerValue(ageNanos, age.expectedNanos());
+  }
+
+  /** The lowest limit that policy sets on its own age; {@link Long#MAX_VALUE} for none. */
+  public long strictestMaxAgeNanos() {
+    return index.strictestMaxAgeNanos();
   }
 
   private long ageNanos() {
     long now = nanoTime.getAsLong();
     AgeSample known = age;
     if (known.atNanos() == Long.MIN_VALUE || now - known.atNanos() >= AGE_SAMPLE_NANOS) {
-      known = new AgeSample(policyAgeNanos.getAsLong(), now);
+      PolicyStatus status = policyStatus.get();
+      known = new AgeSample(status.ageNanos(), status.expectedAgeNanos(), now);
       age = known;
     }
     return known.ageNanos() == Long.MAX_VALUE

@@ -209,6 +209,13 @@ record AccessIndex(
     return Optional.ofNullable(tenants.get(name));
   }
 
+  /** The lowest maximum policy age of any model; {@link Long#MAX_VALUE} for none. */
+  long strictestMaxAgeNanos() {
+    return routes.values().stream()
+        .mapToLong(AgeRule::maxAgeNanos)
+        .reduce(maxAgeNanos(List.of()), Math::min);
+  }
+
   /** The maximum policy age for a model of these names; {@link Long#MAX_VALUE} for any. */
   long maxAgeNanos(List<String> names) {
     long least = Long.MAX_VALUE;

@@ -40,12 +40,12 @@ final class PolicyAge {
     return "is " + TimeUnit.NANOSECONDS.toSeconds(ageNanos) + " s old: no majority is in reach";
   }
 
-  /** Formats the age for clients: seconds or {@code unknown}; empty if fresh. */
-  static Optional<String> headerValue(long ageNanos) {
+  /** Formats the age for clients: seconds or {@code unknown}; empty if it is about as expected. */
+  static Optional<String> headerValue(long ageNanos, long expectedNanos) {
     if (ageNanos == Long.MAX_VALUE) {
       return Optional.of(UNKNOWN);
     }
-    return ageNanos < REPORTED_FROM_NANOS
+    return ageNanos - expectedNanos < REPORTED_FROM_NANOS
         ? Optional.empty()
         : Optional.of(Long.toString(TimeUnit.NANOSECONDS.toSeconds(ageNanos)));
   }

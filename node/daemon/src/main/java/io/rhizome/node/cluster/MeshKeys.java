@@ -115,7 +115,7 @@ public final class MeshKeys {
       (member.status().usable() ? reachable : addresses).add(member.state().mesh());
     }
     addresses.removeAll(reachable);
-    if (isDue(status.ageNanos() >= STALE_NANOS, reachable.size() == 1)) {
+    if (isDue(status.overdueNanos() >= STALE_NANOS, reachable.size() == 1)) {
       ask.accept(addresses);
     }
   }

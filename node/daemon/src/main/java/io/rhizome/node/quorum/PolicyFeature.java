@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
+import java.util.function.Function;
+import io.rhizome.node.quorum.peers.FeedPace;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.grpc.PublicService;
@@ -23,6 +25,7 @@ public final class PolicyFeature implements Feature {
   private final QuorumMember quorum;
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
+  private final Function<NodeId, FeedPace> pace;
   private final @Nullable BootstrapProposer founder;
 
   public PolicyFeature(
@@ -31,12 +34,14 @@ public final class PolicyFeature implements Feature {
       QuorumMember quorum,
       Epochs epochs,
       GrpcVoterTransport voters,
+      Function<NodeId, FeedPace> pace,
       @Nullable BootstrapProposer founder) {
     this.self = self;
     this.mesh = mesh;
     this.quorum = quorum;
     this.epochs = epochs;
     this.voters = voters;
+    this.pace = pace;
     this.founder = founder;
   }
 
@@ -48,6 +53,7 @@ public final class PolicyFeature implements Feature {
                 self,
                 quorum.store(),
                 new VotingEpoch(epochs, quorum::voterEpoch),
+                pace,
                 quorum.thread())),
         PeerService.of(new EpochExchangeService(epochs, quorum.store()::status)),
         PeerService.of(new RaftService(voters, quorum::acceptInvitation)));

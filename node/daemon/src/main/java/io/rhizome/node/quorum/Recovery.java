@@ -47,7 +47,7 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
           "the order is for epoch %d, and epoch %d is known here already: sign a higher one"
               .formatted(order.number(), known));
     }
-    if (status.ageNanos() < CURRENT_NANOS) {
+    if (status.overdueNanos() < CURRENT_NANOS) {
       throw new PolicyException(
           Code.CONFLICT,
           "a majority of the voters is reachable, so no recovery is needed; a lost voter is"

@@ -35,6 +35,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private final ScheduledFuture<?> ticks;
   private volatile List<NodeId> voters;
   private final LastConfirmed confirmed = new LastConfirmed();
+  private volatile long expectedAgeNanos;
   private boolean current;
   private boolean currentUntilNotified;
   private FollowerCopy saved;
@@ -220,6 +221,7 @@ public final class FollowerPolicyStore implements PolicyStore {
       }
       current = false;
       currentUntilNotified = false;
+      expectedAgeNanos = 0;
       stream = null;
       stopStream();
       following.onEnd(nanoTime.getAsLong());
@@ -230,6 +232,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     current = voting.current();
     PolicySource.Newest newest = voting.newest();
     currentUntilNotified = current && newest == null;
+    expectedAgeNanos = current && newest != null ? newest.nextWithinNanos() : 0;
     if (newest != null) {
       confirmed.onNewest(newest.version(), nanoTime.getAsLong() - newest.ageNanos());
     }
@@ -270,7 +273,8 @@ public final class FollowerPolicyStore implements PolicyStore {
         Optional.empty(),
         0,
         snapshot().version(),
-        confirmed.ageNanos(nanoTime.getAsLong()));
+        confirmed.ageNanos(nanoTime.getAsLong()),
+ expectedAgeNanos);
   }
 
   @Override

@@ -17,7 +17,7 @@ public interface PolicySource {
    * @param voters ordered by id
    * @param current whether the sender is in contact with a majority
    * @param leadsIn the sender's Raft term if it is the leader, otherwise 0
-   * @param newest sent every second; null if the sender reports only changes, in which case a
+   * @param newest sent with each heartbeat; null if the sender reports only changes, in which case a
    *     report is valid until the next
    */
   record Voting(List<NodeId> voters, boolean current, long leadsIn, @Nullable Newest newest) {
@@ -35,8 +35,15 @@ public interface PolicySource {
    * The newest version of policy, as one voter knows it.
    *
    * @param ageNanos how long ago the voter knew that there was no newer one
+   * @param nextWithinNanos the time within which the next heartbeat will arrive; 0 if it follows in
+   *     a second
    */
-  record Newest(long version, long ageNanos) {}
+  record Newest(long version, long ageNanos, long nextWithinNanos) {
+    /** Creates the report of a voter that repeats it every second. */
+    public Newest(long version, long ageNanos) {
+      this(version, ageNanos, 0);
+    }
+  }
 
   /** Receives a voter's stream. Calls are serialized and must not block. */
   interface Listener {

@@ -14,6 +14,8 @@ import java.util.Optional;
  * @param version the local policy version
  * @param ageNanos the monotonic time since this node last knew that it had the newest version;
  *     {@link Long#MAX_VALUE} for never
+ * @param expectedAgeNanos the age that is normal, because confirmations are rare on a metered link;
+ *     otherwise 0
  */
 public record PolicyStatus(
     Role role,
@@ -21,7 +23,8 @@ public record PolicyStatus(
     Optional<NodeId> leader,
     long term,
     long version,
-    long ageNanos) {
+    long ageNanos,
+    long expectedAgeNanos) {
   /** A node's role in policy replication. */
   public enum Role {
     /** The Raft leader. */
@@ -34,5 +37,21 @@ public record PolicyStatus(
 
   public PolicyStatus {
     voters = List.copyOf(voters);
+  }
+
+  /** Creates the status of a node whose policy is confirmed all the time. */
+  public PolicyStatus(
+      Role role,
+      List<NodeId> voters,
+      Optional<NodeId> leader,
+      long term,
+      long version,
+      long ageNanos) {
+    this(role, voters, leader, term, version, ageNanos, 0);
+  }
+
+  /** The time by which the next confirmation is late. It tells whether voters are in reach. */
+  public long overdueNanos() {
+    return ageNanos == Long.MAX_VALUE ? ageNanos : Math.max(0, ageNanos - expectedAgeNanos);
   }
 }

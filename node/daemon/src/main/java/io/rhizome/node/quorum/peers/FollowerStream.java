@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
+import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
@@ -27,6 +28,10 @@ final class FollowerStream {
   private final PolicyStore store;
   private final VotingEpoch epoch;
   private final ServerCallStreamObserver<FollowPolicyResponse> follower;
+  private final Supplier<FeedPace> pace;
+  private FeedPace announced = FeedPace.USUAL;
+  private long announcedVersion;
+  private int quietSeconds;
   private long sent;
   private @Nullable Voters sentVoters;
   private boolean closed;
@@ -35,10 +40,12 @@ final class FollowerStream {
       PolicyStore store,
       VotingEpoch epoch,
       long after,
+      Supplier<FeedPace> pace,
       ServerCallStreamObserver<FollowPolicyResponse> follower) {
     this.store = store;
     this.epoch = epoch;
     this.sent = after;
+    this.pace = pace;
     this.follower = follower;
   }
 
@@ -85,17 +92,27 @@ final class FollowerStream {
       return;
     }
     Voters voters = voters(status, statement);
-    if (follower.isReady() && !voters.equals(sentVoters)) {
+    // A change may limit the age of policy, so it must not find the follower's policy old.
+    boolean confirmsChange = !announced.equals(FeedPace.USUAL) && announcedVersion < status.version();
+    if (follower.isReady() && (confirmsChange || !voters.equals(sentVoters))) {
       sentVoters = voters;
+      announced = pace.get();
+      announcedVersion = status.version();
+      quietSeconds = 0;
       follower.onNext(
           FollowPolicyResponse.newBuilder().setVoters(withNewest(voters, status)).build());
     }
     while (follower.isReady() && sendNext(store.image())) {}
   }
 
-  /** Resends the voter set as a heartbeat, from which the follower derives its policy's age. */
+  /**
+   * Call every second. When it is due, resends the voter set as a heartbeat, from which the
+   * follower derives its policy's age.
+   */
   synchronized void sendHeartbeat() {
-    sentVoters = null;
+    if (++quietSeconds >= Math.min(announced.seconds(), pace.get().seconds())) {
+      sentVoters = null;
+    }
     send();
   }
 
@@ -137,7 +154,7 @@ final class FollowerStream {
     return voters.build();
   }
 
-  private static Voters withNewest(Voters voters, PolicyStatus status) {
+  private Voters withNewest(Voters voters, PolicyStatus status) {
     if (status.ageNanos() == Long.MAX_VALUE) {
       return voters;
     }
@@ -145,6 +162,7 @@ final class FollowerStream {
         .setNewest(
             Newest.newBuilder()
                 .setVersion(status.version())
+                .setNextWithinMillis(announced.nextWithin().toMillis())
                 .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(status.ageNanos())))
         .build();
   }

@@ -22,7 +22,7 @@ final class FollowerStreams {
     streams.remove(stream);
   }
 
-  /** Sends a heartbeat and any pending updates to every follower. */
+  /** Sends the heartbeats that are due, and any pending updates. Call every second. */
   void sendHeartbeats() {
     streams.forEach(FollowerStream::sendHeartbeat);
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
@@ -70,14 +72,17 @@ public final class GrpcPolicySource implements PolicySource {
     FollowPolicyRequest request =
         FollowPolicyRequest.newBuilder()
             .setAfter(after)
+            .setTakesRareHeartbeats(true)
             .setEpoch(ByteString.copyFrom(epochs.encoded()))
             .build();
+    CallOptions options =
+        PeerCalls.standing().withExecutor(threads).withMaxInboundMessageSize(MAX_MESSAGE_BYTES);
     Context.ROOT.run(
         () ->
-            PolicyFeedServiceGrpc.newStub(channel)
-                .withExecutor(threads)
-                .withMaxInboundMessageSize(MAX_MESSAGE_BYTES)
-                .follow(request, receiver));
+            ClientCalls.asyncServerStreamingCall(
+                channel.newCall(PolicyFeedServiceGrpc.getFollowMethod(), options),
+                request,
+                receiver));
     return receiver::cancel;
   }
 
@@ -148,7 +153,8 @@ public final class GrpcPolicySource implements PolicySource {
       return voters.hasNewest()
           ? new Newest(
               voters.getNewest().getVersion(),
-              TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getAgeMillis()))
+              TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getAgeMillis()),
+ TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getNextWithinMillis()))
           : null;
     }
 

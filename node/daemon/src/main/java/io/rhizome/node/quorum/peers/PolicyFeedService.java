@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
+import java.util.function.Function;
+import io.rhizome.node.mesh.CallingPeer;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -24,19 +26,22 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   private final NodeId self;
   private final PolicyStore store;
   private final VotingEpoch epoch;
+  private final Function<NodeId, FeedPace> pace;
   private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
 
   /**
    * Creates the service.
    *
    * @param epoch the epoch in which this node votes
-   * @param thread sends a heartbeat to the followers every second; the caller shuts it down
+   * @param pace gives the pace of a follower that takes rare heartbeats
+   * @param thread sends the heartbeats; the caller shuts it down
    */
   public PolicyFeedService(
-      NodeId self, PolicyStore store, VotingEpoch epoch, ScheduledExecutorService thread) {
+      NodeId self, PolicyStore store, VotingEpoch epoch, Function<NodeId, FeedPace> pace, ScheduledExecutorService thread) {
     this.self = self;
     this.store = store;
     this.epoch = epoch;
+    this.pace = pace;
     var unused =
         thread.scheduleWithFixedDelay(
             streams::sendHeartbeats, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
@@ -56,11 +61,13 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
               .asRuntimeException());
       return;
     }
+    NodeId follower = CallingPeer.KEY.get();
     FollowerStream stream =
         new FollowerStream(
             store,
             epoch,
             request.getAfter(),
+            () -> request.getTakesRareHeartbeats() ? pace.apply(follower) : FeedPace.USUAL,
             (ServerCallStreamObserver<FollowPolicyResponse>) observer);
     if (!streams.add(stream)) {
       observer.onError(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
+import java.time.Duration;
+import io.rhizome.node.mesh.LinkProfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -54,6 +56,7 @@ class PolicyFeedServiceTest {
       new InMemoryPolicyStore(VOTER, PolicyFeedServiceTest::denyMallory, () -> 5);
   private final ManagedChannel channel =
       InProcessChannelBuilder.forName("policy-feed").directExecutor().build();
+  private volatile FeedPace pace = FeedPace.USUAL;
   private Server server;
 
   private static void denyMallory(PolicySnapshot policy, Proposal proposal) throws PolicyException {
@@ -87,7 +90,7 @@ class PolicyFeedServiceTest {
     server =
         InProcessServerBuilder.forName("policy-feed")
             .directExecutor()
-            .addService(new PolicyFeedService(VOTER, voter, NO_EPOCH, thread))
+            .addService(new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, thread))
             .build()
             .start();
   }
@@ -155,6 +158,30 @@ class PolicyFeedServiceTest {
                     .containsExactlyElementsOf(LongStream.rangeClosed(1, 20).boxed().toList()));
   }
 
+  @Test
+  void changesArriveAtOnceBetweenRareHeartbeats() throws IOException {
+    pace = new FeedPace(3_600, Duration.ofHours(1));
+    FollowerPolicyStore follower = follower();
+    await().until(() -> follower.status().expectedAgeNanos() == Duration.ofHours(1).toNanos());
+
+    write(3);
+
+    await().until(() -> follower.snapshot().version() == 3);
+    assertThat(follower.status().overdueNanos()).isZero();
+    pace = FeedPace.USUAL;
+    await().until(() -> follower.status().expectedAgeNanos() == 0);
+  }
+
+  @Test
+  void heartbeatsAreRareOnlyOnMeteredLinksAndWithinTheMaximumAge() {
+    LinkProfile priced = new LinkProfile(true, false, 0);
+
+    assertThat(FeedPace.on(priced, Long.MAX_VALUE).seconds()).isEqualTo(30);
+    assertThat(FeedPace.on(priced, Duration.ofSeconds(15).toNanos()).seconds()).isEqualTo(5);
+    assertThat(FeedPace.on(priced, Duration.ofSeconds(2).toNanos())).isEqualTo(FeedPace.USUAL);
+    assertThat(FeedPace.on(LinkProfile.UNKNOWN, Long.MAX_VALUE)).isEqualTo(FeedPace.USUAL);
+  }
+
   /** Without heartbeats, a follower could not distinguish an idle feed from a dead connection. */
   @Test
   void heartbeatsConfirmThatAFollowerIsUpToDate() throws IOException {
@@ -200,7 +227,7 @@ class PolicyFeedServiceTest {
     Server other =
         InProcessServerBuilder.forName("no-vote")
             .directExecutor()
-            .addService(new PolicyFeedService(VOTER, first, NO_EPOCH, thread))
+            .addService(new PolicyFeedService(VOTER, first, NO_EPOCH, any -> pace, thread))
             .build()
             .start();
     ManagedChannel toOther = InProcessChannelBuilder.forName("no-vote").directExecutor().build();
@@ -227,7 +254,7 @@ class PolicyFeedServiceTest {
         InProcessServerBuilder.forName("old-epoch")
             .directExecutor()
             .addService(
-                new PolicyFeedService(VOTER, voter, new VotingEpoch(older, () -> ""), thread))
+                new PolicyFeedService(VOTER, voter, new VotingEpoch(older, () -> ""), any -> pace, thread))
             .build()
             .start();
     ManagedChannel toOld = InProcessChannelBuilder.forName("old-epoch").directExecutor().build();
@@ -260,7 +287,7 @@ class PolicyFeedServiceTest {
         InProcessServerBuilder.forName("new-epoch")
             .directExecutor()
             .addService(
-                new PolicyFeedService(VOTER, voter, new VotingEpoch(known, begun::label), thread))
+                new PolicyFeedService(VOTER, voter, new VotingEpoch(known, begun::label), any -> pace, thread))
             .build()
             .start();
     ManagedChannel toIt = InProcessChannelBuilder.forName("new-epoch").directExecutor().build();
