@@ -30,6 +30,8 @@ import java.util.function.Predicate;
  * SILENT   a probe without shards is answered    IDLE
  * </pre>
  *
+ * <p>Across a metered link it sends only the reports that {@link StandingReports} finds due.
+ *
  * <p>Nodes of releases without placement fail every call, so they never own a shard. Not
  * thread-safe.
  */
@@ -39,7 +41,11 @@ public final class PlacementAgent {
   private final Transport transport;
   private final IntentRunner runner;
   private final SortedMap<NodeId, Call> waiting = new TreeMap<>();
-  private final SortedSet<NodeId> silent = new TreeSet<>();
+
+  /** The owners that do not answer, each with the round of its first failure. */
+  private final SortedMap<NodeId, Long> silent = new TreeMap<>();
+
+  private final StandingReports standing = new StandingReports();
   private final List<LoadHistory.Attempt> attempts = new ArrayList<>();
   private long rounds;
 
@@ -47,8 +53,9 @@ public final class PlacementAgent {
    * A report on its way to an owner.
    *
    * @param expiresNanos the end of the lease; a later answer is ignored
+   * @param standing true if the owner is asked to keep the report until the next one
    */
-  public record Call(NodeId owner, Shards shards, NodeReport report, long expiresNanos) {}
+  public record Call(NodeId owner, Shards shards, NodeReport report, long expiresNanos, boolean standing) {}
 
   /** Carries reports to owners, this node included. */
   @FunctionalInterface
@@ -78,23 +85,41 @@ public final class PlacementAgent {
         .toList()
         .forEach(this::onFailure);
     NodeReport report = report();
-    recipients(view.membership()).forEach((owner, shards) -> send(nowNanos, owner, shards, report));
+    SortedMap<NodeId, Shards> recipients = recipients(view.membership());
+    standing.onRound(rounds, recipients.keySet());
+    recipients.forEach((owner, shards) -> send(nowNanos, owner, shards, report));
+  }
+
+  /** Notes that an owner wants a new report in place of the standing one. */
+  public void onReportWanted(NodeId owner) {
+    standing.forget(owner);
   }
 
   /** The report of this node for all models. */
   public NodeReport report() {
-    MembershipView membership = view.membership();
-    int epoch = membership.member(membership.self()).map(LoadHistory::bootEpochOf).orElse(0);
+    int epoch = bootEpochOf(view.membership().self());
     return runner.report().withHistory(new LoadHistory(epoch, attempts));
+  }
+
+  private int bootEpochOf(NodeId node) {
+    return view.membership().member(node).map(LoadHistory::bootEpochOf).orElse(0);
   }
 
   private void send(long nowNanos, NodeId owner, Shards shards, NodeReport report) {
     if (!waiting.containsKey(owner)) {
       NodeReport part =
           report.only(model -> shards.has(Shards.of(model)) && policy.rule(model).isPresent());
-      long leaseNanos =
-          PlacementTiming.LEASE_ROUNDS * PlacementTiming.roundNanos(view.membership());
-      Call call = new Call(owner, shards, part, nowNanos + leaseNanos);
+      boolean metered = view.isMetered(owner);
+      int lease = metered ? PlacementTiming.STANDING_FRESH_ROUNDS : PlacementTiming.LEASE_ROUNDS;
+      long leaseNanos = lease * PlacementTiming.roundNanos(view.membership());
+      Call call = new Call(owner, shards, part, nowNanos + leaseNanos, metered);
+      if (metered) {
+        if (!standing.isDue(rounds, call, bootEpochOf(owner))) {
+          return;
+        }
+        standing.onSent(rounds, call);
+      }
+      standing.forget(owner);
       waiting.put(owner, call);
       transport.send(call);
     }
@@ -106,8 +131,8 @@ public final class PlacementAgent {
     membership.members().values().stream()
         .filter(member -> member.status() == Member.Status.ALIVE)
         .forEach(member -> living.add(member.id()));
-    silent.retainAll(living);
-    living.removeAll(silent);
+    silent.keySet().retainAll(living);
+    living.removeAll(silent.keySet());
     living.add(membership.self());
     SortedMap<NodeId, Shards> recipients = new TreeMap<>();
     // All models share a power budget, so a single owner has to spend it.
@@ -117,12 +142,19 @@ public final class PlacementAgent {
       NodeId owner = Collections.min(living, order);
       recipients.put(owner, recipients.getOrDefault(owner, Shards.NONE).with(shard));
       if (rounds % PlacementTiming.PROBE_ROUNDS == 0) {
-        silent.stream()
-            .filter(node -> order.compare(node, owner) < 0)
+        silent.keySet().stream()
+            .filter(node -> order.compare(node, owner) < 0 && isProbedNow(node))
             .forEach(node -> recipients.putIfAbsent(node, Shards.NONE));
       }
     }
     return recipients;
+  }
+
+  /** Across a metered link, probes become rare once a node has been silent for long. */
+  private boolean isProbedNow(NodeId node) {
+    return !view.isMetered(node)
+        || rounds - silent.getOrDefault(node, rounds) <= PlacementTiming.SURPLUS_ROUNDS
+        || rounds % PlacementTiming.STANDING_REPEAT_ROUNDS == 0;
   }
 
   private boolean hasPowerBudget(MembershipView membership) {
@@ -147,13 +179,20 @@ public final class PlacementAgent {
         .limit(LoadHistory.MAX_ATTEMPTS - attempts.size())
         .forEach(attempts::add);
     List<Move> intents = answer.intents();
+    if (answer.standing() && intents.isEmpty()) {
+      standing.onKept(rounds, call, bootEpochOf(call.owner()));
+    }
     if (intents.isEmpty()
         || !call.shards().equals(recipients(view.membership()).get(call.owner()))) {
       return;
     }
     for (Move intent : intents) {
       String model = intent.key().model();
+      boolean counted =
+          intent.action() == Move.Action.UNLOAD
+              && standing.isCountedByAnother(call.owner(), Shards.of(model));
       if (call.shards().has(Shards.of(model))
+          && !counted
           && policy.rule(model).filter(rule -> permits(rule, intent)).isPresent()) {
         runner.offer(intent);
       }
@@ -180,7 +219,7 @@ public final class PlacementAgent {
   /** Notes that an owner refused a report or could not be reached. */
   public void onFailure(Call call) {
     if (waiting.remove(call.owner(), call)) {
-      silent.add(call.owner());
+      silent.putIfAbsent(call.owner(), rounds);
     }
   }
 }

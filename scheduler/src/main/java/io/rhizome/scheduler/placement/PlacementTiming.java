@@ -26,6 +26,18 @@ public final class PlacementTiming {
   /** The rounds without progress after which a load no longer counts as a copy. */
   static final int STALL_ROUNDS = 120;
 
+  /** The rounds after which an unchanged standing report is repeated. */
+  static final int STANDING_REPEAT_ROUNDS = 600;
+
+  /** The rounds for which an owner keeps a standing report. */
+  static final int STANDING_LEASE_ROUNDS = LEASE_ROUNDS * STANDING_REPEAT_ROUNDS;
+
+  /**
+   * The rounds in which a standing report must be answered, and for which an owner counts on its
+   * copies when it unloads another.
+   */
+  static final int STANDING_FRESH_ROUNDS = 30;
+
   private static final long MIN_ROUND_NANOS = 1_000_000_000;
   private static final long NANOS_PER_MEMBER = 5_000_000;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
@@ -13,6 +14,11 @@ public interface PlacementView extends SiteNetwork {
 
   /** The place of a member according to policy. */
   Place place(Member member);
+
+  /** True if the link from this node to a peer is priced, capped or thin. */
+  default boolean isMetered(NodeId peer) {
+    return false;
+  }
 
   /** False for a model that cannot be copied because it belongs to an attached engine. */
   boolean hasFiles(Residency advertised);

@@ -28,6 +28,10 @@ import java.util.stream.IntStream;
  * owners during a partition. That is safe because a node reports a shard to one owner at a time,
  * and an owner unloads only if the copies that are reported to it meet the minimum.
  *
+ * <p>A node behind a metered link sends a standing report, which lasts until its next one. The owner
+ * asks such a node to report when it has an intent for it, and before it counts on its copy to
+ * unload another. The node in turn unloads nothing while a former owner may count on it.
+ *
  * <p>Not thread-safe.
  */
 public final class ShardOwner {
@@ -40,19 +44,27 @@ public final class ShardOwner {
    */
   private static final int MAX_CONFLICTS = 12;
 
+  /** The rounds between two requests for a report. */
+  private static final int ASK_ROUNDS = 10;
+
   private final PlacementView view;
   private final PlacementPolicy policy;
   private final SortedMap<Integer, Shard> shards = new TreeMap<>();
+
+  /** The nodes whose new report is wanted, each with the rounds that have passed since. */
+  private final SortedMap<NodeId, Integer> wanted = new TreeMap<>();
+
   private long roundNanos;
 
   /**
    * The answer to a report.
    *
    * @param attempts the unfinished loads of the reported shards
+   * @param standing true if the owner keeps the report until the next one
    */
-  public record Answer(List<Move> intents, List<LoadHistory.Attempt> attempts) {}
+  public record Answer(List<Move> intents, List<LoadHistory.Attempt> attempts, boolean standing) {}
 
-  private record Lease(NodeReport report, long renewedNanos) {}
+  private record Lease(NodeReport report, long renewedNanos, boolean standing) {}
 
   /** The n-th unload of a version for a reason. Its node may differ from plan to plan. */
   private record Unload(VersionKey key, Move.Reason reason, int ordinal) {}
@@ -65,6 +77,16 @@ public final class ShardOwner {
 
   /** Takes a node's report and returns its intents. An intent that is lost is planned again. */
   public Answer onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
+    return onReport(nowNanos, from, reported, report, false);
+  }
+
+  /** Takes a report that may be a standing one. */
+  public Answer onReport(
+      long nowNanos, NodeId from, Shards reported, NodeReport report, boolean standing) {
+    wanted.remove(from);
+    shards.values().stream()
+        .filter(shard -> !reported.has(shard.number) && shard.hasStandingReport(from))
+        .forEach(shard -> shard.leases.remove(from));
     List<Shard> owned =
         IntStream.range(0, Shards.COUNT)
             .filter(reported::has)
@@ -73,28 +95,48 @@ public final class ShardOwner {
     List<Move> intents = new ArrayList<>();
     owned.forEach(shard -> intents.addAll(shard.onReport(nowNanos, from, report)));
     // Intents count as begun until the node's next report tells their outcome.
-    Lease lease = new Lease(report.during(intents), nowNanos);
+    Lease lease = new Lease(report.during(intents), nowNanos, standing);
     owned.forEach(shard -> shard.leases.put(from, lease));
     return new Answer(
-        intents, owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList());
+        intents, owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList(), standing);
   }
 
-  /** Plans for the owned shards. The driver calls this once a round. */
-  public void onRound(long nowNanos) {
+  /**
+   * Plans for the owned shards. The driver calls this once a round.
+   *
+   * @return the nodes to ask for a report, with {@link PlacementAgent#onReportWanted}
+   */
+  public List<NodeId> onRound(long nowNanos) {
     roundNanos = PlacementTiming.roundNanos(view.membership());
-    shards
-        .values()
-        .forEach(
-            shard ->
-                shard
-                    .leases
-                    .values()
-                    .removeIf(
-                        lease ->
-                            nowNanos - lease.renewedNanos()
-                                > PlacementTiming.LEASE_ROUNDS * roundNanos));
+    wanted.replaceAll((node, rounds) -> rounds + 1);
+    for (Shard shard : shards.values()) {
+      shard.leases.entrySet().removeIf(held -> hasExpired(nowNanos, held.getKey(), held.getValue()));
+    }
     shards.values().removeIf(shard -> shard.leases.isEmpty());
+    wanted
+        .keySet()
+        .removeIf(
+            node -> shards.values().stream().noneMatch(shard -> shard.hasStandingReport(node)));
     shards.values().forEach(shard -> shard.plan(nowNanos));
+    return wanted.entrySet().stream()
+        .filter(node -> node.getValue() % ASK_ROUNDS == 0)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** A standing report also ends with its node's process, or if the node ignores requests. */
+  private boolean hasExpired(long nowNanos, NodeId node, Lease lease) {
+    if (!lease.standing()) {
+      return isOlder(nowNanos, lease, PlacementTiming.LEASE_ROUNDS);
+    }
+    int epoch = lease.report().history().bootEpoch();
+    return isOlder(nowNanos, lease, PlacementTiming.STANDING_LEASE_ROUNDS)
+        || wanted.getOrDefault(node, 0) > PlacementTiming.STANDING_FRESH_ROUNDS
+        || view.membership().member(node).map(LoadHistory::bootEpochOf).orElse(epoch) > epoch;
+  }
+
+  private boolean isOlder(long nowNanos, Lease lease, int rounds) {
+    return nowNanos - lease.renewedNanos() > rounds * roundNanos;
   }
 
   private final class Shard {
@@ -127,6 +169,11 @@ public final class ShardOwner {
         }
       }
       return intents;
+    }
+
+    boolean hasStandingReport(NodeId node) {
+      Lease lease = leases.get(node);
+      return lease != null && lease.standing();
     }
 
     private boolean has(String model) {
@@ -179,14 +226,32 @@ public final class ShardOwner {
         boolean optional =
             move.reason() == Move.Reason.SURPLUS || move.reason() == Move.Reason.SUPERSEDED;
         agreed.put(unload, age);
-        if (age > (optional ? PlacementTiming.SURPLUS_ROUNDS : PlacementTiming.UNLOAD_ROUNDS)) {
+        if (age > (optional ? PlacementTiming.SURPLUS_ROUNDS : PlacementTiming.UNLOAD_ROUNDS)
+            && confirmCopies(move.key().model())) {
           offer(move);
         }
       }
       unloadRounds = agreed;
     }
 
+    /** Asks for the reports of a model's copies that are too old. Returns true if none is. */
+    private boolean confirmCopies(String model) {
+      boolean confirmed = true;
+      for (Map.Entry<NodeId, Lease> held : leases.entrySet()) {
+        if (isOlder(plannedNanos, held.getValue(), PlacementTiming.STANDING_FRESH_ROUNDS)
+            && held.getValue().report().replicas().stream()
+                .anyMatch(copy -> copy.key().model().equals(model) && copy.state().isServed())) {
+          wanted.putIfAbsent(held.getKey(), 0);
+          confirmed = false;
+        }
+      }
+      return confirmed;
+    }
+
     private boolean offer(Move move) {
+      if (hasStandingReport(move.node())) {
+        wanted.putIfAbsent(move.node(), 0);
+      }
       List<Move> intents = offers.computeIfAbsent(move.node(), node -> new ArrayList<>());
       return intents.size() < MAX_INTENTS && intents.add(move);
     }

@@ -31,7 +31,7 @@ class PlacementAgentTest {
   }
 
   private static ShardOwner.Answer answer(Move... intents) {
-    return new ShardOwner.Answer(List.of(intents), List.of());
+    return new ShardOwner.Answer(List.of(intents), List.of(), false);
   }
 
   /** Runs a round in which all but one node answer, and returns the nodes that got shards. */

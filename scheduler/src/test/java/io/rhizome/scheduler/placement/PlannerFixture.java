@@ -41,6 +41,7 @@ final class PlannerFixture implements PlacementView {
     String engine = "onnx";
     boolean reporting = true;
     boolean draining;
+    boolean metered;
 
     Machine(String name) {
       this.name = name;
@@ -146,6 +147,11 @@ final class PlannerFixture implements PlacementView {
   @Override
   public Place place(Member member) {
     return node(member.id()).place;
+  }
+
+  @Override
+  public boolean isMetered(NodeId peer) {
+    return node(peer).metered;
   }
 
   @Override

@@ -67,7 +67,7 @@ public final class PlacementDriver implements AutoCloseable {
     NodeId self = view.membership().self();
     CompletableFuture<ShardOwner.Answer> answer =
         call.owner().equals(self)
-            ? onReport(self, call.shards(), call.report())
+            ? onReport(self, call.shards(), call.report(), false)
             : peers.report(self, call);
     var unused =
         answer.whenComplete(
@@ -87,11 +87,20 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
-  CompletableFuture<ShardOwner.Answer> onReport(NodeId from, Shards shards, NodeReport report) {
+  CompletableFuture<ShardOwner.Answer> onReport(NodeId from, Shards shards, NodeReport report, boolean standing) {
     return thread.isRunning() && policy.isEnforcing()
-        ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report))
+        ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report, standing))
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
+  }
+
+  /** Lets the next round report to an owner that asks for it. */
+  CompletableFuture<?> onReportWanted(NodeId owner) {
+    return thread.submit(
+        () -> {
+          agent.onReportWanted(owner);
+          return owner;
+        });
   }
 
   /** The report of this node for all models. */
@@ -133,7 +142,7 @@ public final class PlacementDriver implements AutoCloseable {
         progressed = false;
         runner.onProgress();
       }
-      owner.onRound(System.nanoTime());
+      owner.onRound(System.nanoTime()).forEach(peers::wantReport);
       if (policy.isEnforcing()) {
         agent.onRound(System.nanoTime());
       }

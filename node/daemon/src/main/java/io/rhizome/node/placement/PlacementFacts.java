@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -33,6 +34,7 @@ public final class PlacementFacts implements PlacementView {
   private final LocalExecutor executor;
   private final SiteAccounts sites;
   private final LocalInventory inventory;
+  private final LinkProfiles links;
   private final int workers;
 
   /** Creates the facts of a node that runs so many requests at once. */
@@ -44,6 +46,7 @@ public final class PlacementFacts implements PlacementView {
       LocalExecutor executor,
       SiteAccounts sites,
       LocalInventory inventory,
+      LinkProfiles links,
       int workers) {
     this.membership = membership;
     this.store = store;
@@ -52,6 +55,7 @@ public final class PlacementFacts implements PlacementView {
     this.executor = executor;
     this.sites = sites;
     this.inventory = inventory;
+    this.links = links;
     this.workers = workers;
   }
 
@@ -102,6 +106,11 @@ public final class PlacementFacts implements PlacementView {
   @Override
   public Place place(Member member) {
     return routing.place(member, member);
+  }
+
+  @Override
+  public boolean isMetered(NodeId peer) {
+    return links.to(peer).isMetered();
   }
 
   @Override

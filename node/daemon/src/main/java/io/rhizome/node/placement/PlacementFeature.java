@@ -32,6 +32,7 @@ public final class PlacementFeature implements Feature {
             node.executor(),
             sites.accounts(),
             sites.inventory(),
+            node.links(),
             node.workers());
     LivePlacementPolicy rules =
         new LivePlacementPolicy(

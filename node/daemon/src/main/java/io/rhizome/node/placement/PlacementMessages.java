@@ -82,6 +82,7 @@ final class PlacementMessages {
     return ReportShardsResponse.newBuilder()
         .addAllIntents(answer.intents().stream().map(PlacementMessages::encode).toList())
         .addAllAttempts(encode(answer.attempts()))
+        .setStanding(answer.standing())
         .build();
   }
 
@@ -156,7 +157,8 @@ final class PlacementMessages {
   static ShardOwner.Answer decode(ReportShardsResponse message, NodeId node) {
     return new ShardOwner.Answer(
         message.getIntentsList().stream().map(intent -> decode(intent, node)).toList(),
-        decode(message.getAttemptsList()));
+        decode(message.getAttemptsList()),
+        message.getStanding());
   }
 
   private static List<LoadHistory.Attempt> decode(List<PlacementAttempt> messages) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.rhizome.mesh.v1.WantReportRequest;
+import io.rhizome.mesh.v1.WantReportResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.mesh.v1.GetReportRequest;
@@ -36,13 +38,22 @@ public final class PlacementPeerService
     reply(
         observer,
         driver
-            .onReport(CallingPeer.KEY.get(), new Shards(request.getShards()), report)
+            .onReport(CallingPeer.KEY.get(), new Shards(request.getShards()), report, request.getStanding())
             .thenApply(PlacementMessages::encode));
   }
 
   @Override
   public void getReport(GetReportRequest request, StreamObserver<PlacementReport> observer) {
     reply(observer, driver.report().thenApply(PlacementMessages::encode));
+  }
+
+  @Override
+  public void wantReport(WantReportRequest request, StreamObserver<WantReportResponse> observer) {
+    reply(
+        observer,
+        driver
+            .onReportWanted(CallingPeer.KEY.get())
+            .thenApply(noted -> WantReportResponse.getDefaultInstance()));
   }
 
   private static <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.rhizome.mesh.v1.WantReportRequest;
 import io.grpc.CallOptions;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetReportRequest;
@@ -29,6 +30,7 @@ final class PlacementPeers {
         ReportShardsRequest.newBuilder()
             .setShards(call.shards().bits())
             .setReport(PlacementMessages.encode(call.report()))
+            .setStanding(call.standing())
             .build();
     return calls
         .call(
@@ -37,6 +39,16 @@ final class PlacementPeers {
             request,
             within(Duration.ofNanos(call.expiresNanos() - System.nanoTime())))
         .thenApply(response -> PlacementMessages.decode(response, self));
+  }
+
+  /** Asks a node to report. If the call fails, the owner asks again. */
+  void wantReport(NodeId node) {
+    var unused =
+        calls.call(
+            node,
+            PlacementPeerServiceGrpc.getWantReportMethod(),
+            WantReportRequest.getDefaultInstance(),
+            within(Duration.ofSeconds(SURVEY_SECONDS)));
   }
 
   CompletableFuture<NodeReport> reportOf(NodeId node) {

@@ -43,7 +43,7 @@ class PlacementMessagesTest {
     List<LoadHistory.Attempt> attempts =
         List.of(new LoadHistory.Attempt(KEY, move.node(), 3, true));
     NodeReport report = REPORT.withHistory(new LoadHistory(4, attempts));
-    ShardOwner.Answer answer = new ShardOwner.Answer(List.of(move), attempts);
+    ShardOwner.Answer answer = new ShardOwner.Answer(List.of(move), attempts, true);
     assertThat(PlacementMessages.decode(PlacementMessages.encode(report))).isEqualTo(report);
     assertThat(PlacementMessages.decode(PlacementMessages.encode(answer), move.node()))
         .isEqualTo(answer);

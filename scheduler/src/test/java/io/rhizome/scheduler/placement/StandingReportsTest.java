@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.placement;
+
+import static io.rhizome.scheduler.placement.PlannerFixture.MODEL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Runs the agent of node a1 against the owner of the model, which is behind a metered link. */
+final class StandingReportsTest {
+  private static final long SECOND = 1_000_000_000;
+
+  private final PlannerFixture mesh = new PlannerFixture();
+  private final NodeId selfId = PlannerFixture.id("a1");
+  private final PlannerFixture.Machine self = mesh.node("a1");
+  private final PlannerFixture.Machine far = mesh.node(nameThatOwnsTheModel());
+  private final NodeId farId = PlannerFixture.id(far.name);
+  private PlacementRule rule = PlannerFixture.replicas(1, 1);
+  private final PlacementPolicy policy = model -> Optional.of(rule);
+  private final List<PlacementAgent.Call> calls = new ArrayList<>();
+  private final PlacementAgent agent =
+      new PlacementAgent(mesh, policy, calls::add, new IntentRunner(self));
+  private final ShardOwner owner = new ShardOwner(mesh, policy);
+  private final List<Move> farIntents = new ArrayList<>();
+  private boolean ownerKeepsReports = true;
+  private boolean connected = true;
+  private long nowNanos;
+
+  StandingReportsTest() {
+    far.has(Replica.State.READY).metered = true;
+  }
+
+  private String nameThatOwnsTheModel() {
+    var order = Shards.succession(Shards.of(MODEL.model()));
+    return IntStream.range(0, 100)
+        .mapToObj(i -> "b" + i)
+        .filter(name -> order.compare(PlannerFixture.id(name), selfId) < 0)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Runs so many rounds, and returns the number of reports that crossed the link. */
+  private int run(int rounds) {
+    int reports = 0;
+    Shards shard = Shards.NONE.with(Shards.of(MODEL.model()));
+    for (int i = 0; i < rounds; i++) {
+      nowNanos += SECOND;
+      if (owner.onRound(nowNanos).contains(selfId) && connected) {
+        agent.onReportWanted(farId);
+      }
+      farIntents.addAll(owner.onReport(nowNanos, farId, shard, far.measure()).intents());
+      if (connected) {
+        agent.onRound(nowNanos);
+      }
+      while (!calls.isEmpty()) {
+        PlacementAgent.Call call = calls.remove(0);
+        reports += call.owner().equals(farId) ? 1 : 0;
+        agent.onAnswer(nowNanos, call, answer(call));
+      }
+    }
+    return reports;
+  }
+
+  private ShardOwner.Answer answer(PlacementAgent.Call call) {
+    return call.owner().equals(farId)
+        ? owner.onReport(
+            nowNanos, selfId, call.shards(), call.report(), call.standing() && ownerKeepsReports)
+        : new ShardOwner.Answer(List.of(), List.of(), false);
+  }
+
+  @Test
+  void repeatsAnUnchangedReportEveryTenMinutes() {
+    assertThat(run(3_600)).isEqualTo(6);
+  }
+
+  @Test
+  void reportsEachRoundToAnOwnerOfAnOlderRelease() {
+    ownerKeepsReports = false;
+
+    assertThat(run(100)).isEqualTo(100);
+  }
+
+  @Test
+  void reportsAChangedCopyAtOnceAndAChangedMeasurementSoon() {
+    run(1);
+    self.has(Replica.State.STORED);
+    assertThat(run(1)).isEqualTo(1);
+
+    self.memory -= 1_000;
+    assertThat(run(60)).isZero();
+
+    self.demand.put(MODEL, 0.5);
+    assertThat(run(1)).isEqualTo(1);
+  }
+
+  @Test
+  void reportsAtOnceToAnOwnerThatHasRestarted() {
+    run(10);
+    far.history = new LoadHistory(1, List.of());
+
+    assertThat(run(1)).isEqualTo(1);
+  }
+
+  @Test
+  void getsAnIntentInTheRoundInWhichItIsPlanned() {
+    run(100);
+    rule = PlannerFixture.replicas(2, 2);
+    run(1);
+
+    assertThat(self.begun).extracting(Move::action).containsExactly(Move.Action.LOAD);
+  }
+
+  @Test
+  void anOwnerUnloadsOnlyIfTheCopyBehindTheLinkIsConfirmed() {
+    self.has(Replica.State.READY);
+    rule = PlannerFixture.replicas(2, 2);
+    run(100);
+    connected = false;
+    rule = PlannerFixture.replicas(1, 1, PlannerFixture.atSite("a", 1, 1));
+    run(25);
+    assertThat(farIntents).isEmpty();
+
+    connected = true;
+    run(100);
+    assertThat(farIntents).extracting(Move::action).contains(Move.Action.UNLOAD);
+  }
+
+  @Test
+  void keepsACopyOnWhichAFormerOwnerMayStillCount() {
+    self.has(Replica.State.READY);
+    agent.onRound(0);
+    calls.stream().filter(call -> call.owner().equals(farId)).forEach(agent::onFailure);
+    Move unload =
+        new Move(
+            Move.Action.UNLOAD, MODEL, selfId, Move.Reason.SURPLUS, PlannerFixture.PROFILE, false, 0);
+    int round = 0;
+    while (self.begun.isEmpty() && round < 1_000) {
+      List<PlacementAgent.Call> sent = List.copyOf(calls);
+      calls.clear();
+      for (PlacementAgent.Call call : sent) {
+        if (call.owner().equals(selfId)) {
+          agent.onAnswer(round * SECOND, call, new ShardOwner.Answer(List.of(unload), List.of(), false));
+        }
+      }
+      agent.onRound(++round * SECOND);
+    }
+
+    assertThat(round).isBetween(120, 130);
+  }
+}
