@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import java.time.Duration;
+import io.rhizome.node.mesh.RareUpdates;
+import io.rhizome.scheduler.rollout.RolloutProgress;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -48,6 +51,8 @@ import org.slf4j.LoggerFactory;
 public final class RolloutDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RolloutDriver.class);
   private static final int MAX_ROLLOUTS = 256;
+  private static final Duration METERED_SAMPLES_PERIOD = Duration.ofSeconds(15);
+  private static final Duration METERED_HEARTBEAT = Duration.ofHours(1);
 
   private final Dependencies ports;
   private final RolloutFile file;
@@ -71,7 +76,8 @@ public final class RolloutDriver implements AutoCloseable {
       Models models,
       Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
-      PeerCalls peers) {}
+      PeerCalls peers,
+      RareUpdates updates) {}
 
   private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
 
@@ -211,9 +217,20 @@ public final class RolloutDriver implements AutoCloseable {
                   (done, error) -> rollout.onEnded(operation, decided.view().self().name(), error),
                   thread);
     }
-    for (NodeId peer : decided.effects().peers()) {
-      RolloutPeerService.call(ports.peers(), peer, rollout.publishedState(), rollout::receive);
-    }
+    decided.effects().peers().forEach(peer -> exchangeWith(peer, rollout));
+  }
+
+  private void exchangeWith(NodeId peer, LiveRollout rollout) {
+    RolloutState state = rollout.publishedState();
+    boolean running = state.getPhase().equals(RolloutProgress.Phase.RUNNING.name());
+    ports
+        .updates()
+        .send(
+            peer,
+            state.getModel(),
+            state.toBuilder().clearSamples().build(),
+            running ? METERED_SAMPLES_PERIOD : METERED_HEARTBEAT,
+            () -> RolloutPeerService.call(ports.peers(), peer, state, rollout::receive));
   }
 
   @Override

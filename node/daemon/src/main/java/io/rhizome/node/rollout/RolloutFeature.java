@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
@@ -24,7 +25,8 @@ public final class RolloutFeature implements Feature {
                         node.models(),
                         placement::obstacleToLoad,
                         node.names(),
-                        node.peers())));
+                        node.peers(),
+ new RareUpdates(node.links(), System::nanoTime))));
     placement.followVersions(driver::versions);
     driver.watch(node.policy());
   }

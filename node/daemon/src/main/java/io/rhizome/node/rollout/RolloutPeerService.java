@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
@@ -30,9 +31,8 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
   }
 
   /** Calls a peer. A failure needs no handling, because the next round picks other peers. */
-  static void call(PeerCalls calls, NodeId peer, RolloutState ours, Consumer<RolloutState> theirs) {
-    var unused =
-        calls
+  static CompletableFuture<?> call(PeerCalls calls, NodeId peer, RolloutState ours, Consumer<RolloutState> theirs) {
+    return calls
             .call(peer, RolloutPeerServiceGrpc.getExchangeMethod(), ours, PeerCalls.within(TIMEOUT))
             .thenAccept(theirs)
             .whenComplete(

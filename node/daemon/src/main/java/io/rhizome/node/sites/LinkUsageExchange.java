@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.sites;
 
+import java.util.concurrent.CompletableFuture;
+import io.rhizome.node.mesh.RareUpdates;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LinkUsageServiceGrpc;
@@ -16,11 +18,15 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
   private static final Logger log = LoggerFactory.getLogger(LinkUsageExchange.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration METERED_HEARTBEAT = Duration.ofMinutes(30);
+
   private final PeerCalls calls;
+  private final RareUpdates updates;
   private final SiteAccounts accounts;
 
-  public LinkUsageExchange(PeerCalls calls, SiteAccounts accounts) {
+  public LinkUsageExchange(PeerCalls calls, RareUpdates updates, SiteAccounts accounts) {
     this.calls = calls;
+    this.updates = updates;
     this.accounts = accounts;
   }
 
@@ -34,11 +40,14 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
   /** Starts an exchange, unless this node has no counts for the peer. */
   public void startWith(NodeId peer) {
     UsageCounts counts = accounts.countsFor(peer);
-    if (counts.getCountsCount() == 0) {
-      return;
+    if (counts.getCountsCount() > 0) {
+      updates.send(
+          peer, "", accounts.percentsOfCaps(counts), METERED_HEARTBEAT, () -> call(peer, counts));
     }
-    var unused =
-        calls
+  }
+
+  private CompletableFuture<?> call(NodeId peer, UsageCounts counts) {
+    return calls
             .call(
                 peer,
                 LinkUsageServiceGrpc.getExchangeUsageMethod(),

@@ -115,6 +115,17 @@ public final class SiteAccounts {
         : usage.siteSums((from, to) -> terms.link(from, to).hasCap());
   }
 
+  /** The whole percent of its link's cap that each count has reached. */
+  List<Long> percentsOfCaps(UsageCounts counts) {
+    return counts.getCountsList().stream()
+        .map(
+            count -> {
+              long capBytes = terms.link(count.getSite(), count.getTo()).capBytes();
+              return Math.min(100, 100 * count.getBytes() / Math.max(1, capBytes));
+            })
+        .toList();
+  }
+
   /** Merges the counts of a peer. */
   public void merge(UsageCounts counts) {
     usage.merge(counts);

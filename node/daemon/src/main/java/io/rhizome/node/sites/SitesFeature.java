@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.sites;
 
+import io.rhizome.node.mesh.RareUpdates;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
@@ -29,7 +30,7 @@ public final class SitesFeature implements Feature {
             InstantSource.system());
     node.links().setPriced(accounts::isPriced);
     inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
-    exchange = new LinkUsageExchange(node.peers(), accounts);
+    exchange = new LinkUsageExchange(node.peers(), new RareUpdates(node.links(), System::nanoTime), accounts);
     SiteMonitor monitor =
         node.shutdown()
             .add(

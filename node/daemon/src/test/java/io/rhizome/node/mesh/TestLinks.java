@@ -11,8 +11,13 @@ public final class TestLinks {
 
   /** The links of a node that has no site and knows no member. */
   public static LinkProfiles none() {
+    return between("", "");
+  }
+
+  /** The links of a node whose peers are all in one other site. */
+  public static LinkProfiles between(String site, String other) {
     MembershipView alone =
         new MembershipView(NodeId.of(new byte[NodeId.BYTES]), 0, new TreeMap<>());
-    return new LinkProfiles(() -> alone, new LinkTraffic("", any -> ""));
+    return new LinkProfiles(() -> alone, new LinkTraffic(site, any -> other));
   }
 }
