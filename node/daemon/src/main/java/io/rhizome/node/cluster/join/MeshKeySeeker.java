@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cluster.join;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import io.netty.channel.ChannelOption;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -30,7 +33,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class MeshKeySeeker {
   private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
-  private static final long CALL_SECONDS = 3;
+
+  /** The link to an address is unknown, so both limits suit a thin one. */
+  private static final int CONNECT_MILLIS = 5_000;
+
+  private static final long CALL_SECONDS = 30;
   private static final int MAX_ADDRESSES = 16;
 
   /** Marks a rejection as a revocation. The status description gives the reason. */
@@ -41,6 +48,7 @@ public final class MeshKeySeeker {
   private final SslContext tls;
   private final BiConsumer<Long, Bytes> onKey;
   private final Consumer<String> revoked;
+  private final Set<Endpoint> asked = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates the client.
@@ -64,9 +72,9 @@ public final class MeshKeySeeker {
     return Status.PERMISSION_DENIED.withDescription(why).asRuntimeException(trailers);
   }
 
-  /** Requests the key from at most {@value #MAX_ADDRESSES} of the addresses. */
+  /** Requests the key from at most {@value #MAX_ADDRESSES} of the addresses, one call each at a time. */
   public void ask(Collection<Endpoint> addresses) {
-    addresses.stream().limit(MAX_ADDRESSES).forEach(this::ask);
+    addresses.stream().limit(MAX_ADDRESSES).filter(asked::add).forEach(this::ask);
   }
 
   private void ask(Endpoint address) {
@@ -74,6 +82,7 @@ public final class MeshKeySeeker {
         NettyChannelBuilder.forAddress(address.host(), address.port())
             .channelType(loops.clientChannel())
             .eventLoopGroup(loops.current())
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
             .sslContext(tls)
             .directExecutor()
             .disableRetry()
@@ -96,11 +105,12 @@ public final class MeshKeySeeker {
                 if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
                   revoked.accept(why);
                 }
-                channel.shutdownNow();
+                onCompleted();
               }
 
               @Override
               public void onCompleted() {
+                asked.remove(address);
                 channel.shutdownNow();
               }
             });
