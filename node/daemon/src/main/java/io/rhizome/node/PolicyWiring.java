@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
-import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.cluster.EnrollmentsWriter;
@@ -25,6 +24,7 @@ import io.rhizome.node.quorum.PolicyFeature;
 import io.rhizome.node.quorum.QuorumConfig;
 import io.rhizome.node.quorum.QuorumDependencies;
 import io.rhizome.node.quorum.QuorumMember;
+import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.node.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
@@ -146,7 +146,8 @@ final class PolicyWiring {
         quorum,
         epochs,
         voters,
-        follower -> FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
+        follower ->
+            FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
         founder);
   }
 }

@@ -55,7 +55,8 @@ public final class PlacementAgent {
    * @param expiresNanos the end of the lease; a later answer is ignored
    * @param standing true if the owner is asked to keep the report until the next one
    */
-  public record Call(NodeId owner, Shards shards, NodeReport report, long expiresNanos, boolean standing) {}
+  public record Call(
+      NodeId owner, Shards shards, NodeReport report, long expiresNanos, boolean standing) {}
 
   /** Carries reports to owners, this node included. */
   @FunctionalInterface

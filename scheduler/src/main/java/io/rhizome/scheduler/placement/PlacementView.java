@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
-import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.Place;
 

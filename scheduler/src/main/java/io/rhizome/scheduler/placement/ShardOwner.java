@@ -28,9 +28,9 @@ import java.util.stream.IntStream;
  * owners during a partition. That is safe because a node reports a shard to one owner at a time,
  * and an owner unloads only if the copies that are reported to it meet the minimum.
  *
- * <p>A node behind a metered link sends a standing report, which lasts until its next one. The owner
- * asks such a node to report when it has an intent for it, and before it counts on its copy to
- * unload another. The node in turn unloads nothing while a former owner may count on it.
+ * <p>A node behind a metered link sends a standing report, which lasts until its next one. The
+ * owner asks such a node to report when it has an intent for it, and before it counts on its copy
+ * to unload another. The node in turn unloads nothing while a former owner may count on it.
  *
  * <p>Not thread-safe.
  */
@@ -98,7 +98,9 @@ public final class ShardOwner {
     Lease lease = new Lease(report.during(intents), nowNanos, standing);
     owned.forEach(shard -> shard.leases.put(from, lease));
     return new Answer(
-        intents, owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList(), standing);
+        intents,
+        owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList(),
+        standing);
   }
 
   /**
@@ -110,7 +112,10 @@ public final class ShardOwner {
     roundNanos = PlacementTiming.roundNanos(view.membership());
     wanted.replaceAll((node, rounds) -> rounds + 1);
     for (Shard shard : shards.values()) {
-      shard.leases.entrySet().removeIf(held -> hasExpired(nowNanos, held.getKey(), held.getValue()));
+      shard
+          .leases
+          .entrySet()
+          .removeIf(held -> hasExpired(nowNanos, held.getKey(), held.getValue()));
     }
     shards.values().removeIf(shard -> shard.leases.isEmpty());
     wanted

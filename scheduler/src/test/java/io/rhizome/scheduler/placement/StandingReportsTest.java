@@ -137,14 +137,21 @@ final class StandingReportsTest {
     calls.stream().filter(call -> call.owner().equals(farId)).forEach(agent::onFailure);
     Move unload =
         new Move(
-            Move.Action.UNLOAD, MODEL, selfId, Move.Reason.SURPLUS, PlannerFixture.PROFILE, false, 0);
+            Move.Action.UNLOAD,
+            MODEL,
+            selfId,
+            Move.Reason.SURPLUS,
+            PlannerFixture.PROFILE,
+            false,
+            0);
     int round = 0;
     while (self.begun.isEmpty() && round < 1_000) {
       List<PlacementAgent.Call> sent = List.copyOf(calls);
       calls.clear();
       for (PlacementAgent.Call call : sent) {
         if (call.owner().equals(selfId)) {
-          agent.onAnswer(round * SECOND, call, new ShardOwner.Answer(List.of(unload), List.of(), false));
+          agent.onAnswer(
+              round * SECOND, call, new ShardOwner.Answer(List.of(unload), List.of(), false));
         }
       }
       agent.onRound(++round * SECOND);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.access;
 
-import io.rhizome.node.policy.PolicyStatus;
-import java.util.function.Supplier;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.node.access.AccessException.Reason;
 import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import java.net.InetAddress;
@@ -19,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,8 +85,7 @@ public final class Access implements AutoCloseable {
       LongSupplier nanoTime,
       LongSupplier wallMillis,
       KeyCheck keyCheck) {
-    Access access =
-        new Access(store::status, region, nanoTime, wallMillis, keyCheck);
+    Access access = new Access(store::status, region, nanoTime, wallMillis, keyCheck);
     access.stop = store.watch(0, access.new IndexUpdater());
     return access;
   }

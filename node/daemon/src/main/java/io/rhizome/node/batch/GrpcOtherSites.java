@@ -2,10 +2,11 @@
 package io.rhizome.node.batch;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.mesh.v1.GetProgressResponse;
@@ -20,24 +21,24 @@ import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.BlockingClientStream;
+import io.rhizome.node.mesh.BlockingFlowControl;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.PeerCalls;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The client of {@link JobExchangeService}. Finds a site's nodes by their label {@code site}. */
 public final class GrpcOtherSites implements OtherSites {
-  private static final long CALL_SECONDS = 5;
+  private static final Duration CALL_TIME = Duration.ofSeconds(5);
 
-  /** The base deadline for sending items or reading results. Transfer time is added. */
-  private static final long LONG_SECONDS = 60;
-
-  /** The assumed rate of a slow link between sites. */
-  private static final long BYTES_PER_SECOND = 64 << 10;
+  /** The time that items or results may stand still, which includes a site's work on disk. */
+  private static final Duration TRANSFER_TIME = Duration.ofMinutes(1);
 
   /** The number of nodes of a site that are tried in turn. */
   private static final int MAX_NODES_TRIED = 3;
@@ -66,6 +67,11 @@ public final class GrpcOtherSites implements OtherSites {
         .anyMatch(member -> member.status() == Member.Status.ALIVE && isOf(member, site));
   }
 
+  @Override
+  public boolean isMetered(String site) {
+    return channels.links().isMetered(channels.links().traffic().site(), site);
+  }
+
   private static boolean isOf(Member member, String site) {
     return member.status().usable() && site.equals(SiteMessages.site(member));
   }
@@ -85,7 +91,7 @@ public final class GrpcOtherSites implements OtherSites {
   }
 
   /** Tries nodes of the site until one succeeds. A node that has just joined knows no jobs yet. */
-  private <T> T callSite(String site, Call<T> call) throws IOException {
+  private <T> T callSite(String site, Lane lane, Call<T> call) throws IOException {
     List<Member> members =
         membership.get().members().values().stream()
             .filter(member -> isOf(member, site))
@@ -94,7 +100,7 @@ public final class GrpcOtherSites implements OtherSites {
     List<String> reasons = new ArrayList<>();
     int unknown = 0;
     for (Member member : members) {
-      ManagedChannel channel = channels.to(member.id());
+      ManagedChannel channel = channels.to(member.id(), lane);
       try {
         if (channel != null) {
           return call.of(channel);
@@ -113,12 +119,13 @@ public final class GrpcOtherSites implements OtherSites {
     throw unknown == reasons.size() ? new UnknownJobException(all) : new IOException(all);
   }
 
-  private static JobExchangeGrpc.JobExchangeBlockingStub stub(ManagedChannel node) {
-    return JobExchangeGrpc.newBlockingStub(node).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
-  }
-
-  private static long seconds(long bytes) {
-    return LONG_SECONDS + bytes / BYTES_PER_SECOND;
+  private <R> R ask(String site, MethodDescriptor<HandedJob, R> method, JobId job)
+      throws IOException {
+    return callSite(
+        site,
+        Lane.CONTROL,
+        node ->
+            ClientCalls.blockingUnaryCall(node, method, PeerCalls.within(CALL_TIME), named(job)));
   }
 
   private static HandedJob named(JobId job) {
@@ -127,9 +134,6 @@ public final class GrpcOtherSites implements OtherSites {
 
   @Override
   public void handOver(String site, Job job, long bytes, Items items) throws IOException {
-    long seconds = seconds(bytes);
-    // The deadline covers all attempts.
-    Deadline deadline = Deadline.after(seconds, TimeUnit.SECONDS);
     HandOverPart first =
         HandOverPart.newBuilder()
             .setJob(UnsafeByteOperations.unsafeWrap(SiteMessages.toBytes(job)))
@@ -137,17 +141,21 @@ public final class GrpcOtherSites implements OtherSites {
     var unused =
         callSite(
             site,
+            Lane.BULK,
             node -> {
               BlockingClientStream<HandOverPart, HandOverResponse> sending =
                   new BlockingClientStream<>();
-              JobExchangeGrpc.newStub(node).withDeadline(deadline).handOver(sending);
+              var call =
+                  node.newCall(
+                      JobExchangeGrpc.getHandOverMethod(), PeerCalls.within(TRANSFER_TIME));
+              var unusedRequests = ClientCalls.asyncClientStreamingCall(call, sending);
               try {
                 return sending.run(
                     taker -> {
                       taker.accept(first);
                       items.forEach(item -> taker.accept(message(item)));
                     },
-                    seconds);
+                    BlockingFlowControl.BETWEEN_SITES_SECONDS);
               } catch (IOException e) {
                 if (sending.mayBeDone()) {
                   return HandOverResponse.getDefaultInstance();
@@ -164,7 +172,7 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public Optional<Progress> progress(String site, JobId job) throws IOException {
     try {
-      GetProgressResponse progress = callSite(site, node -> stub(node).getProgress(named(job)));
+      GetProgressResponse progress = ask(site, JobExchangeGrpc.getGetProgressMethod(), job);
       return Optional.of(new Progress(progress.getDone(), progress.getCancelled()));
     } catch (UnknownJobException e) {
       return Optional.empty();
@@ -175,16 +183,17 @@ public final class GrpcOtherSites implements OtherSites {
   public List<ItemResult> results(String site, JobId job, int first, int count) throws IOException {
     ReadPartsRequest request =
         ReadPartsRequest.newBuilder().setId(job.text()).setFirstItem(first).setItems(count).build();
-    Deadline deadline =
-        Deadline.after(seconds(2 * JobExchangeService.PAGE_BYTES), TimeUnit.SECONDS);
     return callSite(
         site,
+        Lane.BULK,
         node -> {
           List<ItemResult> results = new ArrayList<>();
           try {
-            JobExchangeGrpc.newBlockingStub(node)
-                .withDeadline(deadline)
-                .readParts(request)
+            ClientCalls.blockingServerStreamingCall(
+                    node,
+                    JobExchangeGrpc.getReadPartsMethod(),
+                    PeerCalls.within(TRANSFER_TIME),
+                    request)
                 .forEachRemaining(result -> results.add(result(result)));
           } catch (StatusRuntimeException e) {
             // Keep the results that arrived before the link failed.
@@ -205,7 +214,7 @@ public final class GrpcOtherSites implements OtherSites {
   @Override
   public void giveUp(String site, JobId job) throws IOException {
     try {
-      var unused = callSite(site, node -> stub(node).giveUp(named(job)));
+      var unused = ask(site, JobExchangeGrpc.getGiveUpMethod(), job);
     } catch (UnknownJobException e) {
       // The job is already gone.
     }

@@ -196,7 +196,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   private ManagedChannel channel(String peer) throws IOException {
     NodeId id = members().get(peer);
-    ManagedChannel channel = id == null ? null : channels.to(id);
+    ManagedChannel channel = id == null ? null : channels.to(id, Lane.BULK);
     if (channel == null) {
       throw new IOException("node " + peer + " is unreachable");
     }

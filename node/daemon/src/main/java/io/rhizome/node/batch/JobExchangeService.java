@@ -36,9 +36,6 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
   /** A page of results ends at this size. The caller then requests the next page. */
   static final long PAGE_BYTES = 8 << 20;
 
-  /** The time a caller may take to read one result. */
-  private static final long RESULT_SECONDS = 300;
-
   private final Jobs jobs;
   private final Supplier<MembershipView> membership;
 
@@ -234,7 +231,8 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
           long bytes = 0;
           while (!pages.ended() && bytes < PAGE_BYTES) {
             for (ItemResult result : pages.next()) {
-              BlockingFlowControl.await(call, call::isCancelled, RESULT_SECONDS);
+              BlockingFlowControl.await(
+                  call, call::isCancelled, BlockingFlowControl.BETWEEN_SITES_SECONDS);
               call.onNext(message(result));
               bytes += result.value().length;
             }

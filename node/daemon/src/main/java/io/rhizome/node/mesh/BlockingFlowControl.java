@@ -9,6 +9,12 @@ import java.util.function.BooleanSupplier;
 
 /** Applies gRPC flow control to a sender by blocking its thread. */
 public final class BlockingFlowControl {
+  /**
+   * The limit for calls between sites, where one message may take minutes. It is a last resort:
+   * {@link PeerCalls#within} and the connection's time-outs end such a call when nothing moves.
+   */
+  public static final long BETWEEN_SITES_SECONDS = 3_600;
+
   private static final long LIMIT_SECONDS = 10;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -34,7 +40,7 @@ public final class BlockingFlowControl {
     }
   }
 
-  /** Blocks with the default timeout of 10 seconds. */
+  /** Blocks with the timeout for calls within a site, 10 seconds. */
   public static void await(CallStreamObserver<?> call, BooleanSupplier ended) throws IOException {
     await(call, ended, LIMIT_SECONDS);
   }

@@ -87,7 +87,8 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
-  CompletableFuture<ShardOwner.Answer> onReport(NodeId from, Shards shards, NodeReport report, boolean standing) {
+  CompletableFuture<ShardOwner.Answer> onReport(
+      NodeId from, Shards shards, NodeReport report, boolean standing) {
     return thread.isRunning() && policy.isEnforcing()
         ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report, standing))
         : CompletableFuture.failedFuture(

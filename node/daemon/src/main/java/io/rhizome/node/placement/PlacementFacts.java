@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
-import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -11,6 +10,7 @@ import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.serving.view.Routing;

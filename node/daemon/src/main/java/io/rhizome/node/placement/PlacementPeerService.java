@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
-import io.rhizome.mesh.v1.WantReportRequest;
-import io.rhizome.mesh.v1.WantReportResponse;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.mesh.v1.GetReportRequest;
@@ -10,6 +8,8 @@ import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
 import io.rhizome.mesh.v1.PlacementReport;
 import io.rhizome.mesh.v1.ReportShardsRequest;
 import io.rhizome.mesh.v1.ReportShardsResponse;
+import io.rhizome.mesh.v1.WantReportRequest;
+import io.rhizome.mesh.v1.WantReportResponse;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.Shards;
@@ -38,7 +38,11 @@ public final class PlacementPeerService
     reply(
         observer,
         driver
-            .onReport(CallingPeer.KEY.get(), new Shards(request.getShards()), report, request.getStanding())
+            .onReport(
+                CallingPeer.KEY.get(),
+                new Shards(request.getShards()),
+                report,
+                request.getStanding())
             .thenApply(PlacementMessages::encode));
   }
 

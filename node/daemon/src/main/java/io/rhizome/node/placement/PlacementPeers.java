@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
-import io.rhizome.mesh.v1.WantReportRequest;
 import io.grpc.CallOptions;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetReportRequest;
 import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
 import io.rhizome.mesh.v1.ReportShardsRequest;
+import io.rhizome.mesh.v1.WantReportRequest;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.PlacementAgent;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
-import java.util.function.Function;
-import io.rhizome.node.quorum.peers.FeedPace;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.grpc.PublicService;
@@ -11,11 +9,13 @@ import io.rhizome.node.feature.Feature;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.quorum.peers.EpochExchangeService;
+import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.quorum.peers.PolicyFeedService;
 import io.rhizome.node.quorum.peers.RaftService;
 import io.rhizome.node.quorum.peers.VotingEpoch;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Takes part in the replication of policy, and offers policy to operators. */

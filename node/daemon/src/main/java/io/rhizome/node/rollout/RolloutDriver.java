@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import java.time.Duration;
-import io.rhizome.node.mesh.RareUpdates;
-import io.rhizome.scheduler.rollout.RolloutProgress;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -22,10 +20,12 @@ import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
+import io.rhizome.scheduler.rollout.RolloutProgress;
 import io.rhizome.scheduler.rollout.RolloutView;
 import io.rhizome.v1.ListRolloutsResponse;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.placement.PlacementFeature;
 import java.util.List;
 
@@ -26,7 +26,7 @@ public final class RolloutFeature implements Feature {
                         placement::obstacleToLoad,
                         node.names(),
                         node.peers(),
- new RareUpdates(node.links(), System::nanoTime))));
+                        new RareUpdates(node.links(), System::nanoTime))));
     placement.followVersions(driver::versions);
     driver.watch(node.policy());
   }

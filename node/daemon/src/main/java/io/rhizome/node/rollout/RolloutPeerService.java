@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.mesh.PeerCalls;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,16 +31,17 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
   }
 
   /** Calls a peer. A failure needs no handling, because the next round picks other peers. */
-  static CompletableFuture<?> call(PeerCalls calls, NodeId peer, RolloutState ours, Consumer<RolloutState> theirs) {
+  static CompletableFuture<?> call(
+      PeerCalls calls, NodeId peer, RolloutState ours, Consumer<RolloutState> theirs) {
     return calls
-            .call(peer, RolloutPeerServiceGrpc.getExchangeMethod(), ours, PeerCalls.within(TIMEOUT))
-            .thenAccept(theirs)
-            .whenComplete(
-                (done, error) -> {
-                  if (error != null) {
-                    log.debug(
-                        "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
-                  }
-                });
+        .call(peer, RolloutPeerServiceGrpc.getExchangeMethod(), ours, PeerCalls.within(TIMEOUT))
+        .thenAccept(theirs)
+        .whenComplete(
+            (done, error) -> {
+              if (error != null) {
+                log.debug(
+                    "an exchange of Rollout/{} failed: {}", ours.getModel(), error.toString());
+              }
+            });
   }
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.sites;
 
-import java.util.concurrent.CompletableFuture;
-import io.rhizome.node.mesh.RareUpdates;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LinkUsageServiceGrpc;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.mesh.RareUpdates;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,19 +48,16 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
 
   private CompletableFuture<?> call(NodeId peer, UsageCounts counts) {
     return calls
-            .call(
-                peer,
-                LinkUsageServiceGrpc.getExchangeUsageMethod(),
-                counts,
-                PeerCalls.within(TIMEOUT))
-            .thenAccept(accounts::merge)
-            .whenComplete(
-                (done, error) -> {
-                  if (error != null) {
-                    // The peer is unreachable or runs an older release. A later exchange carries
-                    // the counts.
-                    log.debug("cannot exchange link usage: {}", error.toString());
-                  }
-                });
+        .call(
+            peer, LinkUsageServiceGrpc.getExchangeUsageMethod(), counts, PeerCalls.within(TIMEOUT))
+        .thenAccept(accounts::merge)
+        .whenComplete(
+            (done, error) -> {
+              if (error != null) {
+                // The peer is unreachable or runs an older release. A later exchange carries
+                // the counts.
+                log.debug("cannot exchange link usage: {}", error.toString());
+              }
+            });
   }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.sites;
 
-import io.rhizome.node.mesh.RareUpdates;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.runtime.BackgroundTask;
 import java.time.InstantSource;
 import java.util.List;
@@ -30,7 +30,9 @@ public final class SitesFeature implements Feature {
             InstantSource.system());
     node.links().setPriced(accounts::isPriced);
     inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
-    exchange = new LinkUsageExchange(node.peers(), new RareUpdates(node.links(), System::nanoTime), accounts);
+    exchange =
+        new LinkUsageExchange(
+            node.peers(), new RareUpdates(node.links(), System::nanoTime), accounts);
     SiteMonitor monitor =
         node.shutdown()
             .add(

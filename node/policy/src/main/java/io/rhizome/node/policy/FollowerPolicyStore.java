@@ -274,7 +274,7 @@ public final class FollowerPolicyStore implements PolicyStore {
         0,
         snapshot().version(),
         confirmed.ageNanos(nanoTime.getAsLong()),
- expectedAgeNanos);
+        expectedAgeNanos);
   }
 
   @Override

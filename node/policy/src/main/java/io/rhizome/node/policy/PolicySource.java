@@ -17,8 +17,8 @@ public interface PolicySource {
    * @param voters ordered by id
    * @param current whether the sender is in contact with a majority
    * @param leadsIn the sender's Raft term if it is the leader, otherwise 0
-   * @param newest sent with each heartbeat; null if the sender reports only changes, in which case a
-   *     report is valid until the next
+   * @param newest sent with each heartbeat; null if the sender reports only changes, in which case
+   *     a report is valid until the next
    */
   record Voting(List<NodeId> voters, boolean current, long leadsIn, @Nullable Newest newest) {
     public Voting {

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cluster.join;
 
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import io.netty.channel.ChannelOption;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
@@ -19,6 +17,8 @@ import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
 import java.util.Collection;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -72,7 +72,10 @@ public final class MeshKeySeeker {
     return Status.PERMISSION_DENIED.withDescription(why).asRuntimeException(trailers);
   }
 
-  /** Requests the key from at most {@value #MAX_ADDRESSES} of the addresses, one call each at a time. */
+  /**
+   * Requests the key from at most {@value #MAX_ADDRESSES} of the addresses, one call each at a
+   * time.
+   */
   public void ask(Collection<Endpoint> addresses) {
     addresses.stream().limit(MAX_ADDRESSES).filter(asked::add).forEach(this::ask);
   }

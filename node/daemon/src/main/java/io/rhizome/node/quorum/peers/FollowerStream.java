@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
-import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
@@ -19,6 +18,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Streams policy to one follower. Respects flow control and buffers nothing. Thread-safe. */
@@ -93,7 +93,8 @@ final class FollowerStream {
     }
     Voters voters = voters(status, statement);
     // A change may limit the age of policy, so it must not find the follower's policy old.
-    boolean confirmsChange = !announced.equals(FeedPace.USUAL) && announcedVersion < status.version();
+    boolean confirmsChange =
+        !announced.equals(FeedPace.USUAL) && announcedVersion < status.version();
     if (follower.isReady() && (confirmsChange || !voters.equals(sentVoters))) {
       sentVoters = voters;
       announced = pace.get();

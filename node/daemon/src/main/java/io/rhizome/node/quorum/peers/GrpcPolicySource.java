@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
-import io.grpc.CallOptions;
-import io.grpc.stub.ClientCalls;
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
@@ -154,7 +154,7 @@ public final class GrpcPolicySource implements PolicySource {
           ? new Newest(
               voters.getNewest().getVersion(),
               TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getAgeMillis()),
- TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getNextWithinMillis()))
+              TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getNextWithinMillis()))
           : null;
     }
 

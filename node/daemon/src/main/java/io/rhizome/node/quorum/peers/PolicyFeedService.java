@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
-import java.util.function.Function;
-import io.rhizome.node.mesh.CallingPeer;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -10,6 +8,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
+import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
@@ -17,6 +16,7 @@ import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** Streams policy to followers and accepts their proposals, while this node is a voter. */
 public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedServiceImplBase {
@@ -37,7 +37,11 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
    * @param thread sends the heartbeats; the caller shuts it down
    */
   public PolicyFeedService(
-      NodeId self, PolicyStore store, VotingEpoch epoch, Function<NodeId, FeedPace> pace, ScheduledExecutorService thread) {
+      NodeId self,
+      PolicyStore store,
+      VotingEpoch epoch,
+      Function<NodeId, FeedPace> pace,
+      ScheduledExecutorService thread) {
     this.self = self;
     this.store = store;
     this.epoch = epoch;

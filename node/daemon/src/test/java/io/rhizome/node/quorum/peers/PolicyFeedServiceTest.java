@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum.peers;
 
-import java.time.Duration;
-import io.rhizome.node.mesh.LinkProfile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,6 +11,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.mesh.LinkProfile;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
@@ -31,6 +30,7 @@ import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -254,7 +254,8 @@ class PolicyFeedServiceTest {
         InProcessServerBuilder.forName("old-epoch")
             .directExecutor()
             .addService(
-                new PolicyFeedService(VOTER, voter, new VotingEpoch(older, () -> ""), any -> pace, thread))
+                new PolicyFeedService(
+                    VOTER, voter, new VotingEpoch(older, () -> ""), any -> pace, thread))
             .build()
             .start();
     ManagedChannel toOld = InProcessChannelBuilder.forName("old-epoch").directExecutor().build();
@@ -287,7 +288,8 @@ class PolicyFeedServiceTest {
         InProcessServerBuilder.forName("new-epoch")
             .directExecutor()
             .addService(
-                new PolicyFeedService(VOTER, voter, new VotingEpoch(known, begun::label), any -> pace, thread))
+                new PolicyFeedService(
+                    VOTER, voter, new VotingEpoch(known, begun::label), any -> pace, thread))
             .build()
             .start();
     ManagedChannel toIt = InProcessChannelBuilder.forName("new-epoch").directExecutor().build();

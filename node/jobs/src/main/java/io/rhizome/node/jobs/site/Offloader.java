@@ -47,6 +47,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
   private final String region;
   private final OtherSites sites;
   private final PartFetcher fetcher;
+  private final PollBackoff<Offload> backoff = new PollBackoff<>();
 
   /** The result of the last check of each job. */
   private final Map<JobId, Seen> seen = new ConcurrentHashMap<>();
@@ -118,6 +119,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
     ended.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
     ended.keySet().removeIf(this::tryDropRemotely);
     fetcher.retain(tracked.keySet());
+    backoff.retain(tracked.keySet());
   }
 
   /** Asks the remote site to drop a part. Returns whether that succeeded. */
@@ -220,6 +222,9 @@ public final class Offloader implements StartConditions, AutoCloseable {
     Offload to = part.to();
     if (cancelled) {
       part.release();
+      return;
+    }
+    if (sites.isMetered(to.site()) && !backoff.takeTurn(to, context.clock().nanos())) {
       return;
     }
     try {

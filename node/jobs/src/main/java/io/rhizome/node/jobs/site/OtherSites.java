@@ -30,6 +30,11 @@ public interface OtherSites {
   /** Returns whether any node of the site is reachable. Does not block. */
   boolean reaches(String site);
 
+  /** Returns whether the link to the site is priced, capped or thin. Does not block. */
+  default boolean isMetered(String site) {
+    return false;
+  }
+
   /**
    * Sends items as a job. Returns if the site accepted it, or may have: if the acknowledgement was
    * lost, {@link #progress} gives the outcome.
