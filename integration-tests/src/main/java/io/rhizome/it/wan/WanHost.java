@@ -18,6 +18,7 @@ import java.util.List;
  */
 public final class WanHost {
   private static final Duration CONNECT_LIMIT = Duration.ofMinutes(1);
+  private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
 
   private final WanBed bed;
   private final String name;
@@ -66,6 +67,12 @@ public final class WanHost {
     }
     address = newSite.plugIn(namespace);
     site = newSite;
+  }
+
+  /** Returns the bytes that the host has sent from its present address, to its LAN or beyond. */
+  public long bytesSent() throws IOException, InterruptedException {
+    Command shown = run(COMMAND_LIMIT, List.of("ip", "-json", "-stats", "link", "show", "eth0"));
+    return shown.orThrow().json().requiredAt("/0/stats64/tx/bytes").asLong();
   }
 
   /** Returns the words that run a command on this host, in the process that they start. */

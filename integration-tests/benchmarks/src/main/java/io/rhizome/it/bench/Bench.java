@@ -10,6 +10,7 @@ import io.rhizome.it.bench.policy.PolicyBench;
 import io.rhizome.it.bench.routing.RoutingBench;
 import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.stream.StreamBench;
+import io.rhizome.it.bench.wan.WanBench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,7 @@ public final class Bench {
         new JobsBench(scale),
         new ConsoleBench(scale),
         new StreamBench(scale),
+        new WanBench(scale),
         new ServeBench(scale));
   }
 

@@ -71,6 +71,14 @@ public final class Findings {
     return figure(figure, Double::sum, 0.0, null, readingNames).counted();
   }
 
+  /** Returns a reading that is 1 for true, which it must be. */
+  public Figure isTrue(String figure, String reading) {
+    Figure number = atLeast(figure, 1, reading);
+    return number.form() == Figure.Form.SKIPPED
+        ? number
+        : Figure.requiredTrue(figure, number.value() == 1);
+  }
+
   private Figure figure(
       String name,
       DoubleBinaryOperator join,

@@ -7,11 +7,17 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A benchmark whose rows run one after the other on meshes of real nodes.
+ * A benchmark whose rows run on meshes of real nodes: one after the other, and then all together
+ * that {@linkplain MeshRow#mostlyWaits mostly wait}.
  *
  * @param <M> the kind of mesh
  */
@@ -48,18 +54,18 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
   @Override
   public final void run(Checkout checkout, List<String> names, Findings findings)
       throws IOException, InterruptedException {
+    List<MeshRow<M>> chosen =
+        rows.values().stream().filter(row -> names.contains(row.name())).toList();
+    runInTurn(checkout, chosen.stream().filter(row -> !row.mostlyWaits()).toList(), findings);
+    runTogether(checkout, chosen.stream().filter(MeshRow::mostlyWaits).toList(), findings);
+  }
+
+  private void runInTurn(Checkout checkout, List<MeshRow<M>> chosen, Findings findings)
+      throws IOException, InterruptedException {
     @Nullable ActiveMesh<M> current = null;
     try {
-      for (MeshRow<M> row : rows.values()) {
-        if (!names.contains(row.name())) {
-          continue;
-        }
-        System.out.println(row.name() + ":");
-        row.method(scale).forEach(line -> System.out.println("  " + line));
-        Optional<String> missing = row.skipReason();
-        if (missing.isPresent()) {
-          System.out.println("  skipped: " + missing.get());
-          findings.skip(row.name(), missing.get());
+      for (MeshRow<M> row : chosen) {
+        if (!announce(row, findings)) {
           continue;
         }
         long began = System.nanoTime();
@@ -70,9 +76,7 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
             current = null;
             current = new ActiveMesh<>(row.createMesh(checkout), kind);
           }
-          Readings readings = row.run(current.mesh(), scale);
-          print(readings.values());
-          findings.add(row.name(), readings.values());
+          report(row, row.run(current.mesh(), scale), findings);
         } catch (IOException | RuntimeException e) {
           System.out.println("  aborted: " + e);
           if (current != null) {
@@ -86,6 +90,70 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
     } finally {
       close(current);
     }
+  }
+
+  /** Starts all meshes before the first row, because starting nodes takes all the CPU. */
+  private void runTogether(Checkout checkout, List<MeshRow<M>> chosen, Findings findings)
+      throws IOException, InterruptedException {
+    Map<MeshRow<M>, M> meshes = new LinkedHashMap<>();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      for (MeshRow<M> row : chosen) {
+        if (announce(row, findings)) {
+          try {
+            meshes.put(row, row.createMesh(checkout));
+          } catch (IOException | RuntimeException e) {
+            System.out.println("  aborted: " + e);
+          }
+        }
+      }
+      Map<MeshRow<M>, Future<Readings>> running = new LinkedHashMap<>();
+      for (MeshRow<M> row : List.copyOf(meshes.keySet())) {
+        M mesh = Objects.requireNonNull(meshes.remove(row));
+        running.put(row, threads.submit(() -> runAndClose(row, mesh)));
+      }
+      for (Map.Entry<MeshRow<M>, Future<Readings>> entry : running.entrySet()) {
+        try {
+          Readings readings = entry.getValue().get();
+          System.out.println("readings of " + entry.getKey().name() + ":");
+          report(entry.getKey(), readings, findings);
+        } catch (ExecutionException e) {
+          System.out.println(entry.getKey().name() + " aborted: " + e.getCause());
+        }
+      }
+    } finally {
+      threads.shutdownNow();
+      meshes.values().forEach(MeshRow.Mesh::close);
+    }
+  }
+
+  private Readings runAndClose(MeshRow<M> row, M mesh) throws IOException, InterruptedException {
+    try {
+      return row.run(mesh, scale);
+    } catch (IOException | RuntimeException e) {
+      System.out.println(mesh.logTails());
+      throw e;
+    } finally {
+      mesh.close();
+    }
+  }
+
+  /** Prints the row's method. Returns false if the row is skipped. */
+  private boolean announce(MeshRow<M> row, Findings findings)
+      throws IOException, InterruptedException {
+    System.out.println(row.name() + ":");
+    row.method(scale).forEach(line -> System.out.println("  " + line));
+    Optional<String> missing = row.skipReason();
+    if (missing.isPresent()) {
+      System.out.println("  skipped: " + missing.get());
+      findings.skip(row.name(), missing.get());
+    }
+    return missing.isEmpty();
+  }
+
+  private void report(MeshRow<M> row, Readings readings, Findings findings) {
+    print(readings.values());
+    findings.add(row.name(), readings.values());
   }
 
   private static void close(@Nullable ActiveMesh<? extends MeshRow.Mesh> active) {

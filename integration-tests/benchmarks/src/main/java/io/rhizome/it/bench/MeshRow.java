@@ -35,6 +35,14 @@ public interface MeshRow<M extends MeshRow.Mesh> {
   /** Returns the kind of mesh. Consecutive rows with equal kinds share a mesh. */
   Object kind();
 
+  /**
+   * Returns true if the row needs little CPU and measures no short times. Such rows run last, all
+   * at the same time, each on a mesh of its own.
+   */
+  default boolean mostlyWaits() {
+    return false;
+  }
+
   /** Creates the mesh for this row. */
   M createMesh(Checkout checkout) throws IOException, InterruptedException;
 
