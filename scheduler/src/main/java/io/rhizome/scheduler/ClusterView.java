@@ -2,6 +2,7 @@
 package io.rhizome.scheduler;
 
 import io.rhizome.gossip.NodeId;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -34,6 +35,14 @@ public interface ClusterView {
    */
   default long retryNanos(NodeId holder, Request request) {
     return 0;
+  }
+
+  /**
+   * Returns the relays of which a connection to a node needs one, because the node can only dial
+   * out; empty if it needs none. Such a connection counts as one hop, and as direct.
+   */
+  default List<NodeId> relays(NodeId id) {
+    return List.of();
   }
 
   /** Returns the policy rules on where a request may run and be relayed. */

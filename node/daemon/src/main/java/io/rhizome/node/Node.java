@@ -22,6 +22,7 @@ import io.rhizome.node.identity.enrollment.JoinHandler;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.mesh.Relays;
 import io.rhizome.node.models.transfer.ModelsFeature;
 import io.rhizome.node.overview.NodeStatus;
 import io.rhizome.node.overview.OverviewFeature;
@@ -54,6 +55,7 @@ public final class Node implements AutoCloseable {
   private final GossipLoop gossip;
   private final ServingWiring requests;
   private final List<Feature> features = new ArrayList<>();
+  private final Relays relays;
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
@@ -95,7 +97,18 @@ public final class Node implements AutoCloseable {
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(context());
     ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
+    relays =
+        shutdown.add(
+            new Relays(
+                cluster.id,
+                cluster.loops,
+                cluster.membership,
+                cluster.enrolled,
+                cluster.channels,
+                streams));
     mesh = startMeshServer(ports);
+    relays.start(mesh, gossip, cluster.blocking, requests.routing::mayCarry);
+    cluster.enrolled.onChange(now -> relays.closeRevoked());
     api = ports.startGrpc();
     rest = ports.startHttp();
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
@@ -170,6 +183,7 @@ public final class Node implements AutoCloseable {
     services.add(
         new ForwardService(cluster.id, requests.serving, cluster.loops).asPeerService(maxBytes));
     services.add(PeerService.of(streams));
+    services.add(relays.service());
     features.forEach(feature -> services.addAll(feature.peerServices()));
     services.addAll(ports.peerServices());
     JoinService join =

@@ -8,6 +8,7 @@ import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.mesh.v1.GossipPacket;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ final class GossipStream {
   private final Call call;
   private final Endpoint remoteAddress;
   private final boolean dialled;
-  private final Deque<byte[]> waiting = new ArrayDeque<>();
+  private final Deque<GossipPacket> waiting = new ArrayDeque<>();
   private int waitingBytes;
   private @Nullable NodeId wanted;
   private @Nullable NodeId peer;
@@ -74,6 +75,12 @@ final class GossipStream {
     return there != null && there.equals(node);
   }
 
+  /** Returns whether the stream is open, and its authenticated peer passes a test. */
+  boolean isOpenTo(Predicate<NodeId> test) {
+    NodeId there = peer;
+    return open && there != null && test.test(there);
+  }
+
   /** The time of the last packet in either direction, on the {@link System#nanoTime()} scale. */
   long usedNanos() {
     return usedNanos;
@@ -96,9 +103,22 @@ final class GossipStream {
 
   /** Queues a packet, or drops it if the queue is full. */
   void send(byte[] packet) {
-    if (!closed && waitingBytes + packet.length <= StreamTransport.MAX_UNSENT_BYTES) {
+    send(GossipPacket.newBuilder().setSealed(UnsafeByteOperations.unsafeWrap(packet)).build());
+  }
+
+  /** Queues a relay's ticket, or drops it if the queue is full. */
+  void send(RelayTicket ticket) {
+    send(GossipPacket.newBuilder().setRelayTicket(ticket.secret()).build());
+  }
+
+  private static int bytes(GossipPacket packet) {
+    return packet.getSealed().size() + packet.getRelayTicket().size();
+  }
+
+  private void send(GossipPacket packet) {
+    if (!closed && waitingBytes + bytes(packet) <= StreamTransport.MAX_UNSENT_BYTES) {
       waiting.addLast(packet);
-      waitingBytes += packet.length;
+      waitingBytes += bytes(packet);
       flush();
     }
   }
@@ -106,12 +126,12 @@ final class GossipStream {
   /** Sends queued packets while the call is ready. */
   void flush() {
     while (open && !closed && call.isReady()) {
-      byte[] next = waiting.pollFirst();
+      GossipPacket next = waiting.pollFirst();
       if (next == null) {
         return;
       }
-      waitingBytes -= next.length;
-      call.send(GossipPacket.newBuilder().setSealed(UnsafeByteOperations.unsafeWrap(next)).build());
+      waitingBytes -= bytes(next);
+      call.send(next);
     }
   }
 

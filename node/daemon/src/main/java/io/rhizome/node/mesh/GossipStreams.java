@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
@@ -55,6 +56,8 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private final List<GossipStream> streams = new ArrayList<>();
   private final Map<Endpoint, Backoff> backoffs = new LinkedHashMap<>(16, 0.75f, true);
   private volatile Receiver receiver = NO_RECEIVER;
+  private volatile BiConsumer<NodeId, RelayTicket> tickets = (relay, ticket) -> {};
+  private volatile Predicate<NodeId> dependants = node -> false;
   private boolean closed;
 
   /** The backoff of an address: its end and its length. */
@@ -88,10 +91,43 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   @Override
   public synchronized void send(NodeId to, Endpoint at, byte[] packet) {
     if (enrolled.isNode(to) && !to.equals(self)) {
-      latest(stream -> stream.isTo(to))
+      openTo(to)
+          .or(() -> latest(stream -> stream.isTo(to)))
           .or(() -> dial(at, to))
           .ifPresent(stream -> send(stream, packet));
     }
+  }
+
+  /** Sets the receiver of the tickets that relays send. It must not block. */
+  void onTicket(BiConsumer<NodeId, RelayTicket> next) {
+    tickets = next;
+  }
+
+  /** Exempts the streams of these nodes, of which each has one, from {@link #MAX_STREAMS}. */
+  void keepOpen(Predicate<NodeId> nodes) {
+    dependants = nodes;
+  }
+
+  /**
+   * Sends a ticket to a node; false if there is no stream to it.
+   *
+   * @param at the address to dial if no stream is open; null not to dial
+   */
+  synchronized boolean sendTicket(NodeId to, @Nullable Endpoint at, RelayTicket ticket) {
+    Optional<GossipStream> found =
+        at == null
+            ? openTo(to)
+            : openTo(to).or(() -> latest(stream -> stream.isTo(to))).or(() -> dial(at, to));
+    found.ifPresent(stream -> stream.send(ticket));
+    return found.isPresent();
+  }
+
+  synchronized boolean isOpen(NodeId to) {
+    return openTo(to).isPresent();
+  }
+
+  private Optional<GossipStream> openTo(NodeId node) {
+    return latest(stream -> stream.isOpenTo(node::equals));
   }
 
   @Override
@@ -125,11 +161,10 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   }
 
   private void register(GossipStream stream, long now) {
-    if (streams.size() >= MAX_STREAMS) {
-      GossipStream oldest =
-          Collections.min(streams, Comparator.comparingLong(GossipStream::usedNanos));
-      streams.remove(oldest);
-      oldest.end();
+    List<GossipStream> counted =
+        streams.stream().filter(one -> one.isDialled() || !one.isOpenTo(dependants)).toList();
+    if (counted.size() >= MAX_STREAMS) {
+      drop(Collections.min(counted, Comparator.comparingLong(GossipStream::usedNanos)));
     }
     stream.used(now);
     streams.add(stream);
@@ -173,7 +208,11 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
       }
       stream.used(nanoClock.getAsLong());
     }
-    receiver.onPacket(peer, stream.remoteAddress(), packet.getSealed().toByteArray());
+    if (packet.getRelayTicket().size() == RelayTicket.BYTES) {
+      tickets.accept(peer, new RelayTicket(packet.getRelayTicket()));
+    } else {
+      receiver.onPacket(peer, stream.remoteAddress(), packet.getSealed().toByteArray());
+    }
   }
 
   private void drop(GossipStream stream) {

@@ -32,6 +32,11 @@ final class LinkMeter extends ChannelDuplexHandler {
     return connection;
   }
 
+  /** Meters a connection whose pace another link may set, without measuring it. */
+  static void count(Channel connection, LinkTraffic.Counters link) {
+    connection.pipeline().addFirst(new LinkMeter(link));
+  }
+
   /** Counts the calls of a gRPC channel, and returns a factory that meters its sockets. */
   static ChannelFactory<Channel> install(
       NettyChannelBuilder builder,

@@ -48,8 +48,9 @@ public final class LinkProfiles {
       NettyChannelBuilder builder,
       ChannelFactory<? extends Channel> sockets,
       EventLoops loops,
-      NodeId peer) {
-    LinkTraffic.Counters link = traffic.to(peer).orElse(null);
+      NodeId peer,
+      NodeId firstHop) {
+    LinkTraffic.Counters link = traffic.through(firstHop, peer).orElse(null);
     ConnectionTimeouts.install(
         builder,
         link == null ? sockets : LinkMeter.install(builder, sockets, link),

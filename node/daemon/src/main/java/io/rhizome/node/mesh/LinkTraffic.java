@@ -65,6 +65,21 @@ public final class LinkTraffic {
     return link != null && link.estimate().isThin();
   }
 
+  /**
+   * Returns the counters of a connection that may pass through a relay. Its bytes count on the link
+   * to the first hop, which they cross. Its requests and its pace belong to the peer's site.
+   */
+  Optional<Counters> through(NodeId firstHop, NodeId peer) {
+    if (firstHop.equals(peer)) {
+      return to(peer);
+    }
+    Counters crossed = to(firstHop).orElseGet(Counters::new);
+    Counters whole = to(peer).orElseGet(Counters::new);
+    return Optional.of(
+        new Counters(
+            crossed.sentBytes(), crossed.receivedBytes(), whole.requests(), whole.estimate()));
+  }
+
   public SortedMap<String, Counters> bySite() {
     return new TreeMap<>(bySite);
   }

@@ -2,18 +2,23 @@
 package io.rhizome.node.mesh;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.EnrolledMembers;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks inbound mesh connections. Closes those of revoked nodes, and limits the number and
@@ -25,17 +30,29 @@ final class MeshConnections {
 
   private final EnrolledMembers enrolled;
   private final LinkProfiles links;
-  private final ConcurrentMap<SocketAddress, Connection> open = new ConcurrentHashMap<>();
+
+  /** By remote address, or by {@link Dialled} addresses. */
+  private final ConcurrentMap<Object, Connection> open = new ConcurrentHashMap<>();
+
   private final AtomicInteger unadmitted = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
+  private volatile Function<RelayTicket, @Nullable CircuitEnd> circuits = ticket -> null;
+  private volatile @Nullable ServerChannel listening;
+
+  /** The addresses of a connection that this node opened to a relay. */
+  private record Dialled(@Nullable SocketAddress local, SocketAddress relay) {}
 
   private static final class Connection {
     final Channel channel;
+    final InetAddress from;
+    final @Nullable NodeId relay;
     final AtomicBoolean inHandshake = new AtomicBoolean(true);
     volatile boolean known;
     volatile NodeId peer = NodeId.of(new byte[NodeId.BYTES]);
 
-    Connection(Channel channel) {
+    Connection(Channel channel, InetAddress from, @Nullable NodeId relay) {
+      this.from = from;
+      this.relay = relay;
       this.channel = channel;
     }
   }
@@ -47,6 +64,7 @@ final class MeshConnections {
 
   /** Tracks the connections that a server socket accepts. Call before binding it. */
   <C extends ServerChannel> C watched(C socket) {
+    listening = socket;
     socket
         .pipeline()
         .addLast(
@@ -71,36 +89,91 @@ final class MeshConnections {
     if (!handshakes.begin(from.getAddress())) {
       return false;
     }
-    Connection connection = new Connection(channel);
-    open.put(from, connection);
-    channel
-        .closeFuture()
-        .addListener(
-            closed -> {
-              open.remove(from, connection);
-              endHandshake(from, connection);
-            });
+    Connection connection = new Connection(channel, from.getAddress(), null);
+    track(from, connection);
+    channel.pipeline().addFirst(new TicketReader(ticket -> claim(ticket, connection)));
     return true;
   }
 
-  private void endHandshake(SocketAddress from, Connection connection) {
+  private void track(Object key, Connection connection) {
+    open.put(key, connection);
+    connection
+        .channel
+        .closeFuture()
+        .addListener(
+            closed -> {
+              open.remove(key, connection);
+              endHandshake(connection);
+            });
+  }
+
+  /** Hands connections that begin with a ticket to these circuits. */
+  void relay(Circuits to) {
+    circuits = to::claim;
+  }
+
+  private @Nullable CircuitEnd claim(RelayTicket ticket, Connection connection) {
+    CircuitEnd end = circuits.apply(ticket);
+    if (end != null) {
+      endHandshake(connection);
+    }
+    return end;
+  }
+
+  /** Connects a new socket to a relay, and gives it to the server as if it had been accepted. */
+  void acceptThrough(NodeId relay, InetSocketAddress at, RelayTicket ticket, Channel socket) {
+    ServerChannel server = listening;
+    if (server == null
+        || !server.isOpen()
+        || at.isUnresolved()
+        || !handshakes.begin(at.getAddress())) {
+      socket.unsafe().closeForcibly();
+      return;
+    }
+    Connection connection = new Connection(socket, at.getAddress(), relay);
+    socket
+        .pipeline()
+        .addLast(
+            new TicketWriter(() -> CompletableFuture.completedFuture(ticket), () -> {}),
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRegistered(ChannelHandlerContext context) {
+                socket.closeFuture().addListener(closed -> endHandshake(connection));
+                socket.connect(at).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+                context.fireChannelRegistered();
+              }
+
+              @Override
+              public void channelActive(ChannelHandlerContext context) {
+                track(new Dialled(socket.localAddress(), socket.remoteAddress()), connection);
+                context.fireChannelActive();
+              }
+            });
+    server.pipeline().fireChannelRead(socket);
+  }
+
+  private void endHandshake(Connection connection) {
     if (connection.inHandshake.getAndSet(false)) {
-      handshakes.end(((InetSocketAddress) from).getAddress());
+      handshakes.end(connection.from);
     }
   }
 
   /** Records a connection's peer after the TLS handshake. */
-  void identified(SocketAddress from, NodeId peer) {
-    Connection connection = open.get(from);
+  void identified(@Nullable SocketAddress local, SocketAddress from, NodeId peer) {
+    Connection connection = open.getOrDefault(new Dialled(local, from), open.get(from));
     if (connection == null) {
       return;
     }
-    endHandshake(from, connection);
+    endHandshake(connection);
     connection.peer = peer;
     connection.known = true;
     ConnectionTimeouts.install(connection.channel, () -> links.to(peer));
     if (enrolled.isNode(peer)) {
-      links.traffic().to(peer).ifPresent(link -> LinkMeter.install(connection.channel, link));
+      NodeId firstHop = connection.relay == null ? peer : connection.relay;
+      links
+          .traffic()
+          .through(firstHop, peer)
+          .ifPresent(link -> LinkMeter.install(connection.channel, link));
       return;
     }
     Channel channel = connection.channel;

@@ -5,6 +5,9 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.memory.CallMemory;
@@ -12,6 +15,7 @@ import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -32,8 +36,10 @@ public final class MeshServer implements AutoCloseable {
 
   private final Server server;
   private final MeshConnections connections;
+  private final EventLoops loops;
 
-  private MeshServer(Server server, MeshConnections connections) {
+  private MeshServer(Server server, MeshConnections connections, EventLoops loops) {
+    this.loops = loops;
     this.server = server;
     this.connections = connections;
   }
@@ -88,7 +94,28 @@ public final class MeshServer implements AutoCloseable {
     }
     new CallMemory(inFlight, method -> countedBytes.getOrDefault(method, CallMemory.UNCOUNTED))
         .countCallsOf(builder);
-    return new MeshServer(builder.build().start(), connections);
+    return new MeshServer(builder.build().start(), connections, loops);
+  }
+
+  /** The address at which this process reaches the server. */
+  Endpoint localAddress() {
+    InetSocketAddress bound = (InetSocketAddress) server.getListenSockets().get(0);
+    InetAddress host =
+        bound.getAddress().isAnyLocalAddress()
+            ? InetAddress.getLoopbackAddress()
+            : bound.getAddress();
+    return new Endpoint(host.getHostAddress(), bound.getPort());
+  }
+
+  /** Hands connections that begin with a ticket to these circuits. */
+  void relay(Circuits circuits) {
+    connections.relay(circuits);
+  }
+
+  /** Connects to a relay that sent a ticket, and serves the caller at the circuit's other end. */
+  void acceptThrough(NodeId relay, InetSocketAddress at, RelayTicket ticket) {
+    connections.acceptThrough(
+        relay, at, ticket, new ReflectiveChannelFactory<>(loops.clientChannel()).newChannel());
   }
 
   /** Closes the connections of nodes that are not admitted any more. Thread-safe. */

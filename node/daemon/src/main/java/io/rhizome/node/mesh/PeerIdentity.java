@@ -43,7 +43,7 @@ public final class PeerIdentity extends ServerTransportFilter {
       NodeId peer = MeshTls.peer(session);
       SocketAddress from = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       if (from != null) {
-        connections.identified(from, peer);
+        connections.identified(transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), from, peer);
       }
       return transport.toBuilder().set(PEER, peer).build();
     } catch (SSLPeerUnverifiedException e) {

@@ -250,6 +250,14 @@ public final class PolicyRouting implements Routing {
     return site == null ? place : place.withPrice(site.prices().getOrDefault(place.site(), 0.0));
   }
 
+  /** True if every route that lets data be on a member also lets it pass through a relay. */
+  public boolean mayCarry(Member member, Member relay) {
+    Place there = place(member);
+    Place passed = place(relay);
+    return (there.zone().isEmpty() || there.zone().equals(passed.zone()))
+        && passed.securityLevel() >= there.securityLevel();
+  }
+
   private Place place(Member member) {
     Map<String, String> labels = member.state().labels();
     Site site = rules.sites().get(labels.getOrDefault("site", ""));

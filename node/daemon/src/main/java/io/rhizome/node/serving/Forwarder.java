@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
@@ -17,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends attempts to peers. An attempt may be lost or never complete, but is never duplicated. Does
- * not block.
+ * Sends attempts to peers. An attempt may be lost or never complete, but is duplicated only if it
+ * is repeatable and its relay fails. Does not block.
  */
 public interface Forwarder {
   /**
@@ -62,8 +63,18 @@ public interface Forwarder {
     void onCompleted(@Nullable HopReport report);
   }
 
-  /** Receives the failure of an attempt, before or during the response. */
+  /** Limits the paths of an attempt, and receives its failure before or during the response. */
   interface Failures {
+    /** True if the request may be sent again through another relay until its answer begins. */
+    default boolean isRepeatable() {
+      return false;
+    }
+
+    /** Returns the rule of policy that forbids the request to pass through a relay, or null. */
+    default @Nullable String objectionToRelay(Member relay) {
+      return null;
+    }
+
     /** The peer rejected or failed the request with this error. */
     void onFailure(ServingError error, @Nullable HopReport report);
 

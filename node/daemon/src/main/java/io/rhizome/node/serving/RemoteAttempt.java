@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;
+import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Step;
 import java.util.concurrent.TimeUnit;
@@ -61,6 +65,18 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   private long budgetMicros() {
     return TimeUnit.MILLISECONDS.toMicros(
         TimeUnit.NANOSECONDS.toMillis(step.timeoutNanos() - 1) + 1);
+  }
+
+  @Override
+  public final boolean isRepeatable() {
+    return execution.request().repeatable();
+  }
+
+  @Override
+  public final @Nullable String objectionToRelay(Member relay) {
+    ClusterView view = execution.view();
+    Place place = view.node(relay.id()).map(NodeView::place).orElse(Place.UNKNOWN);
+    return view.rules(execution.request()).objectionToPass(place);
   }
 
   @Override

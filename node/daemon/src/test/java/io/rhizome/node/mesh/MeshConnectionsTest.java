@@ -46,7 +46,7 @@ class MeshConnectionsTest {
     Accepted channel = new Accepted(port);
     channel.freezeTime();
     socket.writeInbound(channel);
-    connections.identified(channel.peer, STRANGER);
+    connections.identified(null, channel.peer, STRANGER);
     channel.runPendingTasks();
     return channel;
   }

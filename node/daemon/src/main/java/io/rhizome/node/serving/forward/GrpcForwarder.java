@@ -68,9 +68,9 @@ public final class GrpcForwarder implements Forwarder {
     // without the request execution's knowledge.
     Context previous = Context.ROOT.attach();
     try {
-      ResponseTracker tracker = new ResponseTracker(inFlight.hold());
+      ResponseTracker tracker = new ResponseTracker(inFlight);
       ClientCall<byte[], InputStream> call =
-          channel.newCall(RawMessages.FORWARD_INFER, FORWARDING.withStreamTracerFactory(tracker));
+          channel.newCall(RawMessages.FORWARD_INFER, options(result, tracker));
       call.start(new Attempt(result, tracker), headers(hop, trace));
       call.request(2);
       call.sendMessage(message);
@@ -79,6 +79,13 @@ public final class GrpcForwarder implements Forwarder {
     } finally {
       Context.ROOT.detach(previous);
     }
+  }
+
+  private static CallOptions options(Failures attempt, PeerFailures tracer) {
+    return FORWARDING
+        .withStreamTracerFactory(tracer)
+        .withOption(MeshChannels.REPEATABLE, attempt.isRepeatable())
+        .withOption(MeshChannels.RELAY_RULE, attempt::objectionToRelay);
   }
 
   private static Metadata headers(HopMetadata hop, @Nullable TraceContext trace) {
@@ -107,9 +114,7 @@ public final class GrpcForwarder implements Forwarder {
       PeerFailures failures = new PeerFailures();
       StreamCaller caller =
           new StreamCaller(
-              channel.newCall(
-                  ForwardServiceGrpc.getStreamMethod(),
-                  FORWARDING.withStreamTracerFactory(failures)),
+              channel.newCall(ForwardServiceGrpc.getStreamMethod(), options(result, failures)),
               result,
               failures);
       caller.start(headers(hop, trace), request);
@@ -149,15 +154,16 @@ public final class GrpcForwarder implements Forwarder {
 
   /** Charges a response to the memory budget while it arrives. */
   private static final class ResponseTracker extends PeerFailures {
-    private final InFlightBytes.Hold hold;
+    private final InFlightBytes inFlight;
 
-    ResponseTracker(InFlightBytes.Hold hold) {
-      this.hold = hold;
+    ResponseTracker(InFlightBytes inFlight) {
+      this.inFlight = inFlight;
     }
 
     @Override
     public ClientStreamTracer newClientStreamTracer(
         ClientStreamTracer.StreamInfo info, Metadata headers) {
+      InFlightBytes.Hold hold = inFlight.hold();
       return new Tracer() {
         @Override
         public void inboundWireSize(long bytes) {

@@ -4,7 +4,9 @@ package io.rhizome.node.serving.view;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.mesh.PeerPaths;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
@@ -196,10 +198,19 @@ public final class ClusterViewBuilder {
 
     private NodeView peer(Member member) {
       boolean suspect = member.status() == Member.Status.SUSPECT;
+      // A connection through a relay replaces forwarding by that relay.
+      Reachability path =
+          member.reachability() instanceof Reachability.Via && !relays(member.id()).isEmpty()
+              ? Reachability.DIRECT
+              : member.reachability();
       return peerStats.learnt(
-          nowNanos,
-          NodeView.unheard(
-              member.id(), suspect, member.reachability(), member.rttNanos(), place(member)));
+          nowNanos, NodeView.unheard(member.id(), suspect, path, member.rttNanos(), place(member)));
+    }
+
+    @Override
+    public List<NodeId> relays(NodeId id) {
+      Member member = index.members.members().get(id);
+      return member == null ? List.of() : PeerPaths.relays(index.members, member);
     }
 
     @Override
