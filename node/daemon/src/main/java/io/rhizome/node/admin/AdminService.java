@@ -17,6 +17,7 @@ import io.rhizome.node.api.grpc.MethodPermissions;
 import io.rhizome.node.api.grpc.ModelResponses;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.identity.OperatorProofs;
+import io.rhizome.node.mesh.PeerPaths;
 import io.rhizome.node.models.LoadProgress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
@@ -154,14 +155,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                   for (Member member : view.members().values()) {
                     boolean self = member.id().equals(view.self());
                     NodeLoad load = self ? ownLoad.get() : known.get(member.id());
-                    response.addNodes(describe(member, self, load));
+                    response.addNodes(describe(view, member, self, load));
                   }
                   observer.onNext(response.build());
                   observer.onCompleted();
                 });
   }
 
-  private static NodeInfo describe(Member member, boolean self, @Nullable NodeLoad known) {
+  private static NodeInfo describe(
+      MembershipView view, Member member, boolean self, @Nullable NodeLoad known) {
     NodeInfo.Builder info =
         NodeInfo.newBuilder()
             .setNodeId(member.id().toString())
@@ -172,7 +174,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             .putAllLabels(member.state().labels())
             .setRttMicros(
                 member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
+            .addAllRelays(PeerPaths.relayNames(view, member.id()))
             .setSelf(self);
+    if (member.status().usable()) {
+      PeerPaths.relays(view, member).stream()
+          .findFirst()
+          .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
+    }
     if (known != null) {
       Load load = known.load();
       info.setInFlight(load.inFlight())
@@ -208,7 +216,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       response.addNodes(
           activity
               .describe(member)
-              .setInfo(describe(member, member.id().equals(view.self()), null)));
+              .setInfo(describe(view, member, member.id().equals(view.self()), null)));
     }
     return response.build();
   }

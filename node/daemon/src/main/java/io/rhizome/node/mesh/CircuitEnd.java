@@ -71,7 +71,9 @@ final class CircuitEnd extends ChannelDuplexHandler {
     var unused =
         attached.thenAccept(
             context ->
-                context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> closeNow(context)));
+                context
+                    .writeAndFlush(Unpooled.EMPTY_BUFFER)
+                    .addListener(sent -> closeNow(context)));
   }
 
   @Override

@@ -71,6 +71,14 @@ public final class PeerPaths {
         && (!site.isEmpty() || (self.relaying().dialsOutOnly() && hasAnswered(peer)));
   }
 
+  /** Returns the names of the relays that a node advertises. */
+  public static List<String> relayNames(MembershipView view, NodeId id) {
+    return view.member(id).stream()
+        .flatMap(member -> member.relaying().relays().stream())
+        .map(relay -> nameOf(view, relay))
+        .toList();
+  }
+
   /** Returns a node's name, or the start of its id if it has none. */
   public static String nameOf(MembershipView view, NodeId id) {
     return view.member(id)

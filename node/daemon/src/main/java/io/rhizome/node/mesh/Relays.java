@@ -167,7 +167,7 @@ public final class Relays implements AutoCloseable {
       log.info(
           "peers cannot connect to {}; they reach this node through the relays {}",
           own.state().mesh(),
-          own.relaying().relays().stream().map(relay -> PeerPaths.nameOf(view, relay)).toList());
+          PeerPaths.relayNames(view, own.id()));
     } else {
       log.info("peers can connect to {}; this node needs no relays", own.state().mesh());
     }

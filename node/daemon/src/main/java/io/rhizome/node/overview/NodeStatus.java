@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.mesh.PeerPaths;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.Serving;
@@ -53,6 +54,7 @@ public final class NodeStatus {
         .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos))
         .setMeshAddress(advertisement.mesh().toString())
         .setApiAddress(advertisement.api().toString())
+        .addAllRelays(PeerPaths.relayNames(view, id))
         .setMembersUsable((int) usable)
         .setMembersKnown(view.members().size())
         .setInFlight(load.inFlight())

@@ -34,6 +34,7 @@ import picocli.CommandLine.Spec;
     description = "List the members of the mesh as one node sees them.",
     footer = {
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
+      "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",
       "GPUS: utilisation and memory of each GPU.",
       "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month."
@@ -143,7 +144,11 @@ public final class NodesCommand implements Callable<Integer> {
 
   private static String rtt(NodeInfo info) {
     long micros = info.getRttMicros();
-    return info.getSelf() || micros < 0 ? "" : millis(micros);
+    String time = info.getSelf() || micros < 0 ? "" : millis(micros);
+    if (!info.getVia().isEmpty()) {
+      return (time + " via " + info.getVia()).trim();
+    }
+    return info.getRelaysCount() > 0 ? (time + " dial-out").trim() : time;
   }
 
   static String millis(long micros) {

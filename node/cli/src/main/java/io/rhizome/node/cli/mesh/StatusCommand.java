@@ -40,6 +40,11 @@ public final class StatusCommand implements Callable<Integer> {
       table.row("version", status.getVersion());
       table.row("up for", upFor(Duration.ofMillis(status.getUptimeMillis())));
       table.row("addresses", "api " + status.getApiAddress() + "  mesh " + status.getMeshAddress());
+      if (status.getRelaysCount() > 0) {
+        table.row(
+            "relays",
+            String.join(", ", status.getRelaysList()) + " (peers cannot connect to this node)");
+      }
       table.row("members", status.getMembersUsable() + " usable of " + status.getMembersKnown());
       table.row("engines", String.join(", ", status.getEnginesList()));
       table.row(
