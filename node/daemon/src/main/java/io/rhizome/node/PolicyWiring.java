@@ -25,6 +25,7 @@ import io.rhizome.node.quorum.QuorumConfig;
 import io.rhizome.node.quorum.QuorumDependencies;
 import io.rhizome.node.quorum.QuorumMember;
 import io.rhizome.node.quorum.peers.FeedPace;
+import io.rhizome.node.quorum.VoterLinks;
 import io.rhizome.node.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
@@ -103,7 +104,9 @@ final class PolicyWiring {
             new GrpcEpochExchange(cluster.peers, epochs, blocking)::ask,
             epochs,
             cluster.membership,
-            cluster.enrolled),
+            cluster.enrolled,
+            new VoterLinks(
+                cluster.channels.links()::isMetered, cluster.channels.links()::dialsOutOnly)),
         blocking);
   }
 

@@ -29,6 +29,7 @@ import java.util.function.Supplier;
  * @param epochs the newest known epoch
  * @param membership the gossip view
  * @param enrolled the nodes that belong to the mesh
+ * @param links tells which nodes should not vote
  */
 public record QuorumDependencies(
     PolicySource source,
@@ -37,7 +38,8 @@ public record QuorumDependencies(
     Function<NodeId, CompletionStage<PeerPolicy>> exchange,
     Epochs epochs,
     Supplier<MembershipView> membership,
-    EnrolledMembers enrolled) {
+    EnrolledMembers enrolled,
+    VoterLinks links) {
   /** Makes this node a voter. */
   @FunctionalInterface
   public interface VoterOpening {
@@ -47,14 +49,14 @@ public record QuorumDependencies(
      * @param epoch the label of the voter's epoch
      * @param seeds the voters to join; empty to bootstrap or to use the stored configuration
      * @param mayJoin tests whether a node may become a voter
-     * @param isGone tests whether a voter has been unreachable long enough to be removed
+     * @param mayRemove tests whether a voter is gone for long, or no longer needed
      */
     VotingPolicyStore open(
         Path directory,
         String epoch,
         SortedSet<NodeId> seeds,
         Predicate<NodeId> mayJoin,
-        Predicate<NodeId> isGone,
+        Predicate<NodeId> mayRemove,
         ScheduledExecutorService thread)
         throws IOException;
   }

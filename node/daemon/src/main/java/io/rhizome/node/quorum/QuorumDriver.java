@@ -271,7 +271,7 @@ final class QuorumDriver {
     stores.add(
         ports
             .voters()
-            .open(directory.path(), epoch, beside, this::mayJoin, planner::isGone, thread),
+            .open(directory.path(), epoch, beside, this::mayJoin, planner::mayRemove, thread),
         epoch);
   }
 

@@ -14,6 +14,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.VotingPolicyStore;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -80,9 +81,11 @@ public final class QuorumMember implements AutoCloseable {
     PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"));
     stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos);
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
-    planner = new VoterPlanner(ports.enrolled(), config.replaceVoterAfter().toNanos(), nanoTime);
+    planner =
+        new VoterPlanner(
+            self, ports.enrolled(), ports.links(), config.replaceVoterAfter().toNanos(), nanoTime);
     EpochExchange exchange = new EpochExchange(ports.exchange());
-    reconciler = new VoterReconciler(planner, exchange, ports);
+    reconciler = new VoterReconciler(self, planner, exchange, ports, this::resign);
     driver = new QuorumDriver(config, ports, stores, planner, exchange, blocking, thread, nanoTime);
   }
 
@@ -182,7 +185,7 @@ public final class QuorumMember implements AutoCloseable {
       return;
     }
     if (voter.isDecided(voting)) {
-      driver.on(state -> stores.voter() == voter ? state.onLostVote(voting.voters()) : List.of());
+      resign(voter, voting.voters());
       return;
     }
     SortedSet<NodeId> unknown = new TreeSet<>(voting.voters());
@@ -190,6 +193,10 @@ public final class QuorumMember implements AutoCloseable {
     SortedSet<NodeId> all = new TreeSet<>(asked);
     all.addAll(unknown);
     VoterSetQuery.ask(ports.source(), unknown, answer -> onVoting(answer, voter, all));
+  }
+
+  private void resign(VotingPolicyStore voter, Collection<NodeId> remaining) {
+    driver.on(state -> stores.voter() == voter ? state.onLostVote(remaining) : List.of());
   }
 
   @Override

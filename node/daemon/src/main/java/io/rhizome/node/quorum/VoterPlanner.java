@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.policy.VoterChoice;
 import io.rhizome.node.policy.VoterChoice.Candidate;
+import io.rhizome.node.policy.VoterChoice.Handicap;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,29 +23,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Plans one change of the voter set at a time, based on how long the leader has seen each node
- * usable or unreachable. A voter that stays unreachable is removed if a replacement exists. Not
- * thread-safe, except for {@link #isGone} and {@link #mayJoin}.
+ * usable or unreachable. A voter that stays unreachable is removed if a replacement exists. If all
+ * voters are well and {@link VoterChoice} knows a better one, a vote moves: the new voter joins
+ * first, so that the set is never smaller than before. Not thread-safe, except for {@link
+ * #mayRemove} and {@link #mayJoin}.
  */
 final class VoterPlanner {
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long CHANGE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** How long the voters, and the reason for a move, must have lasted before a vote moves. */
+  private static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** How long a move waits for the invited node, whose own attempt ends after 40 s. */
+  private static final long MOVE_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  private final NodeId self;
   private final EnrolledMembers enrolled;
+  private final VoterLinks links;
+  private final MoveDamper damper = new MoveDamper();
   private final long goneNanos;
   private final LongSupplier nanoTime;
   private final SortedMap<NodeId, Long> usableSince = new TreeMap<>();
   private final SortedMap<NodeId, Long> goneSince = new ConcurrentSkipListMap<>();
   private volatile @Nullable NodeId invited;
+  private volatile @Nullable NodeId surplus;
+  private Set<NodeId> lastVoters = Set.of();
+  private @Nullable Move move;
   private long changedAtNanos;
   private long invitedAtNanos;
+
+  /** A node that has been the better voter since one time, as last seen at another. */
+  private record Move(NodeId to, long sinceNanos, long seenNanos) {}
 
   /** A change of the voter set. */
   sealed interface Step {
     /** Invite the node to become a voter. */
     record Invite(NodeId node) implements Step {}
 
-    /** Remove the node from the voters. */
+    /** Remove a voter that is gone. */
     record Remove(NodeId node) implements Step {}
+
+    /** Remove a voter that is no longer needed. It may be the leader. */
+    record Retire(NodeId node) implements Step {}
   }
 
   /**
@@ -52,7 +73,14 @@ final class VoterPlanner {
    *
    * @param goneNanos how long a voter must be unreachable before it is replaced
    */
-  VoterPlanner(EnrolledMembers enrolled, long goneNanos, LongSupplier nanoTime) {
+  VoterPlanner(
+      NodeId self,
+      EnrolledMembers enrolled,
+      VoterLinks links,
+      long goneNanos,
+      LongSupplier nanoTime) {
+    this.self = self;
+    this.links = links;
     this.enrolled = enrolled;
     this.goneNanos = goneNanos;
     this.nanoTime = nanoTime;
@@ -65,6 +93,14 @@ final class VoterPlanner {
     SortedSet<NodeId> missing = new TreeSet<>(voters);
     missing.removeAll(usable);
     since(goneSince, missing);
+    // Every node keeps this history, because any voter may become the leader.
+    lastVoters.stream()
+        .filter(id -> !voters.contains(id))
+        .forEach(id -> damper.onSetback(site(id), nanoTime.getAsLong()));
+    lastVoters = Set.copyOf(voters);
+    if (surplus != null && !voters.contains(surplus)) {
+      surplus = null;
+    }
   }
 
   private void since(SortedMap<NodeId, Long> since, Set<NodeId> these) {
@@ -73,10 +109,13 @@ final class VoterPlanner {
     these.forEach(id -> since.putIfAbsent(id, now));
   }
 
-  /**
-   * Returns whether a voter was revoked, or has been unreachable from here long enough to replace.
-   */
-  boolean isGone(NodeId id) {
+  /** Returns whether this node has seen a voter gone, or has chosen to retire it. */
+  boolean mayRemove(NodeId id) {
+    return isGone(id) || Objects.equals(surplus, id);
+  }
+
+  /** Returns whether a voter was revoked, or has been unreachable long enough to replace. */
+  private boolean isGone(NodeId id) {
     if (!enrolled.isNode(id)) {
       return true;
     }
@@ -100,29 +139,110 @@ final class VoterPlanner {
     if (voters.size() % 2 != 0 && now - changedAtNanos < CHANGE_INTERVAL_NANOS) {
       return Optional.empty();
     }
-    List<Candidate> nodes = new ArrayList<>();
-    usableSince.forEach(
-        (id, since) ->
-            nodes.add(
-                new Candidate(id, enrolled.labels(id).getOrDefault("site", ""), now - since)));
+    if (!voters.contains(self)) {
+      // The leader has retired itself, and must learn that this is committed.
+      return change(new Step.Retire(self));
+    }
+    List<Candidate> nodes = candidates(voters, wanted);
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.removeIf(this::isGone);
     Optional<NodeId> next = VoterChoice.next(staying, nodes, wanted, STABLE_NANOS);
-    boolean invitedRecently =
-        next.isPresent()
-            && Objects.equals(invited, next.get())
-            && now - invitedAtNanos < CHANGE_INTERVAL_NANOS;
-    if (next.isEmpty() || invitedRecently) {
+    if (next.isPresent()) {
+      Optional<NodeId> gone =
+          voters.stream().filter(id -> !staying.contains(id)).sorted().findFirst();
+      return gone.isPresent() ? change(new Step.Remove(gone.get())) : invite(next.get());
+    }
+    if (VoterChoice.next(staying, nodes, wanted, 0).isPresent()) {
+      return Optional.empty(); // A missing voter will be stable soon.
+    }
+    List<Candidate> voting = nodes.stream().filter(node -> voters.contains(node.id())).toList();
+    // Two voters stay, because one alone would keep the only sure copy of policy.
+    if (voters.size() > wanted || (voters.size() % 2 == 0 && voters.size() > 2)) {
+      return retireOne(voters, voting);
+    }
+    boolean movable = voters.size() == wanted || voters.size() == 3;
+    return movable && settled(voting) == voters.size() ? moveOne(voting, nodes) : Optional.empty();
+  }
+
+  private List<Candidate> candidates(Collection<NodeId> voters, int wanted) {
+    long now = nanoTime.getAsLong();
+    Set<String> home = links.homeSites(sites(usableSince.keySet()), sites(voters), wanted);
+    List<Candidate> nodes = new ArrayList<>();
+    usableSince.forEach(
+        (id, since) -> nodes.add(new Candidate(id, site(id), now - since, handicap(id, home))));
+    return nodes;
+  }
+
+  private Handicap handicap(NodeId id, Set<String> homeSites) {
+    if (!homeSites.contains(site(id))) {
+      return Handicap.METERED;
+    }
+    return links.dialsOutOnly().test(id) ? Handicap.DIALS_OUT_ONLY : Handicap.NONE;
+  }
+
+  private List<String> sites(Collection<NodeId> nodes) {
+    return nodes.stream().map(this::site).toList();
+  }
+
+  private String site(NodeId id) {
+    return enrolled.labels(id).getOrDefault("site", "");
+  }
+
+  private static long settled(List<Candidate> nodes) {
+    return nodes.stream().filter(node -> node.usableNanos() >= SETTLED_NANOS).count();
+  }
+
+  /** Retires a voter that is away, or else the one that is missed least, if the rest are well. */
+  private Optional<Step> retireOne(Collection<NodeId> voters, List<Candidate> voting) {
+    Optional<NodeId> away =
+        voters.stream().filter(id -> goneSince.containsKey(id)).sorted().findFirst();
+
+    NodeId chosen = away.orElseGet(() -> VoterChoice.surplus(voting, self));
+    List<Candidate> rest = voting.stream().filter(node -> !node.id().equals(chosen)).toList();
+    if (settled(rest) < voters.size() - 1) {
       return Optional.empty();
     }
-    changedAtNanos = now;
-    SortedSet<NodeId> leaving = new TreeSet<>(voters);
-    leaving.removeAll(staying);
-    if (!leaving.isEmpty()) {
-      return Optional.of(new Step.Remove(leaving.first()));
+    surplus = chosen;
+    return change(new Step.Retire(chosen));
+  }
+
+  /** Invites a better voter once it has been the better one for a while, and gives up in time. */
+  private Optional<Step> moveOne(List<Candidate> voting, List<Candidate> nodes) {
+    long now = nanoTime.getAsLong();
+    List<Candidate> others =
+        nodes.stream()
+            .filter(node -> !voting.contains(node))
+            .filter(node -> damper.allows(node.site(), node.usableNanos(), now))
+            .toList();
+    NodeId to = VoterChoice.better(voting, others).orElse(null);
+    Move last = move;
+    if (to == null) {
+      move = null;
+      return Optional.empty();
     }
-    invited = next.get();
+    boolean continues =
+        last != null && last.to().equals(to) && now - last.seenNanos() < SETTLED_NANOS;
+    long since = last != null && continues ? last.sinceNanos() : now;
+    move = new Move(to, since, now);
+    if (now - since >= SETTLED_NANOS + MOVE_LIMIT_NANOS) {
+      damper.onSetback(site(to), now);
+      return Optional.empty();
+    }
+    return now - since >= SETTLED_NANOS ? invite(to) : Optional.empty();
+  }
+
+  private Optional<Step> invite(NodeId node) {
+    long now = nanoTime.getAsLong();
+    if (Objects.equals(invited, node) && now - invitedAtNanos < CHANGE_INTERVAL_NANOS) {
+      return Optional.empty();
+    }
+    invited = node;
     invitedAtNanos = now;
-    return Optional.of(new Step.Invite(next.get()));
+    return change(new Step.Invite(node));
+  }
+
+  private Optional<Step> change(Step step) {
+    changedAtNanos = nanoTime.getAsLong();
+    return Optional.of(step);
   }
 }

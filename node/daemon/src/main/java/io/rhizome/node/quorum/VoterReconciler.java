@@ -5,8 +5,10 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.VotingPolicyStore;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,11 +19,21 @@ import org.slf4j.LoggerFactory;
 final class VoterReconciler {
   private static final Logger log = LoggerFactory.getLogger(VoterReconciler.class);
 
+  private final NodeId self;
   private final VoterPlanner planner;
   private final EpochExchange exchange;
   private final QuorumDependencies ports;
+  private final BiConsumer<VotingPolicyStore, List<NodeId>> resign;
 
-  VoterReconciler(VoterPlanner planner, EpochExchange exchange, QuorumDependencies ports) {
+  /** Creates a reconciler. It calls {@code resign} with the other voters once it has no vote. */
+  VoterReconciler(
+      NodeId self,
+      VoterPlanner planner,
+      EpochExchange exchange,
+      QuorumDependencies ports,
+      BiConsumer<VotingPolicyStore, List<NodeId>> resign) {
+    this.self = self;
+    this.resign = resign;
     this.planner = planner;
     this.exchange = exchange;
     this.ports = ports;
@@ -39,7 +51,13 @@ final class VoterReconciler {
                 log.info("policy: making {} a voter", name(invite.node()));
                 ports.invite().accept(invite.node(), new TreeSet<>(status.voters()));
               } else if (step instanceof VoterPlanner.Step.Remove remove) {
-                remove(remove.node(), leading);
+                log.warn(
+                    "policy: {} is no longer a voter: it was revoked or has been gone for long",
+                    name(remove.node()));
+                remove(remove.node(), status, leading);
+              } else if (step instanceof VoterPlanner.Step.Retire retire) {
+                log.info("policy: the vote of {} is no longer needed", name(retire.node()));
+                remove(retire.node(), status, leading);
               }
             });
   }
@@ -49,9 +67,7 @@ final class VoterReconciler {
     return ports.enrolled().name(node).orElse("node") + " (" + node.shortName() + ")";
   }
 
-  private void remove(NodeId gone, VotingPolicyStore leading) {
-    log.warn(
-        "policy: {} is no longer a voter: it was revoked or has been gone for long", name(gone));
+  private void remove(NodeId gone, PolicyStatus status, VotingPolicyStore leading) {
     var unused =
         leading
             .remove(gone)
@@ -59,6 +75,10 @@ final class VoterReconciler {
                 (removed, failure) -> {
                   if (failure != null) {
                     log.warn("cannot remove voter {} yet: {}", name(gone), failure.getMessage());
+                  } else if (gone.equals(self)) {
+                    // Only a committed removal lets a voter delete its log.
+                    resign.accept(
+                        leading, status.voters().stream().filter(id -> !id.equals(self)).toList());
                   }
                 });
   }

@@ -38,6 +38,8 @@ import java.util.function.Supplier;
 final class VirtualMember {
   static final NodeId SELF = node(1);
 
+  private static final VoterLinks FREE = new VoterLinks((site, other) -> false, node -> false);
+
   final VirtualScheduler time = new VirtualScheduler();
   final List<VirtualVoter> opened = new ArrayList<>();
   final List<NodeId> invited = new ArrayList<>();
@@ -75,7 +77,8 @@ final class VirtualMember {
                 epochs,
                 this::open,
                 (node, voters) -> invited.add(node),
-                this::view),
+                this::view,
+                FREE),
             time.blocking(),
             time,
             time::nanoTime,
@@ -105,12 +108,22 @@ final class VirtualMember {
 
   /** Returns the ports of an isolated node. */
   static QuorumDependencies ports(Epochs epochs, QuorumDependencies.VoterOpening voters) {
+    return ports(epochs, voters, List::of, FREE);
+  }
+
+  /** Returns the ports of a node that reaches others only through its voter. */
+  static QuorumDependencies ports(
+      Epochs epochs,
+      QuorumDependencies.VoterOpening voters,
+      Supplier<List<NodeId>> seen,
+      VoterLinks links) {
     return ports(
         new Others(new TreeMap<>()),
         epochs,
         voters,
         (node, beside) -> {},
-        () -> new MembershipView(SELF, 1, new TreeMap<>()));
+        () -> viewOf(seen.get()),
+        links);
   }
 
   private static QuorumDependencies ports(
@@ -118,7 +131,8 @@ final class VirtualMember {
       Epochs epochs,
       QuorumDependencies.VoterOpening voters,
       BiConsumer<NodeId, SortedSet<NodeId>> invite,
-      Supplier<MembershipView> membership) {
+      Supplier<MembershipView> membership,
+      VoterLinks links) {
     return new QuorumDependencies(
         source,
         voters,
@@ -126,7 +140,8 @@ final class VirtualMember {
         node -> CompletableFuture.failedFuture(new ConnectException("nobody")),
         epochs,
         membership,
-        new AllAdmitted());
+        new AllAdmitted(),
+        links);
   }
 
   static NodeId node(int first) {
@@ -147,6 +162,10 @@ final class VirtualMember {
       failuresOfMembership--;
       throw new IllegalStateException("a fault of gossip");
     }
+    return viewOf(seen);
+  }
+
+  private static MembershipView viewOf(List<NodeId> seen) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     Endpoint at = new Endpoint("192.0.2.1", 1);
     for (NodeId id : seen) {

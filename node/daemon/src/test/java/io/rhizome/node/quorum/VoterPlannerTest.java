@@ -42,7 +42,13 @@ final class VoterPlannerTest {
     }
     // The last is not admitted any more.
     EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries.subList(0, 4), List.of()));
-    planner = new VoterPlanner(enrolled, GONE_NANOS, now::get);
+    planner =
+        new VoterPlanner(
+            nodes.get(0),
+            enrolled,
+            new VoterLinks((site, other) -> false, node -> false),
+            GONE_NANOS,
+            now::get);
   }
 
   private SortedSet<NodeId> first(int count) {

@@ -19,7 +19,7 @@ public interface VotingPolicyStore extends PolicyStore {
   boolean beganAfresh();
 
   /**
-   * Removes a dead voter. The leader refuses unless it has seen the voter dead itself.
+   * Removes a voter. The leader refuses unless it finds that voter dead or needless itself.
    *
    * @return completes when the change is committed; may be retried after a failure
    */

@@ -32,7 +32,7 @@ class VoterChoiceTest {
   }
 
   private static Candidate node(NodeId id, String site, long usable) {
-    return new Candidate(id, site, usable);
+    return new Candidate(id, site, usable, VoterChoice.Handicap.NONE);
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
@@ -85,6 +86,44 @@ record PolicyStatuses(
         .map(NodeChoice::name)
         .findFirst()
         .orElse(NodeChoice.shortId(nodeId));
+  }
+
+  /** Returns a warning and remedy if the mesh has several sites, and writes depend on one. */
+  Optional<String> siteRisk() {
+    List<String> voters = here.getVotersList();
+    SortedMap<String, Integer> votes = new TreeMap<>();
+    for (NodeInfo info : nodes) {
+      boolean voting = voters.contains(info.getNodeId());
+      if (voting || NodeChoice.isUp(info)) {
+        votes.merge(info.getLabelsOrDefault("site", ""), voting ? 1 : 0, Integer::sum);
+      }
+    }
+    if (votes.size() < 2 || voters.isEmpty()) {
+      return Optional.empty();
+    }
+    return votes.entrySet().stream()
+        .filter(site -> voters.size() - site.getValue() <= voters.size() / 2)
+        .findFirst()
+        .map(
+            site ->
+                "policy cannot change if %s is lost: it holds %d of %d votes; %s"
+                    .formatted(
+                        site.getKey().isEmpty()
+                            ? "the site without a name"
+                            : "site " + site.getKey(),
+                        site.getValue(),
+                        voters.size(),
+                        remedy(votes.size(), voters.size())));
+  }
+
+  private static String remedy(int sites, int voters) {
+    if (sites < 3) {
+      return "add a node at a third site";
+    }
+    return voters < 3
+        ? "apply a Mesh with voters: 3"
+        : "votes spread within minutes to three sites that have a node outside a NAT, and no priced,"
+            + " capped or thin link between them; if there are fewer, add such a node";
   }
 
   /** Returns a diagnosis and remedy if no majority of the voters responded. */

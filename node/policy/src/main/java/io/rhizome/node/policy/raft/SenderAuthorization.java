@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param member tests for current and joining voters
  * @param mayVote tests for nodes that may join
- * @param dead tests for voters that this node has seen dead long enough to remove
+ * @param dead tests for voters that this node has seen dead for long, or no longer needs
  */
 record SenderAuthorization(
     NodeId self, Predicate<NodeId> member, Predicate<NodeId> mayVote, Predicate<NodeId> dead) {

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * @param call the time-out of an RPC to another voter
  * @param propose how long a proposal is retried
  * @param mayVote tests for nodes that may join
- * @param dead tests for voters that this node has seen dead long enough to remove
+ * @param dead tests for voters that this node has seen dead for long, or no longer needs
  */
 public record VoterConfig(
     Path directory,

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PolicyStatusResponse;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A node's id starts with its site. */
+class PolicyStatusesTest {
+  private static String risk(String nodes, String voters) {
+    return new PolicyStatuses(
+            PolicyStatusResponse.newBuilder().addAllVoters(List.of(voters.split(" ", -1))).build(),
+            Stream.of(nodes.split(" ", -1))
+                .map(
+                    id ->
+                        NodeInfo.newBuilder()
+                            .setNodeId(id)
+                            .setStatus("ALIVE")
+                            .putLabels("site", id.substring(0, 1))
+                            .build())
+                .toList(),
+            new TreeMap<>())
+        .siteRisk()
+        .orElse("");
+  }
+
+  @Test
+  void warnsIfWritesDependOnOneOfSeveralSites() {
+    assertThat(risk("a1 a2 b1 c1", "a1 a2 b1"))
+        .contains("if site a is lost: it holds 2 of 3 votes", "no priced, capped or thin link");
+    assertThat(risk("a1 b1 b2", "a1 b1 b2")).contains("site b", "add a node at a third site");
+    assertThat(risk("a1 b1 c1", "b1")).contains("site b", "voters: 3");
+  }
+
+  @Test
+  void isSilentIfVotesAreSpreadOrThereIsOneSite() {
+    assertThat(risk("a1 a2 b1 c1", "a1 b1 c1")).isEmpty();
+    assertThat(risk("a1 a2 b1 b2 c1", "a1 a2 b1 b2 c1")).isEmpty();
+    assertThat(risk("a1 a2 a3", "a1 a2 a3")).isEmpty();
+  }
+}
