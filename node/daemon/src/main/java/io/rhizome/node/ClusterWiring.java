@@ -88,7 +88,9 @@ final class ClusterWiring {
                   "node " + id + " is not admitted to this mesh according to its stored policy");
       throw new IOException(why + "; let it join in a new directory: rhizome join TOKEN DIR");
     }
-    address = shutdown.add(new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6()));
+    address =
+        shutdown.add(
+            new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6(), config.seeds()));
     advertisement =
         new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
     LogFormat.name(name());

@@ -190,7 +190,8 @@ public final class Node implements AutoCloseable {
         new JoinService(
             new JoinHandler(cluster.id, policy.store(), System::nanoTime),
             cluster.enrolled,
-            policy.store());
+            policy.store(),
+            policy.access::isOpen);
     return shutdown.add(
         MeshServer.start(
             address(config.mesh()),

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
+import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,12 @@ public record NodeAddress(Endpoint endpoint, Transport transport, @Nullable Node
   /** Returns an address whose transport is detected when connecting. */
   public static NodeAddress of(Endpoint endpoint) {
     return new NodeAddress(endpoint, Transport.DETECTED, null);
+  }
+
+  /** Returns whether the host is {@code localhost} or a loopback address literal. */
+  public static boolean isLoopback(String host) {
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+    return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
   }
 
   /** Returns the address that a peer advertises. It requires TLS if this address does. */

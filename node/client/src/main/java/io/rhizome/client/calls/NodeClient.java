@@ -193,7 +193,7 @@ public final class NodeClient implements AutoCloseable {
     if (!tls
         && credentials.known().authority() != null
         && !credentials.apiKey().isEmpty()
-        && !NodeTrust.isLoopback(address.endpoint().host())) {
+        && !NodeAddress.isLoopback(address.endpoint().host())) {
       throw new ConfigException(
           "%s does not speak TLS, though the mesh has the CA %s: the API key would cross the network in the clear; to allow that: --node plain://%s"
               .formatted(address.endpoint(), credentials.known().authority(), address.endpoint()));

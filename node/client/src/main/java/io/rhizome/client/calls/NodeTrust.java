@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import io.netty.util.NetUtil;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,12 +40,6 @@ final class NodeTrust extends X509ExtendedTrustManager {
     this.keys = known.keys();
   }
 
-  /** Returns whether the host is {@code localhost} or a loopback address literal. */
-  static boolean isLoopback(String host) {
-    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-    return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
-  }
-
   /** Returns whether the server presented this key in the last handshake. */
   boolean presented(NodeId key) {
     NodeId last = presentedKey;
@@ -71,7 +63,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
     if (wanted != null && isOfNode(chain[0], key)) {
       throw new CertificateException(anotherNode(address, key, wanted));
     }
-    if (known.isEmpty() && isLoopback(address.endpoint().host())) {
+    if (known.isEmpty() && NodeAddress.isLoopback(address.endpoint().host())) {
       return;
     }
     Path authority = known.authority();

@@ -4,16 +4,19 @@ package io.rhizome.node.keys;
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.NodeId;
 import java.net.IDN;
+import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 
 /** The subjectAltNames of a node's certificate. */
-final class HostNames {
+public final class HostNames {
   private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
 
   private HostNames() {}
@@ -27,6 +30,16 @@ final class HostNames {
     names.addAll(LOCAL);
     names.add(node.toString());
     return new GeneralNames(names.stream().map(HostNames::name).toArray(GeneralName[]::new));
+  }
+
+  /** Returns whether a certificate names a host. */
+  public static boolean includes(X509Certificate certificate, String host) {
+    byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
+    return extension != null
+        && List.of(
+                GeneralNames.getInstance(ASN1OctetString.getInstance(extension).getOctets())
+                    .getNames())
+            .contains(name(host));
   }
 
   private static GeneralName name(String host) {

@@ -117,6 +117,11 @@ public final class Access implements AutoCloseable {
     }
   }
 
+  /** Returns whether policy lets in clients without keys even on ports off loopback. */
+  public boolean isOpen() {
+    return !index.keysRequired(true);
+  }
+
   /**
    * Authenticates a caller.
    *

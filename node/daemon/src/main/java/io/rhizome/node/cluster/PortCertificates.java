@@ -105,11 +105,11 @@ public final class PortCertificates {
             });
   }
 
-  /** Warnings for operators: certificates that expire soon or have expired. */
+  /** Warnings for operators: certificates that expire soon, have expired, or name old addresses. */
   public List<String> warnings() {
     Instant now = Instant.now();
     return used.stream()
-        .map(certificate -> certificate.warning(now))
+        .flatMap(certificate -> Stream.of(certificate.warning(now), certificate.hostWarning()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

@@ -10,6 +10,9 @@ public interface Interfaces {
   /** Returns the source address of the default route; null if there is none. */
   @Nullable InetAddress routed(boolean ipv6);
 
+  /** Returns the source address of the route to another host; null if there is none. */
+  @Nullable InetAddress routedTo(InetAddress host);
+
   /** All addresses of interfaces that are up, in a stable order. */
   List<InetAddress> all();
 }

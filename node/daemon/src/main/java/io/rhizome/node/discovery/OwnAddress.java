@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.discovery;
 
+import io.netty.util.NetUtil;
+import io.rhizome.gossip.Endpoint;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selects the address to advertise if none is configured: the default route's source address, else
- * the first private address, else the first routable one. Checks again every 5 s, because a DHCP
- * lease may end. Without any address it keeps the previous one, initially loopback. Thread-safe.
+ * Selects the address to advertise if none is configured: the source address of the routes to the
+ * seeds if they agree, as for seeds in a VPN, else that of the default route, else the first
+ * private address, else the first routable one. Checks again every 5 s, because a DHCP lease may
+ * end. Without any address it keeps the previous one, initially loopback. Thread-safe.
  */
 public final class OwnAddress implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OwnAddress.class);
@@ -26,6 +30,7 @@ public final class OwnAddress implements AutoCloseable {
 
   private final Interfaces interfaces;
   private final boolean ipv6;
+  private final List<InetAddress> seeds;
   private volatile String host;
   private @Nullable ScheduledExecutorService watch;
 
@@ -33,8 +38,14 @@ public final class OwnAddress implements AutoCloseable {
    * Selects the initial address.
    *
    * @param ipv6 whether to fall back to IPv6
+   * @param seeds the configured seeds; those with a DNS name are ignored, so that nothing blocks
    */
-  public OwnAddress(Interfaces interfaces, boolean ipv6) {
+  public OwnAddress(Interfaces interfaces, boolean ipv6, List<Endpoint> seeds) {
+    this.seeds =
+        seeds.stream()
+            .map(seed -> NetUtil.createInetAddressFromIpAddressString(seed.host()))
+            .filter(seed -> seed != null && (ipv6 || seed instanceof Inet4Address))
+            .toList();
     this.interfaces = interfaces;
     this.ipv6 = ipv6;
     this.host = choose().map(InetAddress::getHostAddress).orElse(LOOPBACK);
@@ -78,7 +89,13 @@ public final class OwnAddress implements AutoCloseable {
   }
 
   private Optional<InetAddress> choose() {
-    return choose(false).or(() -> ipv6 ? choose(true) : Optional.empty());
+    return towardsSeeds().or(() -> choose(false)).or(() -> ipv6 ? choose(true) : Optional.empty());
+  }
+
+  private Optional<InetAddress> towardsSeeds() {
+    List<InetAddress> sources =
+        seeds.stream().map(interfaces::routedTo).filter(Objects::nonNull).distinct().toList();
+    return sources.size() == 1 ? Optional.of(sources.get(0)) : Optional.empty();
   }
 
   private Optional<InetAddress> choose(boolean six) {
@@ -95,6 +112,12 @@ public final class OwnAddress implements AutoCloseable {
     return Stream.of(isPrivate, isPrivate.negate())
         .flatMap(kind -> usable.stream().filter(kind))
         .findFirst();
+  }
+
+  /** Returns whether a host is an address that the Internet does not route. */
+  public static boolean isPrivate(String host) {
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+    return literal != null && (isPrivate(literal) || literal.isLinkLocalAddress());
   }
 
   /** RFC 1918, or a unique local address, RFC 4193. */

@@ -22,8 +22,17 @@ public final class SystemInterfaces implements Interfaces {
 
   @Override
   public @Nullable InetAddress routed(boolean ipv6) {
+    return source(new InetSocketAddress(ipv6 ? ANYWHERE_IPV6 : ANYWHERE_IPV4, ANY_PORT));
+  }
+
+  @Override
+  public @Nullable InetAddress routedTo(InetAddress host) {
+    return source(new InetSocketAddress(host, ANY_PORT));
+  }
+
+  private static @Nullable InetAddress source(InetSocketAddress destination) {
     try (DatagramSocket socket = new DatagramSocket()) {
-      socket.connect(new InetSocketAddress(ipv6 ? ANYWHERE_IPV6 : ANYWHERE_IPV4, ANY_PORT));
+      socket.connect(destination);
       InetAddress local = socket.getLocalAddress();
       return local.isAnyLocalAddress() || local.isLoopbackAddress() ? null : local;
     } catch (SocketException | UncheckedIOException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.SelfSigned;
 import io.rhizome.text.ConfigException;
@@ -40,6 +41,11 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
     /** Returns renewal instructions for messages. */
     String remedy();
+
+    /** The hosts that the certificate should name; none if only its owner knows them. */
+    default Collection<String> hosts() {
+      return List.of();
+    }
   }
 
   private PortCertificate(Source source) throws IOException {
@@ -102,6 +108,11 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
             return issued;
           }
 
+          @Override
+          public Collection<String> hosts() {
+            return hosts.get();
+          }
+
           private X509Certificate selfSigned() {
             return SelfSigned.certificate(node, hosts.get());
           }
@@ -147,6 +158,21 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
   private Instant until() {
     return ((X509Certificate) current.getCertificate()).getNotAfter().toInstant();
+  }
+
+  /** A warning if the mesh's CA issued the certificate for an address that has changed since. */
+  public Optional<String> hostWarning() {
+    X509Certificate shown = (X509Certificate) current.getCertificate();
+    if (shown.getIssuerX500Principal().equals(shown.getSubjectX500Principal())) {
+      return Optional.empty();
+    }
+    return source.hosts().stream()
+        .filter(host -> !HostNames.includes(shown, host))
+        .findFirst()
+        .map(
+            host ->
+                "the certificate that clients see does not name this node's address %s; %s"
+                    .formatted(host, source.remedy()));
   }
 
   /** A warning if the certificate expires soon or has expired. */

@@ -48,6 +48,11 @@ class NodeAdvertisementTest {
     }
 
     @Override
+    public @Nullable InetAddress routedTo(InetAddress host) {
+      return null;
+    }
+
+    @Override
     public List<InetAddress> all() {
       return List.of();
     }
@@ -55,7 +60,7 @@ class NodeAdvertisementTest {
 
   @Test
   void advertisesAddressesCellAndLabels() throws Exception {
-    try (OwnAddress address = new OwnAddress(new Leased(), false)) {
+    try (OwnAddress address = new OwnAddress(new Leased(), false, List.of())) {
       SortedMap<String, String> labels = labels();
       assertThat(new NodeAdvertisement(config(7700), address, labels).state())
           .isEqualTo(
@@ -71,7 +76,7 @@ class NodeAdvertisementTest {
     int port = GossipMembers.freePort(NEW);
     Endpoint there = new Endpoint("127.0.0.1", GossipMembers.freePort("127.0.0.1"));
     try (GossipMembers nodes = new GossipMembers(dir, 2);
-        OwnAddress address = new OwnAddress(machine, false)) {
+        OwnAddress address = new OwnAddress(machine, false, List.of())) {
       GossipLoop other =
           nodes.start(
               1, there, GossipMembers.state(there, "x"), List.of(), new NoStreamTransport());

@@ -191,6 +191,9 @@ final class PortCertificateTest {
     shown.refresh();
     shown.refresh();
     assertThat(names(shown)).contains("c.example").doesNotContain("b.example");
+    assertThat(shown.hostWarning().orElseThrow()).contains("b.example", "rhizome certify");
+    hosts.set(0, "c.example");
+    assertThat(shown.hostWarning()).isEmpty();
   }
 
   @Test

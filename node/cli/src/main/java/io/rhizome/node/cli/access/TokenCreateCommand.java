@@ -9,7 +9,6 @@ import io.rhizome.mesh.v1.Claim;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.cli.options.Expiry;
-import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
@@ -23,13 +22,12 @@ import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,7 +39,6 @@ import picocli.CommandLine.Spec;
     name = "create",
     description = "Create and print a join token. Anyone who has it can add a node.")
 final class TokenCreateCommand implements Callable<Integer> {
-  private static final int MAX_SEEDS = 5;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -83,18 +80,20 @@ final class TokenCreateCommand implements Callable<Integer> {
     }
     try (PolicyView view = policy.open();
         NodeClient client = policy.node.connect()) {
+      TokenSeeds seeds = TokenSeeds.choose(client.nodes());
       JoinToken.Builder token =
           JoinToken.newBuilder()
               .setMesh(view.mesh())
               .setSecret(ByteString.copyFrom(secret))
               .setExpiresMillis(body.expiresMillis())
-              .addAllSeeds(seeds(client));
+              .addAllSeeds(seeds.nodes().stream().map(TokenCreateCommand::seed).toList());
       claims.forEach(
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
       view.propose(
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
       print(key.id(), until, JoinText.of(token.build()));
+      seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
     }
     return 0;
   }
@@ -116,35 +115,23 @@ final class TokenCreateCommand implements Callable<Integer> {
     spec.commandLine()
         .getErr()
         .println(
-            "token %s admits %d node(s) until %s; on the new machine: rhizome join TOKEN DIR"
-                .formatted(id, uses, until));
+            "token %s admits %d node(s) until %s; on the new machine: rhizome join TOKEN DIR%s"
+                .formatted(id, uses, until, labelChoices()));
     out.println(text);
   }
 
-  /** Picks seeds among the live nodes, preferring distinct sites. */
-  private static List<JoinSeed> seeds(NodeClient client) {
-    List<NodeInfo> usable =
-        client.nodes().stream()
-            .filter(NodeChoice::isUp)
-            .sorted(Comparator.comparing(node -> !node.getSelf()))
-            .toList();
-    List<NodeInfo> chosen = new ArrayList<>();
-    List<NodeInfo> others = new ArrayList<>();
-    List<String> sites = new ArrayList<>();
-    for (NodeInfo node : usable) {
-      String site = node.getLabelsOrDefault("site", "");
-      (sites.contains(site) ? others : chosen).add(node);
-      sites.add(site);
-    }
-    chosen.addAll(others);
-    return chosen.stream()
-        .limit(MAX_SEEDS)
-        .map(
-            node ->
-                JoinSeed.newBuilder()
-                    .setAddress(node.getMeshAddress())
-                    .setNode(ByteString.copyFrom(NodeId.parse(node.getNodeId()).bytes()))
-                    .build())
-        .toList();
+  /** Returns the options that {@code join} needs for labels with several values. */
+  private String labelChoices() {
+    return labels.entrySet().stream()
+        .filter(label -> label.getValue().contains(","))
+        .map(label -> " --label " + label.getKey() + "=" + label.getValue().replace(',', '|'))
+        .collect(Collectors.joining());
+  }
+
+  private static JoinSeed seed(NodeInfo node) {
+    return JoinSeed.newBuilder()
+        .setAddress(node.getMeshAddress())
+        .setNode(ByteString.copyFrom(NodeId.parse(node.getNodeId()).bytes()))
+        .build();
   }
 }

@@ -40,7 +40,6 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome join}: creates a node directory and has a mesh admit the node. */
 @Command(name = "join", description = "Create a node in a directory and join a mesh with a token.")
 public final class JoinCommand implements Callable<Integer> {
-  private static final String ANY = "0.0.0.0";
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -72,8 +71,8 @@ public final class JoinCommand implements Callable<Integer> {
       names = "--host",
       paramLabel = "HOST",
       description =
-          "The host name or address to advertise. The node then listens on all interfaces "
-              + "(default: loopback only).")
+          "A fixed host name or address to advertise (default: the machine's current address, or "
+              + "loopback if the seeds are on loopback).")
   String host = "";
 
   @Option(
@@ -104,19 +103,17 @@ public final class JoinCommand implements Callable<Integer> {
     Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
     String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
     PrintWriter err = spec.commandLine().getErr();
-    JoinResponse response =
+    JoinClient.Joined joined =
         new JoinClient(identity, joinToken)
             .join(nodeName, claims(joinToken), line -> err.println(line));
-    saveEnrollments(response, identity);
+    saveEnrollments(joined.response(), identity);
+    JoinBinding binding =
+        JoinBinding.choose(host, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
-    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken));
+    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken, binding));
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
-    if (!host.isEmpty()) {
-      out.println(
-          "to let clients verify it with ca.pem, start it and have an operator run: rhizome certify "
-              + nodeName);
-    }
+    binding.advice(nodeName).forEach(out::println);
     if (!up) {
       out.println("start it with: rhizome up " + dir);
       return 0;
@@ -183,12 +180,13 @@ public final class JoinCommand implements Callable<Integer> {
         PolicyImage.EMPTY);
   }
 
-  private String yaml(String nodeName, JoinToken joinToken) {
+  private String yaml(String nodeName, JoinToken joinToken, JoinBinding binding) {
     return new NodeYaml(
             nodeName,
             "",
             "",
-            host.isEmpty() ? "127.0.0.1" : ANY,
+            binding.mesh(),
+            binding.clients(),
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
             joinToken.getSeedsList().stream()

@@ -200,11 +200,13 @@ public final class NewMeshFiles {
   private String yaml(int index) {
     String host = hosts.get(index - 1);
     String shared = onSeparateHosts() ? "" : "../";
+    String bind = onSeparateHosts() ? ANY : LOOPBACK;
     return new NodeYaml(
             nodeName(index),
             shared + Roster.FILE,
             shared + MESH_KEY,
-            onSeparateHosts() ? ANY : LOOPBACK,
+            bind,
+            bind,
             onSeparateHosts() ? host : "",
             new NodeYaml.Ports(
                 port(ports.api(), index), port(ports.http(), index), port(ports.mesh(), index)),

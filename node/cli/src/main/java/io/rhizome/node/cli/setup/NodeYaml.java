@@ -11,15 +11,17 @@ import java.util.stream.Collectors;
  * @param name the node's name
  * @param roster the roster's path; empty for a node that joins with a token
  * @param meshKey the mesh key's path; empty for a node that joins with a token
- * @param bind the listen address
- * @param advertise the advertised host; empty to use {@code bind}
+ * @param meshBind the listen address of the mesh port
+ * @param clientBind the listen address of the gRPC and HTTP ports
+ * @param advertise the advertised host; empty to use the listen address, or the machine's
  * @param seeds mesh addresses to join through
  */
 record NodeYaml(
     String name,
     String roster,
     String meshKey,
-    String bind,
+    String meshBind,
+    String clientBind,
     String advertise,
     Ports ports,
     List<Endpoint> seeds) {
@@ -42,15 +44,20 @@ record NodeYaml(
   }
 
   /** Returns the bind, port and advertise lines of a section. */
-  private String listen(int port) {
+  private String listen(String bind, int port) {
     return String.join(
         "\n",
-        "  bind: " + bind,
+        "  bind: " + scalar(bind),
         "  port: " + port,
         "  # The advertised host. Defaults to the bind address, or the machine's address.",
         advertise.isEmpty()
             ? "  # advertise: node.example.org"
             : "  advertise: \"" + advertise + "\"");
+  }
+
+  /** Quotes an IPv6 address, whose colons YAML would misread. */
+  private static String scalar(String address) {
+    return address.contains(":") ? "\"" + address + "\"" : address;
   }
 
   String text() {
@@ -122,9 +129,9 @@ record NodeYaml(
         .formatted(
             name,
             identity(),
-            listen(ports.mesh()),
-            listen(ports.api()),
-            bind,
+            listen(meshBind, ports.mesh()),
+            listen(clientBind, ports.api()),
+            scalar(clientBind),
             ports.http(),
             seeds.stream().map(seed -> "  - \"" + seed + "\"").collect(Collectors.joining("\n")));
   }

@@ -27,16 +27,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Requests this node's enrollment to a mesh. Blocks; not thread-safe. */
+/**
+ * Requests this node's enrollment to a mesh. Blocks; not thread-safe.
+ *
+ * <p>Nothing is known of the link yet. So each round gives a seed twice as long for its first
+ * answer, and after that answer the call lasts as long as the seed shows signs of life.
+ */
 public final class JoinClient {
   private static final int ROUNDS = 4;
   private static final long PAUSE_MILLIS = 500;
-  private static final long CALL_SECONDS = 10;
+  private static final long FIRST_ANSWER_SECONDS = 10;
+  private static final long KEEPALIVE_SECONDS = 20;
+  private static final long KEEPALIVE_TIMEOUT_SECONDS = 60;
+
+  /** Enough for the enrollments of the largest mesh at 64 kbit/s. */
+  private static final long JOIN_MINUTES = 15;
+
   private static final int MAX_MESSAGE_BYTES = 32 << 20;
 
   private final Identity self;
   private final MeshTls tls;
   private final JoinToken token;
+
+  /** The answer of the seed that admitted the node. */
+  public record Joined(Endpoint seed, JoinResponse response) {}
 
   public JoinClient(Identity self, JoinToken token) {
     this.self = self;
@@ -51,18 +65,20 @@ public final class JoinClient {
    * @param progress receives a line for each attempt and each failure
    * @throws IOException with each seed's error, or the reason for a final rejection
    */
-  public JoinResponse join(String name, Map<String, String> labels, Consumer<String> progress)
+  public Joined join(String name, Map<String, String> labels, Consumer<String> progress)
       throws IOException {
     List<String> answers = new ArrayList<>();
     for (int round = 0; round < ROUNDS; round++) {
       answers.clear();
       if (round > 0) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS << (round - 1)));
       }
       for (JoinSeed seed : token.getSeedsList()) {
         progress.accept("asking " + seed.getAddress());
         try {
-          return ask(seed, name, labels);
+          return new Joined(
+              Endpoint.parse(seed.getAddress()),
+              ask(seed, name, labels, FIRST_ANSWER_SECONDS << round));
         } catch (StatusRuntimeException e) {
           String why = reason(e);
           if (isFinal(e.getStatus())) {
@@ -73,7 +89,10 @@ public final class JoinClient {
         }
       }
     }
-    throw new IOException("none of the token's seeds lets this node in: " + answers);
+    throw new IOException(
+        "none of the token's seeds lets this node in: "
+            + answers
+            + "; this machine must reach the mesh port of one of them");
   }
 
   /** Returns whether every other seed would reject the request too. */
@@ -86,6 +105,9 @@ public final class JoinClient {
   }
 
   private static String reason(StatusRuntimeException e) {
+    if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no answer in time";
+    }
     Throwable cause = e.getStatus().getCause();
     while (cause != null && cause.getCause() != null) {
       cause = cause.getCause();
@@ -95,7 +117,8 @@ public final class JoinClient {
         : cause.getMessage();
   }
 
-  private JoinResponse ask(JoinSeed seed, String name, Map<String, String> labels)
+  private JoinResponse ask(
+      JoinSeed seed, String name, Map<String, String> labels, long firstAnswerSeconds)
       throws IOException {
     Endpoint address = Endpoint.parse(seed.getAddress());
     ManagedChannel channel =
@@ -103,12 +126,15 @@ public final class JoinClient {
             .sslContext(tls.client(NodeId.of(seed.getNode().toByteArray())))
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .disableRetry()
+            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .build();
     try {
-      var stub =
-          JoinServiceGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
-      ByteString nonce = stub.challenge(JoinChallengeRequest.getDefaultInstance()).getNonce();
+      var stub = JoinServiceGrpc.newBlockingStub(channel);
+      ByteString nonce =
+          stub.withDeadlineAfter(firstAnswerSeconds, TimeUnit.SECONDS)
+              .challenge(JoinChallengeRequest.getDefaultInstance())
+              .getNonce();
       byte[] statement =
           JoinStatement.newBuilder()
               .setMesh(token.getMesh())
@@ -120,12 +146,13 @@ public final class JoinClient {
               .build()
               .toByteArray();
       TokenKey key = new TokenKey(token.getSecret().toByteArray());
-      return stub.join(
-          JoinRequest.newBuilder()
-              .setStatement(ByteString.copyFrom(statement))
-              .setSignature(ByteString.copyFrom(key.sign(statement)))
-              .setTokenId(key.id())
-              .build());
+      return stub.withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
+          .join(
+              JoinRequest.newBuilder()
+                  .setStatement(ByteString.copyFrom(statement))
+                  .setSignature(ByteString.copyFrom(key.sign(statement)))
+                  .setTokenId(key.id())
+                  .build());
     } finally {
       channel.shutdownNow();
     }

@@ -26,6 +26,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.quorum.peers.PolicyErrors;
 import java.security.PublicKey;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
@@ -36,8 +37,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final JoinHandler handler;
   private final PolicyEnrolledMembers enrolled;
   private final PolicyStore store;
+  private final BooleanSupplier clientsOpen;
 
-  public JoinService(JoinHandler handler, PolicyEnrolledMembers enrolled, PolicyStore store) {
+  public JoinService(
+      JoinHandler handler,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore store,
+      BooleanSupplier clientsOpen) {
+    this.clientsOpen = clientsOpen;
     this.handler = handler;
     this.enrolled = enrolled;
     this.store = store;
@@ -85,6 +92,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private JoinResponse joinResponse() {
     JoinResponse.Builder joinResponse =
         JoinResponse.newBuilder()
+            .setClientsOpen(clientsOpen.getAsBoolean())
             .setAdmissions(
                 ByteString.copyFrom(EnrollmentFile.encode(Enrollments.of(store.snapshot()))));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));

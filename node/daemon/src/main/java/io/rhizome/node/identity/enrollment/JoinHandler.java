@@ -38,6 +38,9 @@ public final class JoinHandler {
   private static final int ATTEMPTS = 40;
   private static final long PAUSE_MILLIS = 50;
 
+  /** How long a committed join may take to come back to this node, which may be on a thin link. */
+  private static final long KNOWN_SECONDS = 60;
+
   private final NodeId self;
   private final PolicyStore store;
   private final Nonces nonces;
@@ -179,6 +182,8 @@ public final class JoinHandler {
     CompletableFuture<Void> known = new CompletableFuture<>();
     Runnable stop = store.watch(version - 1, new PolicyVersionWaiter(version, known));
     // Stop the watch on another thread, because the store calls watchers under its lock.
-    return known.orTimeout(5, TimeUnit.SECONDS).whenCompleteAsync((done, failure) -> stop.run());
+    return known
+        .orTimeout(KNOWN_SECONDS, TimeUnit.SECONDS)
+        .whenCompleteAsync((done, failure) -> stop.run());
   }
 }
