@@ -133,7 +133,7 @@ public final class GrpcOtherSites implements OtherSites {
   }
 
   @Override
-  public void handOver(String site, Job job, long bytes, Items items) throws IOException {
+  public void handOver(String site, Job job, Items items) throws IOException {
     HandOverPart first =
         HandOverPart.newBuilder()
             .setJob(UnsafeByteOperations.unsafeWrap(SiteMessages.toBytes(job)))

@@ -150,7 +150,6 @@ class JobExchangeTest {
     sites.handOver(
         "south",
         job,
-        job.items(),
         taker -> {
           for (int i = 0; i < job.items(); i++) {
             taker.accept(new byte[] {(byte) i});
@@ -242,7 +241,6 @@ class JobExchangeTest {
         .handOver(
             "south",
             JOB,
-            JOB.items(),
             taker -> {
               for (int i = 0; i < JOB.items(); i++) {
                 taker.accept(new byte[] {1});

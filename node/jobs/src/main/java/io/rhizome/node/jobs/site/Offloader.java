@@ -284,7 +284,6 @@ public final class Offloader implements StartConditions, AutoCloseable {
       sites.handOver(
           to.site(),
           child,
-          items.bytes(to.base(), end),
           taker -> {
             for (int number = to.base(); number < end; number++) {
               try (SliceItems slice = context.journal().items(items, number)) {

@@ -39,10 +39,9 @@ public interface OtherSites {
    * Sends items as a job. Returns if the site accepted it, or may have: if the acknowledgement was
    * lost, {@link #progress} gives the outcome.
    *
-   * @param bytes the total size of the items
    * @throws IOException if the job was not accepted
    */
-  void handOver(String site, Job job, long bytes, Items items) throws IOException;
+  void handOver(String site, Job job, Items items) throws IOException;
 
   /** The items to send, read lazily. */
   interface Items {

@@ -78,7 +78,7 @@ final class OffloaderTest {
     }
 
     @Override
-    public void handOver(String site, Job job, long bytes, Items items) throws IOException {
+    public void handOver(String site, Job job, Items items) throws IOException {
       if (refuses) {
         throw new IOException("jobs are off there");
       }
