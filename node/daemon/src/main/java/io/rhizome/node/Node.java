@@ -92,7 +92,13 @@ public final class Node implements AutoCloseable {
     // Models open before gossip starts, because gossip advertises them.
     ServingWiring.LocalModels models = ServingWiring.openModels(cluster, executor);
     streams =
-        shutdown.add(new GossipStreams(cluster.id, cluster.loops, cluster.tls, cluster.enrolled));
+        shutdown.add(
+            new GossipStreams(
+                cluster.id,
+                cluster.loops,
+                cluster.tls,
+                cluster.enrolled,
+                cluster.channels.links()));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(context());

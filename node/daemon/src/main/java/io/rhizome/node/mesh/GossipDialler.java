@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.mesh;
 
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
@@ -18,6 +17,7 @@ import io.rhizome.mesh.v1.GossipPacket;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
+import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens outbound streams for {@link GossipStreams}. Each stream owns its connection. */
 final class GossipDialler {
-  private static final long KEEPALIVE_SECONDS = 10;
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
+  private static final Duration DIAL_TIME = Duration.ofSeconds(StreamTransport.DIAL_SECONDS);
   private static final long CLOSE_GRACE_SECONDS = 2;
 
   private final EventLoops loops;
   private final SslContext tls;
+  private final LinkProfiles links;
   private final GossipStreams streams;
 
   /**
@@ -40,29 +40,25 @@ final class GossipDialler {
    * @param tls accepts any enrolled node as the server
    * @param streams receives the events of the opened streams
    */
-  GossipDialler(EventLoops loops, SslContext tls, GossipStreams streams) {
+  GossipDialler(EventLoops loops, SslContext tls, LinkProfiles links, GossipStreams streams) {
     this.loops = loops;
     this.tls = tls;
+    this.links = links;
     this.streams = streams;
   }
 
   /** Starts opening a stream. The caller holds the lock of {@link GossipStreams}. */
   GossipStream dial(Endpoint at, @Nullable NodeId wanted) {
     EventLoop loop = loops.current();
-    ManagedChannel channel =
+    NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(at.host(), at.port())
             .channelType(loops.clientChannel())
             .eventLoopGroup(loop)
-            .withOption(
-                ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                (int) TimeUnit.SECONDS.toMillis(StreamTransport.DIAL_SECONDS))
             .sslContext(tls)
             .directExecutor()
             .disableRetry()
-            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .build();
-    return new Dialled(channel, loop, at, wanted).start();
+            .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW); // Without pings.
+    return new Dialled(builder, loop, at, wanted).start();
   }
 
   private final class Dialled extends ClientCall.Listener<GossipPacket>
@@ -71,19 +67,32 @@ final class GossipDialler {
     private final EventLoop loop;
     private final ClientCall<GossipPacket, GossipPacket> call;
     private final GossipStream stream;
+    private final @Nullable NodeId wanted;
     private volatile @Nullable NodeId peer;
 
-    Dialled(ManagedChannel channel, EventLoop loop, Endpoint at, @Nullable NodeId wanted) {
-      this.channel = channel;
+    Dialled(NettyChannelBuilder builder, EventLoop loop, Endpoint at, @Nullable NodeId wanted) {
+      this.wanted = wanted;
+      var sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
+      if (wanted == null) {
+        ConnectionTimeouts.install(builder, sockets, loops, this::link);
+      } else {
+        links.equip(builder, sockets, loops, wanted, wanted);
+      }
+      this.channel = builder.build();
       this.loop = loop;
-      this.call = channel.newCall(GossipServiceGrpc.getExchangeMethod(), CallOptions.DEFAULT);
+      this.call = channel.newCall(GossipServiceGrpc.getExchangeMethod(), PeerCalls.standing());
       this.stream = GossipStream.dialled(this, at, wanted);
+    }
+
+    private LinkProfile link() {
+      NodeId known = wanted == null ? peer : wanted;
+      return known == null ? LinkProfile.UNMEASURED : links.to(known);
     }
 
     GossipStream start() {
       call.start(this, new Metadata());
       call.request(1);
-      schedule(this::onDialTimeout, StreamTransport.DIAL_SECONDS);
+      schedule(this::onDialTimeout, link().allow(DIAL_TIME).toSeconds());
       return stream;
     }
 

@@ -64,18 +64,24 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private record Backoff(long untilNanos, long nanos) {}
 
   /** Creates the transport. Throws {@link SSLException} if TLS cannot be set up. */
-  public GossipStreams(NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled)
+  public GossipStreams(
+      NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled, LinkProfiles links)
       throws SSLException {
-    this(self, loops, tls, enrolled, System::nanoTime);
+    this(self, loops, tls, enrolled, links, System::nanoTime);
   }
 
   GossipStreams(
-      NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled, LongSupplier nanoClock)
+      NodeId self,
+      EventLoops loops,
+      MeshTls tls,
+      EnrolledMembers enrolled,
+      LinkProfiles links,
+      LongSupplier nanoClock)
       throws SSLException {
     this.self = self;
     this.enrolled = enrolled;
     this.nanoClock = nanoClock;
-    this.dialler = new GossipDialler(loops, tls.clientOfAny(), this);
+    this.dialler = new GossipDialler(loops, tls.clientOfAny(), links, this);
     this.sweep =
         loops
             .current()

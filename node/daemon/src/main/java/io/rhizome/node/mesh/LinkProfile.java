@@ -16,6 +16,10 @@ public record LinkProfile(boolean priced, boolean thin, long rttNanos, long rttV
   /** A free link of which nothing is known. */
   public static final LinkProfile UNKNOWN = new LinkProfile(false, false, 0);
 
+  /** A link before its first measurement, with room for the round trips of a satellite. */
+  static final LinkProfile UNMEASURED =
+      new LinkProfile(false, false, 0, TimeUnit.SECONDS.toNanos(1));
+
   /** The round trips of a new connection and its first call, with room for one lost packet. */
   private static final int ROUND_TRIPS = 8;
 

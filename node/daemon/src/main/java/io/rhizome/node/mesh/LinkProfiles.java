@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +25,6 @@ public final class LinkProfiles {
   public static final String THIN_LABEL = "thin-links";
 
   private static final int MAX_LABEL_LENGTH = 128;
-
-  /** Gives the first exchange with another site the time to cross a satellite link. */
-  private static final long UNMEASURED_VARIATION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Supplier<MembershipView> membership;
   private final LinkTraffic traffic;
@@ -82,7 +78,7 @@ public final class LinkProfiles {
         priced.test(traffic.site(), other),
         isThin(traffic.site(), other),
         rttNanos,
-        rttNanos == 0 ? UNMEASURED_VARIATION_NANOS : measured.rttVariationNanos());
+        rttNanos == 0 ? LinkProfile.UNMEASURED.rttVariationNanos() : measured.rttVariationNanos());
   }
 
   /** True if other sites reach a member only through relays. The member may be this node. */

@@ -79,7 +79,12 @@ class GossipStreamsTest {
     MeshTls tls = new MeshTls(identity, enrolled);
     GossipStreams streams =
         new GossipStreams(
-            identity.nodeId(), loops, tls, enrolled, () -> System.nanoTime() + ahead.get());
+            identity.nodeId(),
+            loops,
+            tls,
+            enrolled,
+            TestLinks.none(),
+            () -> System.nanoTime() + ahead.get());
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)

@@ -155,7 +155,8 @@ class GossipWithoutUdpTest {
 
   private GossipStreams streamsOf(int node) throws IOException {
     MeshTls tls = new MeshTls(nodes.identity(node), nodes.enrolled());
-    GossipStreams made = new GossipStreams(nodes.id(node), loops, tls, nodes.enrolled());
+    GossipStreams made =
+        new GossipStreams(nodes.id(node), loops, tls, nodes.enrolled(), TestLinks.none());
     streams.add(made);
     return made;
   }
