@@ -88,6 +88,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   private static final long OVERVIEW_WAIT_MILLIS = 300;
 
+  /** Enough for a new connection on a thin link, and less than the deadline of the command. */
+  private static final long WHOLE_OVERVIEW_WAIT_MILLIS = 8_000;
+
   private final OperatorProofs proofs;
   private final Models models;
   private final NamedModels named;
@@ -204,8 +207,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void getOverview(
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
+    boolean all = request.getWaitForAll();
+    long waitMillis = all ? WHOLE_OVERVIEW_WAIT_MILLIS : OVERVIEW_WAIT_MILLIS;
     ModelResponses.answer(
-        activity.refresh(view).completeOnTimeout(null, OVERVIEW_WAIT_MILLIS, TimeUnit.MILLISECONDS),
+        activity.refresh(view, all).completeOnTimeout(null, waitMillis, TimeUnit.MILLISECONDS),
         refreshed -> overview(view),
         observer);
   }

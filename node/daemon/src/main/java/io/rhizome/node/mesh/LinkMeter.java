@@ -18,6 +18,9 @@ import java.util.concurrent.atomic.LongAdder;
  * Counts the encrypted bytes of a connection between two sites. Other connections have no meter.
  */
 final class LinkMeter extends ChannelDuplexHandler {
+  /** The size of an HTTP/2 ping under TLS. Every message is larger. */
+  private static final int PING_BYTES = 39;
+
   private final LinkTraffic.Counters link;
 
   private LinkMeter(LinkTraffic.Counters link) {
@@ -42,7 +45,8 @@ final class LinkMeter extends ChannelDuplexHandler {
       NettyChannelBuilder builder,
       ChannelFactory<? extends Channel> sockets,
       LinkTraffic.Counters link) {
-    builder.intercept(new ForwardCounter(link.requests()));
+    builder.intercept(
+        new ForwardCounter(link.requests()), new BackgroundCalls.Outbound(link.background()));
     return () -> install(sockets.newChannel(), link);
   }
 
@@ -50,6 +54,7 @@ final class LinkMeter extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof ByteBuf bytes) {
       link.receivedBytes().add(bytes.readableBytes());
+      countIfPing(bytes);
     }
     context.fireChannelRead(message);
   }
@@ -58,8 +63,15 @@ final class LinkMeter extends ChannelDuplexHandler {
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof ByteBuf bytes) {
       link.sentBytes().add(bytes.readableBytes());
+      countIfPing(bytes);
     }
     var unused = context.write(message, promise);
+  }
+
+  private void countIfPing(ByteBuf bytes) {
+    if (bytes.isReadable() && bytes.readableBytes() <= PING_BYTES) {
+      link.background().onPing(bytes.readableBytes());
+    }
   }
 
   private record ForwardCounter(LongAdder requests) implements ClientInterceptor {

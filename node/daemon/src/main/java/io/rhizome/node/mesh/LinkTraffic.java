@@ -21,9 +21,18 @@ public final class LinkTraffic {
 
   /** The traffic of one link since the node started, and what it revealed of the link. */
   public record Counters(
-      LongAdder sentBytes, LongAdder receivedBytes, LongAdder requests, LinkEstimate estimate) {
+      LongAdder sentBytes,
+      LongAdder receivedBytes,
+      LongAdder requests,
+      LinkEstimate estimate,
+      BackgroundTraffic background) {
     public Counters() {
-      this(new LongAdder(), new LongAdder(), new LongAdder(), new LinkEstimate());
+      this(
+          new LongAdder(),
+          new LongAdder(),
+          new LongAdder(),
+          new LinkEstimate(),
+          new BackgroundTraffic());
     }
   }
 
@@ -77,7 +86,11 @@ public final class LinkTraffic {
     Counters whole = to(peer).orElseGet(Counters::new);
     return Optional.of(
         new Counters(
-            crossed.sentBytes(), crossed.receivedBytes(), whole.requests(), whole.estimate()));
+            crossed.sentBytes(),
+            crossed.receivedBytes(),
+            whole.requests(),
+            whole.estimate(),
+            crossed.background()));
   }
 
   public SortedMap<String, Counters> bySite() {

@@ -72,6 +72,7 @@ public final class MeshServer implements AutoCloseable {
             .workerEventLoopGroup(loops.group())
             .sslContext(tls.server())
             .addTransportFilter(new PeerIdentity(connections))
+            .intercept(new BackgroundCalls.Inbound(links.traffic()))
             .directExecutor()
             .callExecutor(
                 services.stream()

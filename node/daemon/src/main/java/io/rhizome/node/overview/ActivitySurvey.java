@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ public final class ActivitySurvey {
   /** Slightly below a second, so that a client that polls every second always starts a round. */
   static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
 
+  /** Keeps an open console from filling a thin link. */
+  static final long METERED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   /** Larger meshes take several rounds, with the least recently asked nodes first. */
   static final int MAX_NODES_PER_ROUND = 256;
 
@@ -39,6 +43,7 @@ public final class ActivitySurvey {
   private static final double MICROS_PER_SECOND = 1e6;
 
   private final Function<NodeId, CompletableFuture<NodeActivity>> source;
+  private final Predicate<NodeId> metered;
   private final LongSupplier nanoClock;
   private final Map<NodeId, Entry> entries = new ConcurrentHashMap<>();
   private CompletableFuture<Void> round = CompletableFuture.completedFuture(null);
@@ -52,16 +57,24 @@ public final class ActivitySurvey {
    * Creates a survey.
    *
    * @param source requests a node's report; must not block or throw, and must time out
+   * @param metered tests for the nodes behind metered links
    */
   public ActivitySurvey(
-      Function<NodeId, CompletableFuture<NodeActivity>> source, LongSupplier nanoClock) {
+      Function<NodeId, CompletableFuture<NodeActivity>> source,
+      Predicate<NodeId> metered,
+      LongSupplier nanoClock) {
     this.source = source;
+    this.metered = metered;
     this.nanoClock = nanoClock;
     this.roundNanos = nanoClock.getAsLong() - MIN_INTERVAL_NANOS;
   }
 
-  /** Starts a round unless one is running or recent. The result completes with the latest round. */
-  public synchronized CompletableFuture<Void> refresh(MembershipView view) {
+  /**
+   * Starts a round unless one is running or recent. The result completes with the latest round.
+   *
+   * @param all true to include the nodes behind metered links although they were asked lately
+   */
+  public synchronized CompletableFuture<Void> refresh(MembershipView view, boolean all) {
     long now = nanoClock.getAsLong();
     if (round.isDone() && now - roundNanos >= MIN_INTERVAL_NANOS) {
       entries.keySet().retainAll(view.members().keySet());
@@ -69,6 +82,11 @@ public final class ActivitySurvey {
           view.members().values().stream()
               .filter(member -> member.status().usable())
               .map(Member::id)
+              .filter(
+                  node ->
+                      all
+                          || !metered.test(node)
+                          || nanosSinceAsked(node, now) >= METERED_INTERVAL_NANOS)
               .sorted(Comparator.comparingLong(node -> -nanosSinceAsked(node, now)))
               .limit(MAX_NODES_PER_ROUND)
               .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));

@@ -30,6 +30,7 @@ public final class OverviewFeature implements Feature {
         new ActivitySurvey(
             new ActivityClient(node.peers(), node.loops().current(), node.id(), this::ownReport)
                 ::request,
+            peer -> node.links().to(peer).isMetered(),
             System::nanoTime);
   }
 

@@ -28,6 +28,7 @@ public final class GossipTraffic implements DatagramObserver {
     LinkTraffic.Counters link = byAddress.get(to);
     if (link != null) {
       link.sentBytes().add(bytes);
+      link.background().onDatagram(bytes);
     }
   }
 
@@ -39,6 +40,7 @@ public final class GossipTraffic implements DatagramObserver {
       return;
     }
     link.receivedBytes().add(bytes);
+    link.background().onDatagram(bytes);
     if (byAddress.size() >= MAX_ADDRESSES) {
       byAddress.clear();
     }

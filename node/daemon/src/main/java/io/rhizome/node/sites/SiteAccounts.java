@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicyStore;
@@ -40,10 +41,12 @@ public final class SiteAccounts {
 
   private final NodeId self;
   private final String site;
+  private final LinkProfiles profiles;
   private final LinkTraffic traffic;
   private final UsageFiles files;
   private final InstantSource clock;
   private final Map<String, Sample> samples = new ConcurrentHashMap<>();
+  private final Map<String, BackgroundRates> background = new ConcurrentHashMap<>();
   private volatile SiteTerms terms;
   private volatile MonthlyUsage usage;
 
@@ -54,10 +57,11 @@ public final class SiteAccounts {
 
   /** Restores the month's usage from a directory, and follows the policy from then on. */
   public SiteAccounts(
-      NodeId self, LinkTraffic traffic, PolicyStore policy, Path directory, InstantSource clock) {
+      NodeId self, LinkProfiles profiles, PolicyStore policy, Path directory, InstantSource clock) {
     this.self = self;
+    this.profiles = profiles;
+    this.traffic = profiles.traffic();
     this.site = traffic.site();
-    this.traffic = traffic;
     this.files = new UsageFiles(directory);
     this.clock = clock;
     ParsedResources<SiteTerms.Site> sites =
@@ -99,6 +103,9 @@ public final class SiteAccounts {
     samples.put(
         to,
         new Sample(bytes, last.cost() + link.cost(added), rate, Math.max(rate, last.peakRate())));
+    background
+        .computeIfAbsent(to, first -> new BackgroundRates())
+        .sample(elapsedNanos, counters.background().totals());
     if (link.isMetered()) {
       usage.add(to, added);
     }
@@ -201,7 +208,16 @@ public final class SiteAccounts {
         .setMonthCost(link.cost(monthBytes))
         .setMonthlyCapBytes(link.hasCap() ? link.capBytes() : -1)
         .setState(link.state(timeOfDay(), monthBytes).name())
+        .setLinkClass(className(link.isMetered(), profiles.isThin(site, to)))
+        .addAllBackground(background.getOrDefault(to, new BackgroundRates()).describe())
         .build();
+  }
+
+  private static String className(boolean priced, boolean thin) {
+    if (priced) {
+      return thin ? "PRICED_AND_THIN" : "PRICED";
+    }
+    return thin ? "THIN" : "WIDE";
   }
 
   private YearMonth month() {

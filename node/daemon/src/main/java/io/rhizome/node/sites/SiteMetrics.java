@@ -8,6 +8,7 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.rhizome.v1.BackgroundUse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.SiteLink;
 import java.util.function.Supplier;
@@ -25,6 +26,9 @@ public final class SiteMetrics implements MultiCollector {
   @Override
   public MetricSnapshots collect() {
     var bytes = counter("rhizome_link_bytes", "Bytes between this node and another site");
+    var background =
+        counter("rhizome_link_background_bytes", "IP bytes on a link that no client asked for");
+    var thin = gauge("rhizome_link_thin", "1 if a link was measured to be thin");
     var requests = counter("rhizome_link_requests", "Attempts that this node sent to another site");
     var cost = counter("rhizome_link_cost", "Cost of this node's bytes on a link");
     var monthBytes = gauge("rhizome_link_month_bytes", "Bytes of all nodes on a link this month");
@@ -36,6 +40,10 @@ public final class SiteMetrics implements MultiCollector {
       Labels ends = site.add("to", link.getTo());
       bytes.dataPoint(count(ends.add("direction", "out"), link.getSentBytes()));
       bytes.dataPoint(count(ends.add("direction", "in"), link.getReceivedBytes()));
+      for (BackgroundUse use : link.getBackgroundList()) {
+        background.dataPoint(count(ends.add("kind", use.getKind()), use.getBytes()));
+      }
+      thin.dataPoint(level(ends, link.getLinkClass().endsWith("THIN") ? 1 : 0));
       requests.dataPoint(count(ends, link.getRequests()));
       cost.dataPoint(count(ends, link.getCost()));
       if (link.getMonthBytes() >= 0) {
@@ -51,6 +59,8 @@ public final class SiteMetrics implements MultiCollector {
     }
     return MetricSnapshots.of(
         bytes.build(),
+        background.build(),
+        thin.build(),
         requests.build(),
         cost.build(),
         monthBytes.build(),

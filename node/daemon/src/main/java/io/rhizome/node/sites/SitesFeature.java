@@ -24,7 +24,7 @@ public final class SitesFeature implements Feature {
     accounts =
         new SiteAccounts(
             node.id(),
-            node.traffic(),
+            node.links(),
             node.policy(),
             node.config().data().resolve("links"),
             InstantSource.system());

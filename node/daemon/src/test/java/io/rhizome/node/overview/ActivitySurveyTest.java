@@ -30,14 +30,33 @@ class ActivitySurveyTest {
   private final AtomicLong now = new AtomicLong();
   private final List<NodeId> asked = new ArrayList<>();
   private final Queue<CompletableFuture<NodeActivity>> pending = new ArrayDeque<>();
-  private final ActivitySurvey survey = new ActivitySurvey(this::ask, now::get);
+  private boolean metered;
+  private final ActivitySurvey survey = new ActivitySurvey(this::ask, node -> metered, now::get);
+
+  @Test
+  void asksNodesBehindMeteredLinksRarelyUnlessAllAreWanted() {
+    metered = true;
+    for (int second = 0; second < 30; second++) {
+      var unused = survey.refresh(view(1), false);
+      answerAll();
+      now.addAndGet(1_000_000_000);
+    }
+    assertThat(asked).hasSize(2);
+
+    for (int second = 0; second < 3; second++) {
+      var unused = survey.refresh(view(1), true);
+      answerAll();
+      now.addAndGet(1_000_000_000);
+    }
+    assertThat(asked).hasSize(5);
+  }
 
   @Test
   void viewersShareARunningOrRecentRound() {
-    CompletableFuture<Void> first = survey.refresh(view(3));
+    CompletableFuture<Void> first = survey.refresh(view(3), false);
     answerAll();
     assertThat(first).isCompleted();
-    assertThat(survey.refresh(view(3))).isCompleted();
+    assertThat(survey.refresh(view(3), false)).isCompleted();
     assertThat(asked).hasSize(3);
 
     // A viewer that stops waiting does not end the round.
@@ -89,7 +108,7 @@ class ActivitySurveyTest {
 
   private CompletableFuture<Void> nextRound(int nodes) {
     now.addAndGet(ActivitySurvey.MIN_INTERVAL_NANOS);
-    return survey.refresh(view(nodes));
+    return survey.refresh(view(nodes), false);
   }
 
   private static MembershipView view(int nodes) {

@@ -8,6 +8,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
@@ -62,7 +63,11 @@ final class SiteAccountsTest {
       traffic = new LinkTraffic(SITES.get(number), peer -> SITES.get(IDS.indexOf(peer)));
       accounts =
           new SiteAccounts(
-              id, traffic, policy.store(), directory.resolve("node-" + number), () -> now);
+              id,
+              new LinkProfiles(() -> new MembershipView(id, 0, new TreeMap<>()), traffic),
+              policy.store(),
+              directory.resolve("node-" + number),
+              () -> now);
     }
 
     void send(int to, long gigabytes) {

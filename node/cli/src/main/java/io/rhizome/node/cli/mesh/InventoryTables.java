@@ -2,11 +2,14 @@
 package io.rhizome.node.cli.mesh;
 
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.v1.BackgroundUse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.SiteLink;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
 /** The tables of {@code nodes --resources} and {@code nodes --links}. */
@@ -51,7 +54,11 @@ final class InventoryTables {
             "MONTH",
             "CAP",
             "COST",
-            "STATE");
+            "STATE",
+            "CLASS",
+            "BACKGROUND",
+            "A MONTH",
+            "CONSISTS OF");
     for (NodeOverview node : nodes) {
       for (SiteLink link : node.getReport().getInventory().getLinksList()) {
         table.row(
@@ -66,10 +73,28 @@ final class InventoryTables {
             volume(link.getMonthBytes()),
             volume(link.getMonthlyCapBytes()),
             money(link.getMonthCost()),
-            words(link.getState()));
+            words(link.getState()),
+            words(link.getLinkClass()),
+            total(link, BackgroundUse::getBytesPerSecond, "%.0f B/s"),
+            total(link, BackgroundUse::getGbPerMonth, "%.2f GB"),
+            kinds(link));
       }
     }
     return table;
+  }
+
+  private static String total(SiteLink link, ToDoubleFunction<BackgroundUse> part, String format) {
+    double sum = link.getBackgroundList().stream().mapToDouble(part).sum();
+    return sum == 0 ? "" : String.format(Locale.ROOT, format, sum);
+  }
+
+  /** Lists the kinds of background traffic with their bytes a second, the largest first. */
+  private static String kinds(SiteLink link) {
+    return link.getBackgroundList().stream()
+        .filter(use -> Math.round(use.getBytesPerSecond()) > 0)
+        .sorted(Comparator.comparingDouble(BackgroundUse::getBytesPerSecond).reversed())
+        .map(use -> use.getKind() + " " + Math.round(use.getBytesPerSecond()))
+        .collect(Collectors.joining(", "));
   }
 
   private static String share(long freeBytes, long totalBytes) {

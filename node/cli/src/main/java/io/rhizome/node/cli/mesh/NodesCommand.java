@@ -37,7 +37,9 @@ import picocli.CommandLine.Spec;
       "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",
       "GPUS: utilisation and memory of each GPU.",
-      "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month."
+      "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month.",
+      "BACKGROUND: the node's IP bytes that no client asked for; mean of half an hour.",
+      "CONSISTS OF: its kinds, in bytes a second."
     })
 public final class NodesCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -101,7 +103,7 @@ public final class NodesCommand implements Callable<Integer> {
 
   private void printInventories(NodeClient client, PrintWriter out) {
     GetOverviewResponse overview =
-        client.admin().getOverview(GetOverviewRequest.getDefaultInstance());
+        client.admin().getOverview(GetOverviewRequest.newBuilder().setWaitForAll(true).build());
     if (json) {
       out.println(Json.document(Json.of(overview)));
       return;
