@@ -3,7 +3,7 @@ package io.rhizome.scheduler.placement;
 
 import io.rhizome.gossip.NodeId;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -29,10 +29,10 @@ final class StandingReports {
   /** Covers a report's way, its time as a fresh one, and the way of an intent that counts on it. */
   private static final int COUNTED_ROUNDS = 4 * PlacementTiming.STANDING_FRESH_ROUNDS;
 
-  private final Map<NodeId, Kept> kept = new HashMap<>();
+  private final Map<NodeId, Kept> kept = new LinkedHashMap<>();
 
   /** The round in which each shard was last reported to each owner. */
-  private final Map<Reported, Long> sent = new HashMap<>();
+  private final Map<Reported, Long> sent = new LinkedHashMap<>();
 
   private record Kept(PlacementAgent.Call call, int ownerEpoch, long round) {}
 
