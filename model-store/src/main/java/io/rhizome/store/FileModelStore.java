@@ -8,10 +8,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -58,6 +60,7 @@ public final class FileModelStore {
   private final Consumer<String> warnings;
   private final AtomicLong writers = new AtomicLong();
   private final SortedMap<Digest, SignedManifest> manifests = new TreeMap<>();
+  private final List<Digest> retained = new ArrayList<>();
 
   private boolean complete = true;
 
@@ -124,9 +127,9 @@ public final class FileModelStore {
    * Starts or resumes a chunked download; at most one may be open per file. Throws {@link
    * IOException} if the file exceeds the size limit.
    */
-  public PartialFile resume(Manifest.File file) throws IOException {
+  public synchronized PartialFile resume(Manifest.File file) throws IOException {
     requireWithinSizeLimit(file);
-    return incoming.resume(file, paths(file.digest()));
+    return incoming.resume(file, paths(file.digest()), retained);
   }
 
   /** Returns a file's chunk index, rebuilding it from the file if necessary. */
@@ -146,26 +149,96 @@ public final class FileModelStore {
   /**
    * Reads and verifies a chunk.
    *
-   * @throws java.nio.file.NoSuchFileException if the file is not stored
+   * @throws NoSuchFileException if the file is not stored
    * @throws DamagedFileException if the digest does not match
    */
   public ByteBuffer chunk(Digest digest, Chunk chunk) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(chunk.length());
-    try (FileChannel channel = FileChannel.open(blob(digest), READ)) {
-      long at = chunk.offset();
+    return range(digest, chunk, 0, chunk.length());
+  }
+
+  /**
+   * Reads a range of a chunk, from a stored file or else from its unfinished download. The whole
+   * chunk is verified if the range is its first. Throws like {@link #chunk}.
+   */
+  public ByteBuffer range(Digest digest, Chunk chunk, int offset, int length) throws IOException {
+    if (offset < 0 || length < 1 || length > chunk.length() - offset) {
+      throw new IllegalArgumentException(
+          "a chunk of %d bytes has no range of %d bytes at offset %d"
+              .formatted(chunk.length(), length, offset));
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(offset == 0 ? chunk.length() : length);
+    try (FileChannel channel = openForReading(digest)) {
+      long at = chunk.offset() + offset;
       int read = 0;
       while (bytes.hasRemaining() && read >= 0) {
         read = channel.read(bytes, at);
         at += read;
       }
     }
-    if (bytes.hasRemaining() || !Digest.sha256(bytes.flip()).equals(chunk.digest())) {
+    if (bytes.hasRemaining()
+        || (offset == 0 && !Digest.sha256(bytes.flip()).equals(chunk.digest()))) {
       throw new DamagedFileException(
           "file %s has no chunk %s of %d bytes at offset %d"
               .formatted(
                   digest.shortName(), chunk.digest().shortName(), chunk.length(), chunk.offset()));
     }
-    return bytes;
+    return bytes.slice(0, length);
+  }
+
+  /** A download that is committed moves to the blobs, so they are tried last. */
+  private FileChannel openForReading(Digest digest) throws IOException {
+    if (Files.exists(blob(digest))) {
+      return FileChannel.open(blob(digest), READ);
+    }
+    try {
+      return FileChannel.open(incoming.data(digest), READ);
+    } catch (NoSuchFileException e) {
+      return FileChannel.open(blob(digest), READ);
+    }
+  }
+
+  /**
+   * Finds the chunks of an index in stored files. Only one of their indexes is in memory at a time,
+   * and a file without a readable index is skipped.
+   *
+   * @return a place of each chunk that was found, by its position in {@code wanted}
+   */
+  public SortedMap<Integer, StoredChunk> locate(ChunkIndex wanted, Collection<Manifest.File> files)
+      throws IOException {
+    SortedMap<Digest, List<Integer>> missing = new TreeMap<>();
+    for (int i = 0; i < wanted.chunks().size(); i++) {
+      missing.computeIfAbsent(wanted.chunks().get(i).digest(), d -> new ArrayList<>(1)).add(i);
+    }
+    SortedMap<Integer, StoredChunk> found = new TreeMap<>();
+    for (Manifest.File file : files) {
+      for (Chunk chunk : missing.isEmpty() ? List.<Chunk>of() : indexedChunks(file)) {
+        List<Integer> positions = missing.remove(chunk.digest());
+        if (positions != null) {
+          positions.forEach(i -> found.put(i, new StoredChunk(file.digest(), chunk.offset())));
+        }
+      }
+    }
+    return found;
+  }
+
+  private List<Chunk> indexedChunks(Manifest.File file) throws IOException {
+    try {
+      return IndexFiles.read(paths(file.digest()).index(), file.bytes())
+          .map(ChunkIndex::chunks)
+          .orElse(List.of());
+    } catch (NoSuchFileException e) {
+      return List.of(); // The model has just been removed.
+    }
+  }
+
+  /** Keeps the files of a model that is being fetched from deletion, until {@link #release}. */
+  public synchronized void retain(SignedManifest manifest) {
+    manifest.manifest().files().forEach(file -> retained.add(file.digest()));
+  }
+
+  /** Undoes one {@link #retain}. */
+  public synchronized void release(SignedManifest manifest) {
+    manifest.manifest().files().forEach(file -> retained.remove(file.digest()));
   }
 
   /** Commits a model. Throws {@link IOException} if one of its files is missing. */
@@ -228,12 +301,12 @@ public final class FileModelStore {
   }
 
   /**
-   * Lists the files that no model references. Call only while no upload or download runs, since
-   * their files would be included.
+   * Lists the files that no model references and that are not retained. Call only while no upload
+   * is being committed, since its files would be included.
    */
   public synchronized List<UnreferencedFile> garbage() throws IOException {
     List<UnreferencedFile> found = new ArrayList<>();
-    collect(incoming.files(), UnreferencedFile.Kind.UNFINISHED, found);
+    collect(incoming.filesExcept(retained), UnreferencedFile.Kind.UNFINISHED, found);
     collect(
         Files.isDirectory(damaged) ? children(damaged) : List.of(),
         UnreferencedFile.Kind.DAMAGED,
@@ -326,7 +399,7 @@ public final class FileModelStore {
   }
 
   private synchronized SortedSet<Digest> referenced() {
-    SortedSet<Digest> used = new TreeSet<>();
+    SortedSet<Digest> used = new TreeSet<>(retained);
     for (SignedManifest manifest : manifests.values()) {
       manifest.manifest().files().forEach(file -> used.add(file.digest()));
     }

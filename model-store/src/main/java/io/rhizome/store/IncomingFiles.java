@@ -6,11 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /**
  * The {@code incoming/} directory of a store, with the data and chunk index of each unfinished
- * download. The oldest download is deleted when the limit is reached.
+ * download. The oldest abandoned download is deleted when the limit is reached.
  */
 final class IncomingFiles {
   private static final int MAX_FILES = 16;
@@ -32,22 +33,29 @@ final class IncomingFiles {
     }
   }
 
-  /** All files in the directory, sorted by name. */
-  List<Path> files() throws IOException {
-    return FileModelStore.children(directory);
+  /** The files that belong to none of these downloads, sorted by name. */
+  List<Path> filesExcept(Collection<Digest> running) throws IOException {
+    List<Path> files = FileModelStore.children(directory);
+    running.forEach(digest -> files.removeAll(List.of(data(digest), index(data(digest)))));
+    return files;
   }
 
-  PartialFile resume(Manifest.File file, BlobPaths target) throws IOException {
-    Path data = directory.resolve(file.digest().toString());
+  Path data(Digest file) {
+    return directory.resolve(file.toString());
+  }
+
+  PartialFile resume(Manifest.File file, BlobPaths target, Collection<Digest> running)
+      throws IOException {
+    Path data = data(file.digest());
     if (!Files.exists(data)) {
-      evictOldest();
+      evictOldest(running);
     }
     return new PartialFile(file, data, index(data), target);
   }
 
-  private void evictOldest() throws IOException {
+  private void evictOldest(Collection<Digest> running) throws IOException {
     List<Path> files = new ArrayList<>();
-    for (Path child : files()) {
+    for (Path child : filesExcept(running)) {
       if (!String.valueOf(child.getFileName()).endsWith(INDEX)) {
         files.add(child);
       }

@@ -12,16 +12,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.BitSet;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A file whose chunks are downloaded in any order. It survives restarts: existing chunks are
- * verified against the index and kept. The file is invisible in the store until {@link #commit}.
+ * verified against the index and kept, and so are the beginnings of unfinished ones. The file is
+ * invisible in the store until {@link #commit}.
  *
- * <p>Only {@link #write} may be called concurrently. Blocks on disk.
+ * <p>Only {@link #write} and {@link #writeRange} may be called concurrently. Blocks on disk.
  */
 public final class PartialFile implements AutoCloseable {
+  /** Ranges begin at multiples of this size within their chunk. */
+  public static final int BLOCK_BYTES = 4 << 10;
+
   private static final int READ_BYTES = 1 << 18;
+  private static final int MAX_BEGUN = 64;
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES).asReadOnlyBuffer();
 
   private final Manifest.File file;
   private final Path data;
@@ -30,6 +39,19 @@ public final class PartialFile implements AutoCloseable {
   private final FileChannel channel;
   private MessageDigest whole = Digest.newSha256();
   private long digested;
+
+  /**
+   * What a file contains so far.
+   *
+   * @param chunks the positions of the verified chunks
+   * @param begunBytes the unverified bytes at the start of some other chunks, by position
+   */
+  public record Contents(BitSet chunks, SortedMap<Integer, Integer> begunBytes) {
+    /** Whole chunks only. */
+    public Contents(BitSet chunks) {
+      this(chunks, new TreeMap<>());
+    }
+  }
 
   PartialFile(Manifest.File file, Path data, Path indexFile, BlobPaths target) throws IOException {
     this.file = file;
@@ -51,27 +73,44 @@ public final class PartialFile implements AutoCloseable {
   /**
    * Sets the chunk index, which must match the file size.
    *
-   * @return the positions of the chunks that are already present
+   * @return what is already present
    */
-  public BitSet useIndex(ChunkIndex index) throws IOException {
+  public Contents useIndex(ChunkIndex index) throws IOException {
     if (index.bytes() != file.bytes()) {
       throw new IllegalArgumentException(
           "an index of %d bytes for a file of %d".formatted(index.bytes(), file.bytes()));
     }
     IndexFiles.write(indexFile, index);
     restart();
-    BitSet here = new BitSet(index.chunks().size());
+    Contents here = new Contents(new BitSet(index.chunks().size()));
     ByteBuffer buffer = ByteBuffer.allocate(Chunker.MAX_BYTES);
     long size = channel.size();
     for (int i = 0; i < index.chunks().size(); i++) {
       Chunk chunk = index.chunks().get(i);
-      if (chunk.offset() + chunk.length() <= size) {
-        buffer.clear().limit(chunk.length());
-        readFully(buffer, chunk.offset());
-        here.set(i, Digest.sha256(buffer.flip()).equals(chunk.digest()));
+      buffer.clear().limit((int) Math.max(0, Math.min(chunk.length(), size - chunk.offset())));
+      readFully(buffer, chunk.offset());
+      int written = writtenBytes(buffer.flip());
+      if (buffer.limit() == chunk.length() && Digest.sha256(buffer).equals(chunk.digest())) {
+        here.chunks().set(i);
+      } else if (written > 0
+          && written + BLOCK_BYTES <= chunk.length()
+          && here.begunBytes().size() < MAX_BEGUN) {
+        here.begunBytes().put(i, written);
       }
     }
     return here;
+  }
+
+  /**
+   * Counts the bytes before the first block of zeros, which is how a gap in the file reads. A wrong
+   * guess costs only time, since the chunk is verified in the end.
+   */
+  private static int writtenBytes(ByteBuffer chunk) {
+    int at = 0;
+    while (at + BLOCK_BYTES <= chunk.limit() && !chunk.slice(at, BLOCK_BYTES).equals(ZEROS)) {
+      at += BLOCK_BYTES;
+    }
+    return at;
   }
 
   /**
@@ -83,7 +122,14 @@ public final class PartialFile implements AutoCloseable {
     if (bytes.remaining() != chunk.length() || !Digest.sha256(bytes).equals(chunk.digest())) {
       return false;
     }
-    long at = chunk.offset();
+    writeRange(chunk, 0, bytes);
+    return true;
+  }
+
+  /** Writes unverified bytes at an offset within a chunk. */
+  public void writeRange(Chunk chunk, int offset, ByteBuffer bytes) throws IOException {
+    Objects.checkFromIndexSize(offset, bytes.remaining(), chunk.length());
+    long at = chunk.offset() + offset;
     try {
       while (bytes.hasRemaining()) {
         at += channel.write(bytes, at);
@@ -91,7 +137,13 @@ public final class PartialFile implements AutoCloseable {
     } catch (IOException e) {
       throw DurableFiles.cannot("write", data, e);
     }
-    return true;
+  }
+
+  /** True if the written ranges of a chunk match its digest. */
+  public boolean verify(Chunk chunk) throws IOException {
+    MessageDigest sha256 = Digest.newSha256();
+    hash(sha256, chunk.offset(), chunk.offset() + chunk.length());
+    return Digest.of(sha256.digest()).equals(chunk.digest());
   }
 
   /**
@@ -146,12 +198,16 @@ public final class PartialFile implements AutoCloseable {
   }
 
   private void digest(long end) throws IOException {
+    hash(whole, digested, end);
+    digested = Math.max(digested, end);
+  }
+
+  private void hash(MessageDigest sha256, long from, long end) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
-    while (digested < end) {
-      buffer.clear().limit((int) Math.min(READ_BYTES, end - digested));
-      readFully(buffer, digested);
-      digested += buffer.flip().remaining();
-      whole.update(buffer);
+    for (long at = from; at < end; at += READ_BYTES) {
+      buffer.clear().limit((int) Math.min(READ_BYTES, end - at));
+      readFully(buffer, at);
+      sha256.update(buffer.flip());
     }
   }
 

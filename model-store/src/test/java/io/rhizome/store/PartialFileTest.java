@@ -42,7 +42,7 @@ class PartialFileTest {
   void putsChunksTogetherInAnyOrder() throws IOException {
     try (PartialFile partial = store.resume(file)) {
       assertThat(partial.index()).isEmpty();
-      assertThat(partial.useIndex(index)).isEqualTo(new BitSet());
+      assertThat(partial.useIndex(index).chunks()).isEqualTo(new BitSet());
       for (int i : new int[] {3, 0, 2, 1}) {
         assertThat(store.has(file)).isFalse();
         assertThat(write(partial, i, CONTENT)).isTrue();
@@ -77,7 +77,7 @@ class PartialFileTest {
       BitSet right = new BitSet();
       right.set(0);
       right.set(3);
-      assertThat(partial.useIndex(index)).isEqualTo(right);
+      assertThat(partial.useIndex(index).chunks()).isEqualTo(right);
       write(partial, 1, CONTENT);
       write(partial, 2, CONTENT);
       partial.commit(index);
@@ -97,7 +97,7 @@ class PartialFileTest {
       assertThat(write(partial, 3, CONTENT)).isTrue();
     }
     try (PartialFile partial = store.resume(file)) {
-      assertThat(partial.useIndex(index).cardinality()).isEqualTo(1);
+      assertThat(partial.useIndex(index).chunks().cardinality()).isEqualTo(1);
     }
   }
 
@@ -119,7 +119,7 @@ class PartialFileTest {
       assertThat(store.has(file)).isFalse();
       assertThat(partial.index()).isEmpty();
 
-      assertThat(partial.useIndex(index).cardinality()).isEqualTo(3);
+      assertThat(partial.useIndex(index).chunks().cardinality()).isEqualTo(3);
       write(partial, 1, CONTENT);
       partial.commit(index);
     }

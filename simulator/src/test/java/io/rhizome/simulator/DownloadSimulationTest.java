@@ -1,200 +1,270 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator;
 
+import static io.rhizome.simulator.SimulatedSwarm.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.gossip.NodeId;
-import io.rhizome.store.Chunk;
-import io.rhizome.store.ChunkIndex;
-import io.rhizome.store.Digest;
-import io.rhizome.store.swarm.Download;
-import io.rhizome.store.swarm.DownloadConfig;
-import io.rhizome.store.swarm.DownloadStep;
-import io.rhizome.store.swarm.RateCap;
+import io.rhizome.simulator.SimulatedSwarm.Conduct;
+import io.rhizome.simulator.SimulatedSwarm.Node;
+import io.rhizome.simulator.SimulatedSwarm.Site;
+import io.rhizome.store.Chunker;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Tests {@link Download} with packet loss, a peer that sends corrupt data, a peer that fails, and a
- * crash of the downloading node.
- */
+/** Small swarms in virtual time. Unless stated, 33 MB cross uplinks of 20 Mbit/s. */
 @Tag("slow")
 class DownloadSimulationTest {
-  private static final long SECOND = 1_000_000_000L;
-  private static final int CHUNKS = 400;
-  private static final DownloadConfig CONFIG = new DownloadConfig(4, 12, SECOND, SECOND / 10, 8);
+  private static final long WIDE = 20_000_000;
+  private static final int CHUNKS = 30;
 
-  @ParameterizedTest(name = "seed {0}")
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void completesDespiteLossCorruptionPeerFailureAndACrash(long seed) {
-    Run run = new Run(seed);
-    run.toTheEnd();
+  private final Site a = new Site("a", WIDE, 10);
+  private final Site b = new Site("b", WIDE, 40);
+  private final Site c = new Site("c", WIDE, 120);
 
-    assertThat(run.end).as("seed %d", seed).isEqualTo("Complete[]");
-    assertThat(run.here.cardinality()).as("seed %d", seed).isEqualTo(CHUNKS);
-    assertThat(run.lies).as("lives in which the liar is caught once, seed %d", seed).isEqualTo(2);
-    assertThat(run.time.nowNanos()).as("seed %d", seed).isLessThan(300 * SECOND);
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, 5);
   }
 
   @ParameterizedTest(name = "seed {0}")
-  @ValueSource(longs = {1, 2})
-  void theSameSeedTakesTheSameSteps(long seed) {
-    Run run = new Run(seed);
-    run.toTheEnd();
-    Run again = new Run(seed);
-    again.toTheEnd();
+  @MethodSource("seeds")
+  void sendsAboutOneCopyAcrossEachUplinkAndBuildsLittleQueue(long seed) {
+    SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+    swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, a, b, b, c, c);
 
-    assertThat(again.trace).isEqualTo(run.trace);
+    double seconds = swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(seconds).isLessThan(1.45 * lineSeconds(swarm, a));
+    assertThat(swarm.copies(a.out)).isLessThan(1.25);
+    assertThat(swarm.copies(b.in)).isLessThan(1.1);
+    assertThat(swarm.copies(c.in)).isLessThan(1.1);
+    assertThat(a.out.p95WaitNanos()).isLessThan(SECOND / 10);
+  }
+
+  @Test
+  void fillsAThinLinkWithoutFillingItsQueue() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 1);
+    Site thin = new Site("thin", 64_000, 390);
+    swarm.holder(a);
+    Node node = swarm.node(thin).fetch();
+
+    assertThat(swarm.finish()).isLessThan(1.15 * lineSeconds(swarm, thin));
+
+    assertThat(node.complete).isTrue();
+    assertThat(swarm.copies(thin.in)).isEqualTo(1);
+    assertThat(thin.in.p95WaitNanos()).isLessThan(SECOND);
+  }
+
+  @Test
+  void aSiteBehindAThinLinkFetchesOneCopy() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 3);
+    Site thin = new Site("thin", 64_000, 390);
+    swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, thin, thin);
+
+    swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(thin.in)).isLessThan(1.05);
+  }
+
+  @Test
+  void aWideSourceSendsChunksAgainIfTheOtherSitesAreSlowToPassThemOn() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(new Site("cloud", 10 * WIDE, 5));
+    Node slow = swarm.node(new Site("slow", WIDE / 40, 10)).fetch();
+    swarm.runUntil(() -> slow.have.cardinality() == CHUNKS / 2);
+    long began = swarm.time.nowNanos();
+    Node fast = swarm.node(b).fetch();
+
+    swarm.runUntil(() -> fast.complete);
+
+    assertThat((swarm.time.nowNanos() - began) / 1e9).isLessThan(1.5 * lineSeconds(swarm, b));
   }
 
   @ParameterizedTest(name = "seed {0}")
-  @ValueSource(longs = {1, 2, 3})
-  void neverExceedsItsRequestLimits(long seed) {
-    Run run = new Run(seed);
-    run.toTheEnd();
+  @MethodSource("seeds")
+  void finishesIfTheSourceDiesOnceEveryChunkHasLeftIt(long seed) {
+    SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+    Node source = swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, b, b, c, c);
+    swarm.runUntil(
+        () ->
+            fetchers.stream().flatMap(node -> node.have.stream().boxed()).distinct().count()
+                == CHUNKS);
 
-    assertThat(run.mostOpen).isBetween(CONFIG.maxPerPeer(), CONFIG.maxInFlight());
-    assertThat(run.mostOpenAtOnePeer).isLessThanOrEqualTo(CONFIG.maxPerPeer());
+    source.kill();
+    swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete);
   }
 
-  /**
-   * A download from five peers. Peer 0 sends corrupt data, peer 1 fails and returns, and the node
-   * crashes halfway.
-   */
-  private static final class Run {
-    final VirtualTime time = new VirtualTime();
-    final EventQueue events = new EventQueue(time);
-    final Random random;
-    final SimNetwork network;
-    final ChunkIndex index = index();
-    final List<NodeId> peers = new ArrayList<>();
-    final List<String> trace = new ArrayList<>();
-    final BitSet here = new BitSet();
-    final List<DownloadStep.Ask> open = new ArrayList<>();
-    List<NodeId> holders;
-    Download download;
-    String end = "";
-    int life;
-    int lies;
-    int mostOpen;
-    int mostOpenAtOnePeer;
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void aNodeThatRestartsAtHalfFetchesFewChunksTwice(long seed) {
+    SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+    swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, a, b, b, c, c);
+    Node victim = fetchers.get(1);
+    swarm.runUntil(() -> victim.have.cardinality() >= CHUNKS / 2);
 
-    Run(long seed) {
-      random = new Random(seed);
-      network = new SimNetwork(time, new Random(random.nextLong()));
-      network.loss(0.02);
-      for (int i = 0; i < 5; i++) {
-        byte[] id = new byte[NodeId.BYTES];
-        id[0] = (byte) i;
-        peers.add(NodeId.of(id));
-      }
-      holders = peers;
-      download = begin();
+    victim.kill();
+    swarm.events.at(swarm.time.nowNanos() + 2 * SECOND, victim::fetch);
+    swarm.runUntil(() -> fetchers.stream().allMatch(node -> node.complete));
+
+    assertThat(victim.receivedBytes).isLessThan(swarm.index.bytes() + 4L * Chunker.TARGET_BYTES);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void peersThatDieStallOrSendWrongBytesCostOnlyTheirChunks(long seed) {
+    SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+    swarm.holder(a);
+    swarm.holder(b).conduct = Conduct.SENDS_WRONG_BYTES;
+    swarm.holder(c).conduct = Conduct.SILENT;
+    Node mortal = swarm.node(c).fetch();
+    List<Node> fetchers = fetch(swarm, b, b, c, c);
+    swarm.events.at(12 * SECOND, mortal::kill);
+
+    assertThat(swarm.finish()).isLessThan(60);
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(fetchers).allMatch(node -> node.receivedBytes < 1.25 * swarm.index.bytes());
+  }
+
+  @Test
+  void waitsOutAnOutageAndKeepsItsProgress() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, b, b);
+    swarm.events.at(6 * SECOND, () -> b.cut = true);
+    swarm.events.at(50 * SECOND, () -> b.cut = false);
+
+    swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(b.in)).isLessThan(1.1);
+  }
+
+  @Test
+  void failsOnceTheOnlyHolderHasBeenGoneForLong() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    Node source = swarm.holder(a);
+    List<Node> fetchers = fetch(swarm, b, b, c);
+    swarm.events.at(5 * SECOND, source::kill);
+
+    assertThat(swarm.finish()).isBetween(90.0, 120.0);
+
+    assertThat(fetchers).allMatch(node -> node.failure.contains(source.id.shortName()));
+  }
+
+  @Test
+  void takesFromItsSiteWhatANodeThereHasInOtherFiles() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a);
+    swarm.node(b).have.set(1, CHUNKS);
+    Node node = swarm.node(b).fetch();
+
+    swarm.finish();
+
+    assertThat(node.complete).isTrue();
+    assertThat(b.in.payloadBytes).isEqualTo(swarm.index.chunks().get(0).length());
+  }
+
+  @Test
+  void usesAPricedLinkOnlyIfNoFreeOneLeadsToAHolder() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    a.price = 8;
+    Node dear = swarm.holder(a);
+    Node free = swarm.holder(c);
+    Node node = swarm.node(b).fetch();
+    swarm.runUntil(() -> node.have.cardinality() == CHUNKS / 2);
+    assertThat(dear.servedBytes).isZero();
+
+    free.kill();
+    swarm.finish();
+
+    assertThat(node.complete).isTrue();
+  }
+
+  @Test
+  void aFastHolderTakesOverTheLastChunkOfASlowOne() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(new Site("thin", 128_000, 10));
+    swarm.holder(a);
+    swarm.node(b).fetch();
+
+    assertThat(swarm.finish()).isLessThan(1.2 * lineSeconds(swarm, b));
+    assertThat(swarm.copies(b.in)).isEqualTo(1);
+  }
+
+  @Test
+  void fetchesWholeChunksFromRelease02AndSharesThem() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a).conduct = Conduct.RELEASE_0_2;
+    List<Node> fetchers = fetch(swarm, c, c);
+
+    assertThat(swarm.finish()).isLessThan(1.3 * lineSeconds(swarm, a));
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(c.in)).isLessThan(1.15);
+  }
+
+  @Test
+  void obeysTheRateLimit() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 10);
+    swarm.holder(a);
+    Node node = swarm.node(a);
+    node.maxRate = 100_000;
+    node.fetch();
+
+    double capped = (double) swarm.index.bytes() / node.maxRate;
+    assertThat(swarm.finish()).isBetween(0.99 * capped, 1.05 * capped);
+    assertThat(node.complete).isTrue();
+  }
+
+  @Test
+  void manySitesShareTheWorkOfTheSource() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 100);
+    swarm.holder(a);
+    List<Node> fetchers = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      Site site = new Site("s" + i, WIDE, 10 + 5 * i);
+      fetchers.addAll(fetch(swarm, site, site, site));
     }
 
-    private static ChunkIndex index() {
-      List<Chunk> chunks = new ArrayList<>();
-      for (int i = 0; i < CHUNKS; i++) {
-        chunks.add(new Chunk((long) i << 20, 1 << 20, Digest.sha256(new byte[] {(byte) i})));
-      }
-      return new ChunkIndex(chunks);
+    double seconds = swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete && swarm.copies(node.site.in) < 1.1);
+    assertThat(seconds).isLessThan(1.7 * lineSeconds(swarm, a));
+  }
+
+  @Test
+  void theSameSeedTakesTheSameSteps() {
+    List<List<String>> traces = new ArrayList<>();
+    for (int run = 0; run < 2; run++) {
+      SimulatedSwarm swarm = new SimulatedSwarm(7, 10);
+      Site far = new Site("far", WIDE, 40);
+      swarm.holder(new Site("near", WIDE, 10));
+      fetch(swarm, far, far, new Site("other", WIDE, 20));
+      swarm.finish();
+      traces.add(swarm.trace);
     }
 
-    private Download begin() {
-      Random choices = new Random(random.nextLong());
-      return new Download(index, here, CONFIG, new RateCap(0, 0), choices, time.nowNanos());
-    }
+    assertThat(traces.get(1)).isNotEmpty().isEqualTo(traces.get(0));
+  }
 
-    void toTheEnd() {
-      NodeId mortal = peers.get(1);
-      events.at(SECOND / 5, () -> network.partition(List.of(mortal.toString()), List.of("self")));
-      events.at(3 * SECOND, () -> view(peers.stream().filter(p -> !p.equals(mortal)).toList()));
-      events.at(6 * SECOND, network::heal);
-      events.at(7 * SECOND, () -> view(peers));
-      view(peers);
-      tick(0);
-      for (long now = SECOND; end.isEmpty() && now < 300 * SECOND; now += SECOND) {
-        events.runUntil(now);
-      }
-    }
+  private static List<Node> fetch(SimulatedSwarm swarm, Site... sites) {
+    return List.of(sites).stream().map(site -> swarm.node(site).fetch()).toList();
+  }
 
-    private void view(List<NodeId> now) {
-      holders = now;
-      act(download.onPeers(time.nowNanos(), holders));
-    }
-
-    private void tick(int ofLife) {
-      if (end.isEmpty() && ofLife == life) {
-        act(download.onTick(time.nowNanos()));
-        long next = Math.max(time.nowNanos() + 1, download.nextDeadlineNanos());
-        events.at(next, () -> tick(ofLife));
-      }
-    }
-
-    /**
-     * Crashes the node. Written chunks are kept and never requested again; chunks in flight are
-     * lost.
-     */
-    private void crash() {
-      life++;
-      open.clear();
-      download = begin();
-      act(download.onPeers(time.nowNanos(), holders));
-      tick(life);
-    }
-
-    private void act(List<DownloadStep> steps) {
-      for (DownloadStep step : steps) {
-        trace.add(time.nowNanos() + " " + step);
-        if (step instanceof DownloadStep.Ask ask) {
-          assertThat(here.get(ask.chunk())).as("asked for what is here").isFalse();
-          open.add(ask);
-          count(ask.peer());
-          send(ask, life);
-        } else if (step instanceof DownloadStep.Cancel cancel) {
-          open.remove(cancel.ask());
-        } else {
-          end = step.toString();
-        }
-      }
-    }
-
-    private void count(NodeId peer) {
-      mostOpen = Math.max(mostOpen, open.size());
-      int there = (int) open.stream().filter(ask -> ask.peer().equals(peer)).count();
-      mostOpenAtOnePeer = Math.max(mostOpenAtOnePeer, there);
-    }
-
-    private void send(DownloadStep.Ask ask, int ofLife) {
-      String peer = ask.peer().toString();
-      OptionalLong there = network.delayNanos("self", peer);
-      OptionalLong back = network.delayNanos(peer, "self");
-      if (there.isPresent() && back.isPresent()) {
-        long at = time.nowNanos() + there.getAsLong() + back.getAsLong();
-        events.at(at, () -> arrive(ask, ofLife));
-      }
-    }
-
-    private void arrive(DownloadStep.Ask ask, int ofLife) {
-      if (ofLife != life || !open.remove(ask)) {
-        return;
-      }
-      if (ask.peer().equals(peers.get(0))) {
-        lies++;
-        act(download.onWrongBytes(time.nowNanos(), ask));
-        return;
-      }
-      here.set(ask.chunk());
-      act(download.onChunk(time.nowNanos(), ask, false));
-      if (life == 0 && here.cardinality() == CHUNKS / 2) {
-        crash();
-      }
-    }
+  private static double lineSeconds(SimulatedSwarm swarm, Site site) {
+    return (double) swarm.index.bytes() / site.bytesPerSecond;
   }
 }

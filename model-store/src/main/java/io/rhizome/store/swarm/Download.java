@@ -3,92 +3,120 @@ package io.rhizome.store.swarm;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.ChunkIndex;
+import io.rhizome.store.Chunker;
+import io.rhizome.store.PartialFile;
+import io.rhizome.store.swarm.DownloadStep.Ask;
+import io.rhizome.store.swarm.DownloadStep.Call;
+import io.rhizome.store.swarm.DownloadStep.Tell;
+import io.rhizome.store.swarm.Neighbour.State;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules the chunk requests of one file across peers.
+ * Fetches one file from a swarm of holders and other fetching nodes.
  *
  * <pre>
- * chunk      on                              becomes
- * missing    a usable peer has a free slot   requested  (Ask)
- * requested  correct bytes arrive            present    (Complete after the last)
- * requested  wrong bytes arrive              missing    peer is banned
- * requested  failure or stall                missing    back-off; ban after maxFailures
- * requested  the peer leaves                 missing    (Cancel)
- * no peer left while chunks are missing      Failed
+ * chunk      on                                   becomes
+ * missing    a path has room, and a peer has it   requested  (Ask, range by range)
+ * requested  its last range arrives               written    (Verify)
+ * requested  its peer fails, stalls or leaves     missing    the ranges that arrived are kept
+ * written    the digest matches                   present    (Tell; Complete after the last)
+ * written    the digest does not match            missing    (Banned, if one peer sent it all)
  * </pre>
  *
- * <p>Responses to closed requests are ignored. Each peer has a window of open requests. It starts
- * at {@value #FIRST_WINDOW}, grows by one per chunk and halves on a failure or stall, which avoids
- * overloading slow links. The peer with the fewest open requests is used next, with random ties.
- * Inference has priority: while inference requests are queued locally, only one chunk is requested
- * at a time. While they are queued on a peer, that peer's window is one.
+ * <p>{@link Neighbourhood} decides whom to talk to, {@link ChunkChoice} what to request, and a
+ * {@link DelayWindow} for each path how much. Near the end, a faster path takes over the rest of a
+ * slower one's chunk, so no byte is requested twice. Inference has priority: while requests are
+ * queued on this node or on a peer, about one chunk is in flight from there.
  *
- * <p>Each event method returns the steps to execute in order. No steps follow {@link
- * DownloadStep.Complete} or {@link DownloadStep.Failed}. Call {@link #onTick} at {@link
- * #nextDeadlineNanos}. Not thread-safe.
+ * <p>The download fails at once if every peer has refused or sent wrong bytes. If peers are only
+ * out of reach, it fails after {@link DownloadConfig#patienceNanos} without progress.
+ *
+ * <p>Each event method returns the steps to execute in order. Results of closed calls are ignored.
+ * No steps follow {@link DownloadStep.Complete} or {@link DownloadStep.Failed}. Call {@link
+ * #onTick} at {@link #nextDeadlineNanos}. Not thread-safe.
  */
 public final class Download {
-  private static final int FIRST_WINDOW = 2;
-  private static final int MAX_DOUBLINGS = 20;
+  private static final long TICK_NANOS = 100_000_000L;
 
+  /** The paths from other sites that a site uses at once. More would delay each chunk. */
+  private static final int SITE_PATHS = 8;
+
+  private static final int MIN_NODE_PATHS = 2;
+  private static final int MAX_PEER_ASKS = 64;
+
+  /** A peer that others can replace has stalled after so many of its usual answer times. */
+  private static final int STALL_LATENCIES = 8;
+
+  private final NodeId self;
   private final ChunkIndex index;
-  private final BitSet present;
-  private final BitSet asked = new BitSet();
   private final DownloadConfig config;
   private final RateCap cap;
-  private final RandomGenerator random;
-  private final SortedMap<NodeId, Source> sources = new TreeMap<>();
-  private final SortedSet<NodeId> banned = new TreeSet<>();
-  private final SortedMap<Long, Open> open = new TreeMap<>();
+  private final Neighbourhood peers;
+  private final ChunkChoice choice;
+  private final BitSet present;
+  private final SortedMap<Integer, ChunkAssembly> begun = new TreeMap<>();
+  private final SortedMap<Long, OpenAsk> asks = new TreeMap<>();
+  private final SortedMap<NodeId, Tell> tells = new TreeMap<>();
+  private final List<DownloadStep> steps = new ArrayList<>();
   private String lastFailure = "no known peer has the file";
+  private long presentBytes;
+  private long receivedBytes;
+  private long bytesInFlight;
+  private long progressAt;
+
+  /** Counts the changes of this node's holdings that peers should hear of. */
+  private long change = 1;
+
+  /** True if a peer has left that may return with the missing chunks. */
+  private boolean awaitsReturn;
+
   private boolean requestsWait;
   private long nextNumber;
   private long wakeNanos;
   private boolean ended;
 
-  private static final class Source {
-    int window = FIRST_WINDOW;
-    int asks;
-    int failures;
-    long backoffUntil;
-    boolean requestsWait;
-
-    Source(long nowNanos) {
-      backoffUntil = nowNanos;
-    }
-  }
-
-  private record Open(DownloadStep.Ask ask, long stallsAt) {}
+  private record OpenAsk(
+      Ask ask, Neighbour peer, ChunkAssembly assembly, DelayWindow.Flight flight) {}
 
   /**
    * Creates a download, which starts with the first {@link #onPeers}.
    *
-   * @param present the index positions of the chunks already present; copied
-   * @param cap may be shared with other downloads on the same thread
+   * @param site this node's site; empty if it has none
+   * @param onDisk what an earlier download or other files have supplied
+   * @param cap may be shared with other downloads
    */
   public Download(
+      NodeId self,
+      String site,
       ChunkIndex index,
-      BitSet present,
+      PartialFile.Contents onDisk,
       DownloadConfig config,
       RateCap cap,
       RandomGenerator random,
       long nowNanos) {
+    this.self = self;
     this.index = index;
-    this.present = (BitSet) present.clone();
     this.config = config;
     this.cap = cap;
-    this.random = random;
+    this.peers = new Neighbourhood(site, index.chunks().size(), config);
+    this.choice = new ChunkChoice(self, index, peers, config.stallNanos(), random, nowNanos);
+    this.present = (BitSet) onDisk.chunks().clone();
+    this.presentBytes = present.stream().mapToLong(this::length).sum();
+    this.progressAt = nowNanos;
     this.wakeNanos = nowNanos;
+    onDisk
+        .begunBytes()
+        .forEach(
+            (chunk, bytes) -> begun.put(chunk, new ChunkAssembly(chunk, length(chunk), bytes)));
   }
 
   /** The latest time for the next {@link #onTick}. */
@@ -96,9 +124,31 @@ public final class Download {
     return wakeNanos;
   }
 
-  /** The number of peers with open chunk requests. */
+  /** The number of peers with open requests for ranges. */
   public int peersAsked() {
-    return (int) sources.values().stream().filter(source -> source.asks > 0).count();
+    return (int) peers.all().stream().filter(peer -> peer.openAsks > 0).count();
+  }
+
+  /** The bytes that a restarted download would not fetch again. */
+  public long bytesHere() {
+    return presentBytes + begun.values().stream().mapToLong(ChunkAssembly::leadingBytes).sum();
+  }
+
+  /** The position of the first missing chunk, or the number of chunks. */
+  public int firstMissing() {
+    return present.nextClearBit(0);
+  }
+
+  /** What this node has and fetches now. */
+  public Holdings holdings() {
+    BitSet fetching = new BitSet();
+    asks.values().forEach(open -> fetching.set(open.ask().chunk()));
+    for (Neighbour peer : peers.all()) {
+      if (peer.path.turn != null) {
+        fetching.set(peer.path.turn.assembly().chunk);
+      }
+    }
+    return new Holdings((BitSet) present.clone(), fetching, receivedBytes);
   }
 
   /** Sets whether inference requests are queued on this node. */
@@ -106,202 +156,452 @@ public final class Download {
     requestsWait = wait;
   }
 
-  /** Sets the peers that have the file. Banned peers stay banned. */
-  public List<DownloadStep> onPeers(long nowNanos, Collection<NodeId> peers) {
-    List<DownloadStep> steps = new ArrayList<>();
-    for (NodeId peer : List.copyOf(sources.keySet())) {
-      if (!peers.contains(peer)) {
-        lastFailure = peer.shortName() + " left";
-        drop(peer, steps);
+  /** Sets the usable holders, nearest first, and the other usable nodes of this site. */
+  public List<DownloadStep> onPeers(long nowNanos, Collection<SwarmPeer> members) {
+    for (Neighbour gone : peers.list(nowNanos, members)) {
+      if (gone.peer.holder() || gone.state == State.FETCHING) {
+        lastFailure = gone.id().shortName() + " left";
+        awaitsReturn = true;
       }
+      drop(gone);
     }
-    for (NodeId peer : peers) {
-      if (!banned.contains(peer)) {
-        sources.computeIfAbsent(peer, p -> new Source(nowNanos));
-      }
+    return onTick(nowNanos);
+  }
+
+  /** Handles the holdings of a peer that called this node. {@link Audience} answers the call. */
+  public List<DownloadStep> onHoldings(long nowNanos, SwarmPeer sender, Holdings holdings) {
+    peers.onHoldings(nowNanos, sender, holdings);
+    return onTick(nowNanos);
+  }
+
+  /** Handles a peer's answer to this node's holdings. */
+  public List<DownloadStep> onOffer(long nowNanos, Tell tell, Offer offer) {
+    Neighbour peer = peers.get(tell.peer());
+    if (!close(tell) || peer == null) {
+      return List.of();
     }
-    step(nowNanos, steps);
-    return steps;
+    peer.path.window.onRoundTrip(nowNanos, nowNanos - peer.toldAt);
+    List<SwarmPeer> others = offer.others().stream().filter(p -> !p.id().equals(self)).toList();
+    peers.onOffer(
+        nowNanos, peer, new Offer(offer.kind(), offer.holdings(), offer.exported(), others));
+    return onTick(nowNanos);
+  }
+
+  /** Records that a part of an answer has arrived, so its peer has not stalled. */
+  public void onProgress(long nowNanos, Ask ask) {
+    OpenAsk open = asks.get(ask.number());
+    if (open != null) {
+      open.peer().heardAt = nowNanos;
+      progressAt = nowNanos;
+    }
   }
 
   /**
-   * Handles a verified chunk.
+   * Handles a range that has been written.
    *
+   * @param arrivedAt the time before it waited for the disk, which says nothing about the path
    * @param requestsWait true if the peer reported queued inference requests
    */
-  public List<DownloadStep> onChunk(long nowNanos, DownloadStep.Ask ask, boolean requestsWait) {
-    if (!close(ask)) {
+  public List<DownloadStep> onRange(long nowNanos, long arrivedAt, Ask ask, boolean requestsWait) {
+    onProgress(nowNanos, ask);
+    OpenAsk open = close(ask);
+    if (open == null) {
       return List.of();
     }
-    present.set(ask.chunk());
-    Source source = sources.get(ask.peer());
-    if (source != null) {
-      source.failures = 0;
-      source.window = Math.min(config.maxPerPeer(), source.window + 1);
-      source.requestsWait = requestsWait;
+    Neighbour peer = open.peer();
+    peer.path.window.onAnswer(arrivedAt, open.flight());
+    peer.failures = 0;
+    peer.requestsWait = requestsWait;
+    receivedBytes += ask.length();
+    open.assembly().onArrived(ask);
+    if (!open.assembly().hasAsked() && !open.assembly().hasUnasked()) {
+      steps.add(new DownloadStep.Verify(ask.chunk()));
+    }
+    if (!fill(nowNanos, peer.path)) {
+      return onTick(nowNanos);
+    }
+    return takeSteps();
+  }
+
+  /** Handles the result of a {@link DownloadStep.Verify}. */
+  public List<DownloadStep> onVerified(long nowNanos, int chunk, boolean matches) {
+    ChunkAssembly assembly = begun.get(chunk);
+    if (assembly == null || ended) {
+      return List.of();
+    }
+    change++;
+    if (matches) {
+      Neighbour sender = peers.get(assembly.lastSender());
+      if (sender != null) {
+        sender.refusals = 0;
+      }
+      begun.remove(chunk);
+      present.set(chunk);
+      presentBytes += length(chunk);
+      return onTick(nowNanos);
+    }
+    NodeId culprit = assembly.onWrongBytes();
+    if (culprit != null) {
+      lastFailure = culprit.shortName() + " sent wrong bytes";
+      steps.add(new DownloadStep.Banned(culprit, chunk));
+      ban(culprit);
     }
     return onTick(nowNanos);
   }
 
-  /** Handles a chunk that failed verification, and bans the peer. */
-  public List<DownloadStep> onWrongBytes(long nowNanos, DownloadStep.Ask ask) {
-    if (!close(ask)) {
+  /**
+   * Handles a failed call.
+   *
+   * @param refused true if the peer answered with an error, and false if it was not reached
+   */
+  public List<DownloadStep> onFailure(long nowNanos, Call call, String why, boolean refused) {
+    Neighbour peer = peers.get(call.peer());
+    boolean open = call instanceof Tell tell ? close(tell) : asks.containsKey(call.number());
+    if (!open || peer == null) {
       return List.of();
     }
-    List<DownloadStep> steps = new ArrayList<>();
-    lastFailure = ask.peer().shortName() + " sent wrong bytes";
-    banned.add(ask.peer());
-    drop(ask.peer(), steps);
-    step(nowNanos, steps);
-    return steps;
-  }
-
-  /** Handles a failed chunk request. */
-  public List<DownloadStep> onFailure(long nowNanos, DownloadStep.Ask ask, String why) {
-    if (!close(ask)) {
-      return List.of();
-    }
-    penalise(nowNanos, ask.peer(), why);
-    return onTick(nowNanos);
-  }
-
-  /** Cancels stalled requests and issues new ones. */
-  public List<DownloadStep> onTick(long nowNanos) {
-    List<DownloadStep> steps = new ArrayList<>();
-    step(nowNanos, steps);
-    return steps;
-  }
-
-  private void step(long nowNanos, List<DownloadStep> steps) {
-    if (ended) {
-      return;
-    }
-    cancelStalled(nowNanos, steps);
-    if (present.cardinality() == index.chunks().size()) {
-      end(new DownloadStep.Complete(), steps);
-    } else if (sources.isEmpty()) {
-      end(new DownloadStep.Failed(lastFailure), steps);
+    lastFailure = peer.id().shortName() + ": " + why;
+    if (call instanceof Ask ask) {
+      penalise(nowNanos, peer);
+      if (refused && peer.state != State.COMPLETE) {
+        peer.have.clear(ask.chunk());
+      }
     } else {
-      requestChunks(nowNanos, steps);
-      wakeNanos = deadline(nowNanos);
+      peers.onNoOffer(peer);
+    }
+    if (refused && ++peer.refusals >= config.maxRefusals()) {
+      ban(peer.id());
+    }
+    return onTick(nowNanos);
+  }
+
+  /** Cancels stalled calls and issues new ones. */
+  public List<DownloadStep> onTick(long nowNanos) {
+    if (ended) {
+      return List.of();
+    }
+    if (present.cardinality() == index.chunks().size()) {
+      complete();
+      return takeSteps();
+    }
+    cancelStalled(nowNanos);
+    long idleNanos = nowNanos - lastProgress();
+    peers.engage(idleNanos >= config.stallNanos());
+    if (idleNanos >= config.patienceNanos() || isHopeless()) {
+      cancelAll();
+      end(new DownloadStep.Failed(lastFailure));
+    } else {
+      wakeNanos = nowNanos + TICK_NANOS;
+      request(nowNanos);
+      tell(nowNanos, idleNanos >= config.stallNanos());
+    }
+    return takeSteps();
+  }
+
+  /** The last progress of this node or its site, whose chunks this node may be waiting for. */
+  private long lastProgress() {
+    for (Neighbour peer : peers.all()) {
+      if (peer.inSite && peer.receivedBytes > 0 && peer.advancedAt - progressAt > 0) {
+        progressAt = peer.advancedAt;
+      }
+    }
+    return progressAt;
+  }
+
+  private boolean isHopeless() {
+    return !awaitsReturn
+        && peers.all().stream().allMatch(peer -> peer.state == State.IDLE && !offersMissing(peer));
+  }
+
+  private boolean offersMissing(Neighbour peer) {
+    return peer.have.stream().anyMatch(chunk -> !present.get(chunk));
+  }
+
+  private void request(long nowNanos) {
+    List<Neighbour> serving = new ArrayList<>();
+    for (Neighbour peer : peers.all()) {
+      SwarmPath.Turn turn = peer.path.turn;
+      if (turn != null
+          && turn.peer().equals(peer)
+          && (!peer.serves()
+              || (!peer.inSite && choice.isLeftToSite(nowNanos, turn.assembly().chunk)))) {
+        peer.path.turn = null;
+      }
+      if (peer.serves() && nowNanos - peer.restUntil >= 0) {
+        serving.add(peer);
+      }
+    }
+    // A path that has not been measured gets its chance before the fastest.
+    serving.sort(Comparator.comparingLong(peer -> peer.path.window.nanosFor(Chunker.MAX_BYTES)));
+    boolean began = true;
+    while (began) {
+      began = false;
+      for (Neighbour peer : serving) {
+        if (!fill(nowNanos, peer.path) && hasRoom(nowNanos, peer) && beginTurn(nowNanos, peer)) {
+          began = true;
+          fill(nowNanos, peer.path);
+        }
+      }
     }
   }
 
-  private void end(DownloadStep last, List<DownloadStep> steps) {
-    open.values().forEach(left -> steps.add(new DownloadStep.Cancel(left.ask())));
-    open.clear();
+  /** Requests ranges of a path's chunk while there is room. False if the path needs a chunk. */
+  private boolean fill(long nowNanos, SwarmPath path) {
+    SwarmPath.Turn turn = path.turn;
+    if (turn == null) {
+      return false;
+    }
+    Neighbour peer = turn.peer();
+    while (turn.assembly().hasUnasked() && hasRoom(nowNanos, peer)) {
+      Map.Entry<Integer, Integer> range = turn.assembly().ask(rangeBytes(peer));
+      Ask ask =
+          new Ask(nextNumber++, peer.id(), turn.assembly().chunk, range.getKey(), range.getValue());
+      DelayWindow.Flight flight = path.window.send(nowNanos, ask.length());
+      asks.put(ask.number(), new OpenAsk(ask, peer, turn.assembly(), flight));
+      if (peer.openAsks++ == 0) {
+        peer.heardAt = nowNanos;
+      }
+      bytesInFlight += ask.length();
+      cap.spend(ask.length());
+      steps.add(ask);
+    }
+    if (!turn.assembly().hasUnasked()) {
+      path.turn = null;
+    }
+    return path.turn != null;
+  }
+
+  private int rangeBytes(Neighbour peer) {
+    if (peer.sendsWholeChunks()) {
+      return Chunker.MAX_BYTES;
+    }
+    long bytes = Math.min(peer.path.window.rangeBytes(), cap.burstBytes());
+    return (int) Math.max(1, bytes / PartialFile.BLOCK_BYTES) * PartialFile.BLOCK_BYTES;
+  }
+
+  private boolean hasRoom(long nowNanos, Neighbour peer) {
+    DelayWindow window = peer.path.window;
+    // Unless a whole chunk takes long, a second one must be in flight to fill the round trip.
+    boolean second =
+        peer.sendsWholeChunks() && peer.openAsks == 1 && window.rate() > Chunker.MIN_BYTES;
+    if ((window.room() <= 0 && !second)
+        || peer.openAsks >= MAX_PEER_ASKS
+        || bytesInFlight >= (requestsWait ? Chunker.TARGET_BYTES : config.maxBytesInFlight())
+        || (peer.requestsWait && window.inFlight() >= Chunker.TARGET_BYTES)) {
+      return false;
+    }
+    long wait = cap.waitNanos(nowNanos);
+    if (wait > 0) {
+      wakeNanos = Math.min(wakeNanos, nowNanos + wait);
+      // Waiting for this node's own cap is no lack of progress.
+      progressAt = asks.isEmpty() ? nowNanos : progressAt;
+    }
+    return wait == 0;
+  }
+
+  /** Gives a peer's path its next chunk. False if there is none for it. */
+  private boolean beginTurn(long nowNanos, Neighbour peer) {
+    BitSet wanted = (BitSet) peer.have.clone();
+    wanted.andNot(present);
+    if (wanted.isEmpty()) {
+      return false;
+    }
+    begun.values().stream().filter(a -> !a.canPassTo(peer)).forEach(a -> wanted.clear(a.chunk));
+    SwarmPath slower = null;
+    int outsidePaths = 0;
+    for (Neighbour other : peers.all()) {
+      SwarmPath.Turn turn = other.path.turn;
+      if (turn != null && turn.peer().equals(other)) {
+        outsidePaths += other.inSite ? 0 : 1;
+        if (wanted.get(turn.assembly().chunk) && isMuchFaster(peer, other)) {
+          slower = other.path;
+        }
+        wanted.clear(turn.assembly().chunk);
+      }
+    }
+    if (!peer.inSite
+        && outsidePaths >= Math.max(MIN_NODE_PATHS, SITE_PATHS / choice.siteFetchers())) {
+      return false;
+    }
+    BitSet allowed = choice.allowed(nowNanos, peer, wanted);
+    int chunk =
+        begun.keySet().stream()
+            .filter(allowed::get)
+            .findFirst()
+            .orElseGet(() -> choice.choose(nowNanos, peer, allowed));
+    if (chunk < 0 && slower != null) {
+      chunk = takeOver(nowNanos, peer, slower);
+    }
+    if (chunk < 0) {
+      return false;
+    }
+    ChunkAssembly assembly = begun.computeIfAbsent(chunk, i -> new ChunkAssembly(i, length(i), 0));
+    assembly.passTo(peer);
+    peer.path.turn = new SwarmPath.Turn(peer, assembly);
+    change++;
+    return true;
+  }
+
+  private static boolean isMuchFaster(Neighbour peer, Neighbour other) {
+    double rate = other.path.window.rate();
+    return !peer.sendsWholeChunks() && rate > 0 && peer.path.window.rate() > 2 * rate;
+  }
+
+  /** Takes the rest of a slower path's chunk, if the peer may send it. Returns the chunk or -1. */
+  private int takeOver(long nowNanos, Neighbour peer, SwarmPath slower) {
+    BitSet rest = new BitSet();
+    if (slower.turn != null) {
+      rest.set(slower.turn.assembly().chunk);
+    }
+    int chunk = choice.allowed(nowNanos, peer, rest).nextSetBit(0);
+    if (chunk >= 0) {
+      slower.turn = null;
+    }
+    return chunk;
+  }
+
+  private void tell(long nowNanos, boolean starving) {
+    boolean sharesOrigin = peers.hasRelayingSite();
+    Holdings holdings = null;
+    for (Neighbour peer : peers.all()) {
+      long interval = peers.tellIntervalNanos(peer, change, sharesOrigin);
+      if (interval == Long.MAX_VALUE || tells.containsKey(peer.id())) {
+        continue;
+      }
+      if (nowNanos - peer.toldAt < interval) {
+        wakeNanos = Math.min(wakeNanos, peer.toldAt + interval);
+        continue;
+      }
+      holdings = holdings == null ? holdings() : holdings;
+      Tell tell = new Tell(nextNumber++, peer.id(), holdings, starving);
+      tells.put(peer.id(), tell);
+      peer.toldAt = nowNanos;
+      peer.toldChange = change;
+      steps.add(tell);
+    }
+  }
+
+  private void cancelStalled(long nowNanos) {
+    for (Neighbour peer : peers.all()) {
+      if (peer.openAsks > 0 && hasStalled(nowNanos, peer)) {
+        lastFailure = peer.id().shortName() + ": stalled";
+        penalise(nowNanos, peer);
+      }
+      if (nowNanos - peer.toldAt >= config.stallNanos() && tells.containsKey(peer.id())) {
+        lastFailure = peer.id().shortName() + ": no answer";
+        cancelTell(peer);
+        peers.onNoOffer(peer);
+      }
+    }
+  }
+
+  private boolean hasStalled(long nowNanos, Neighbour peer) {
+    long silence = nowNanos - peer.heardAt;
+    long unusual =
+        Math.max(config.stallNanos() / 10, STALL_LATENCIES * peer.path.window.latencyNanos());
+    return silence >= config.stallNanos() || (silence >= unusual && isReplaceable(peer));
+  }
+
+  /** True if a peer on another path, which is no dearer, has a chunk that this one owes. */
+  private boolean isReplaceable(Neighbour peer) {
+    BitSet owed = new BitSet();
+    asks.values().stream()
+        .filter(a -> a.peer().equals(peer))
+        .forEach(a -> owed.set(a.ask().chunk()));
+    return peers.all().stream()
+        .filter(other -> !other.path.equals(peer.path) && other.peer.price() <= peer.peer.price())
+        .anyMatch(other -> other.isReliable() && other.have.intersects(owed));
+  }
+
+  private void penalise(long nowNanos, Neighbour peer) {
+    cancelAsks(peer);
+    peer.failures++;
+    peer.restUntil = nowNanos + peers.restNanos(peer.failures);
+    peer.path.window.restart();
+  }
+
+  private void ban(NodeId id) {
+    peers.ban(id);
+    Neighbour peer = peers.get(id);
+    if (peer != null) {
+      drop(peer);
+    }
+  }
+
+  private void drop(Neighbour peer) {
+    cancelAsks(peer);
+    cancelTell(peer);
+    peers.remove(peer);
+  }
+
+  private void cancelAsks(Neighbour peer) {
+    for (OpenAsk open : List.copyOf(asks.values())) {
+      if (open.peer().equals(peer)) {
+        close(open.ask());
+        peer.path.window.onLost(open.flight());
+        open.assembly().onLost(open.ask());
+        steps.add(new DownloadStep.Cancel(open.ask()));
+        change++;
+      }
+    }
+    if (peer.path.turn != null && peer.path.turn.peer().equals(peer)) {
+      peer.path.turn = null;
+    }
+  }
+
+  private void cancelTell(Neighbour peer) {
+    Tell tell = tells.remove(peer.id());
+    if (tell != null) {
+      steps.add(new DownloadStep.Cancel(tell));
+    }
+  }
+
+  private void cancelAll() {
+    for (Neighbour peer : peers.all()) {
+      cancelAsks(peer);
+      cancelTell(peer);
+    }
+  }
+
+  private void complete() {
+    cancelAll();
+    Holdings all = holdings();
+    for (Neighbour peer : peers.all()) {
+      if (peer.state == State.FETCHING) {
+        steps.add(new Tell(nextNumber++, peer.id(), all, false));
+      }
+    }
+    end(new DownloadStep.Complete());
+  }
+
+  private void end(DownloadStep last) {
     steps.add(last);
     ended = true;
     wakeNanos = Long.MAX_VALUE;
   }
 
-  private void requestChunks(long nowNanos, List<DownloadStep> steps) {
-    int slots = requestsWait ? 1 : config.maxInFlight();
-    while (open.size() < slots && cap.waitNanos(nowNanos) == 0) {
-      int chunk = nextMissing();
-      NodeId peer = chunk < 0 ? null : leastBusyPeer(nowNanos);
-      Source source = peer == null ? null : sources.get(peer);
-      if (peer == null || source == null) {
-        return;
-      }
-      DownloadStep.Ask ask = new DownloadStep.Ask(nextNumber++, peer, chunk);
-      open.put(ask.number(), new Open(ask, nowNanos + config.stallNanos()));
-      asked.set(chunk);
-      source.asks++;
-      cap.spend(index.chunks().get(chunk).length());
-      steps.add(ask);
+  /** Closes a request; null if it was already closed. */
+  private @Nullable OpenAsk close(Ask ask) {
+    OpenAsk open = asks.remove(ask.number());
+    if (open != null) {
+      open.peer().openAsks--;
+      bytesInFlight -= ask.length();
     }
+    return open;
   }
 
-  private int nextMissing() {
-    for (int chunk = present.nextClearBit(0);
-        chunk < index.chunks().size();
-        chunk = present.nextClearBit(chunk + 1)) {
-      if (!asked.get(chunk)) {
-        return chunk;
-      }
-    }
-    return -1;
+  private boolean close(Tell tell) {
+    Tell open = tells.get(tell.peer());
+    return open != null && open.number() == tell.number() && tells.remove(tell.peer()) != null;
   }
 
-  private @Nullable NodeId leastBusyPeer(long nowNanos) {
-    List<NodeId> best = new ArrayList<>();
-    int fewest = Integer.MAX_VALUE;
-    for (var entry : sources.entrySet()) {
-      Source source = entry.getValue();
-      int window = source.requestsWait ? 1 : source.window;
-      if (nowNanos < source.backoffUntil || source.asks >= window || source.asks > fewest) {
-        continue;
-      }
-      if (source.asks < fewest) {
-        best.clear();
-        fewest = source.asks;
-      }
-      best.add(entry.getKey());
-    }
-    return best.isEmpty() ? null : best.get(random.nextInt(best.size()));
+  private int length(int chunk) {
+    return index.chunks().get(chunk).length();
   }
 
-  private void cancelStalled(long nowNanos, List<DownloadStep> steps) {
-    for (Open late : List.copyOf(open.values())) {
-      if (nowNanos >= late.stallsAt() && close(late.ask())) {
-        steps.add(new DownloadStep.Cancel(late.ask()));
-        penalise(nowNanos, late.ask().peer(), "stalled");
-      }
-    }
-  }
-
-  private void penalise(long nowNanos, NodeId peer, String why) {
-    lastFailure = peer.shortName() + ": " + why;
-    Source source = sources.get(peer);
-    // Requests sent before the back-off may fail too. Count the incident only once.
-    if (source == null || nowNanos < source.backoffUntil) {
-      return;
-    }
-    source.failures++;
-    source.window = Math.max(1, source.window / 2);
-    source.backoffUntil =
-        nowNanos + (config.restNanos() << Math.min(MAX_DOUBLINGS, source.failures - 1));
-    if (source.failures >= config.maxFailures()) {
-      // The peer's other open requests may still succeed, as long as another peer is left.
-      banned.add(peer);
-      sources.remove(peer);
-    }
-  }
-
-  private void drop(NodeId peer, List<DownloadStep> steps) {
-    sources.remove(peer);
-    for (Open left : List.copyOf(open.values())) {
-      if (left.ask().peer().equals(peer) && close(left.ask())) {
-        steps.add(new DownloadStep.Cancel(left.ask()));
-      }
-    }
-  }
-
-  /** Closes a request; false if it was already closed. */
-  private boolean close(DownloadStep.Ask ask) {
-    if (open.remove(ask.number()) == null) {
-      return false;
-    }
-    asked.clear(ask.chunk());
-    Source source = sources.get(ask.peer());
-    if (source != null) {
-      source.asks--;
-    }
-    return true;
-  }
-
-  private long deadline(long nowNanos) {
-    long deadline = nowNanos + config.stallNanos();
-    for (Open each : open.values()) {
-      deadline = Math.min(deadline, each.stallsAt());
-    }
-    for (Source source : sources.values()) {
-      if (source.backoffUntil > nowNanos) {
-        deadline = Math.min(deadline, source.backoffUntil);
-      }
-    }
-    long wait = cap.waitNanos(nowNanos);
-    return wait > 0 ? Math.min(deadline, nowNanos + wait) : deadline;
+  private List<DownloadStep> takeSteps() {
+    List<DownloadStep> taken = List.copyOf(steps);
+    steps.clear();
+    return taken;
   }
 }

@@ -4,21 +4,30 @@ package io.rhizome.store.swarm;
 /**
  * The limits of one download.
  *
- * @param maxPerPeer concurrent chunk requests per peer, at least 1
- * @param maxInFlight concurrent chunk requests in total, at least 1
- * @param stallNanos the time-out of a chunk request
+ * @param maxBytesInFlight the bytes that may be requested at once, from all peers together
+ * @param stallNanos the time after which a peer that sends nothing loses its requests; a tenth of
+ *     it on a fast link if another peer has the chunks
  * @param restNanos the back-off after a peer's first failure; doubles with each further failure
- * @param maxFailures consecutive failures after which a peer is banned, at least 1
+ * @param maxRefusals consecutive refusals after which a peer is banned
+ * @param patienceNanos the time without progress after which the download fails
  */
 public record DownloadConfig(
-    int maxPerPeer, int maxInFlight, long stallNanos, long restNanos, int maxFailures) {
+    long maxBytesInFlight, long stallNanos, long restNanos, int maxRefusals, long patienceNanos) {
+  /** The limits of a node. */
+  public static final DownloadConfig DEFAULT = stallingAfter(30_000_000_000L);
+
   public DownloadConfig {
-    if (maxPerPeer < 1 || maxInFlight < 1 || maxFailures < 1) {
+    if (maxBytesInFlight < 1 || maxRefusals < 1) {
+      throw new IllegalArgumentException("maxBytesInFlight and maxRefusals must be at least 1");
+    }
+    if (stallNanos < 1 || restNanos < 1 || patienceNanos < 1) {
       throw new IllegalArgumentException(
-          "maxPerPeer, maxInFlight and maxFailures must be at least 1");
+          "stallNanos, restNanos and patienceNanos must be at least 1");
     }
-    if (stallNanos < 1 || restNanos < 1) {
-      throw new IllegalArgumentException("stallNanos and restNanos must be at least 1");
-    }
+  }
+
+  /** The usual limits with another time-out. The download waits out three of them. */
+  public static DownloadConfig stallingAfter(long stallNanos) {
+    return new DownloadConfig(16L << 20, stallNanos, 100_000_000L, 5, 3 * stallNanos);
   }
 }

@@ -3,7 +3,7 @@ package io.rhizome.store.swarm;
 
 /**
  * A token bucket for bytes. A transfer of any size may start while the balance is not negative. The
- * burst is a tenth of a second's worth. Not thread-safe.
+ * burst is a tenth of a second's worth. Thread-safe.
  */
 public final class RateCap {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -24,17 +24,22 @@ public final class RateCap {
   }
 
   /** Nanoseconds until something may be sent; 0 for now. */
-  long waitNanos(long nowNanos) {
+  synchronized long waitNanos(long nowNanos) {
     if (bytesPerSecond == 0) {
       return 0;
     }
-    double earned = (nowNanos - filledAt) / NANOS_PER_SECOND * bytesPerSecond;
+    double earned = Math.max(0, nowNanos - filledAt) / NANOS_PER_SECOND * bytesPerSecond;
     tokens = Math.min(bytesPerSecond * BURST_SECONDS, tokens + earned);
-    filledAt = nowNanos;
+    filledAt = Math.max(filledAt, nowNanos);
     return tokens >= 0 ? 0 : (long) (-tokens / bytesPerSecond * NANOS_PER_SECOND) + 1;
   }
 
-  void spend(long bytes) {
+  /** The size above which one request would make the rate uneven. */
+  long burstBytes() {
+    return bytesPerSecond == 0 ? Long.MAX_VALUE : (long) (bytesPerSecond * BURST_SECONDS);
+  }
+
+  synchronized void spend(long bytes) {
     tokens -= bytes;
   }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Parallel download of a file's chunks from several peers. Start with {@link
- * io.rhizome.store.swarm.Download}. Time, randomness, peers and responses are passed in.
+ * The swarm in which nodes copy a file. Start with {@link io.rhizome.store.swarm.Download}, the
+ * fetching side; {@link io.rhizome.store.swarm.Audience} is the giving side. Time, randomness,
+ * peers and responses are passed in.
  */
 @NullMarked
 package io.rhizome.store.swarm;

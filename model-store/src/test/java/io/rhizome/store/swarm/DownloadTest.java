@@ -6,230 +6,229 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
+import io.rhizome.store.Chunker;
 import io.rhizome.store.Digest;
+import io.rhizome.store.PartialFile;
+import io.rhizome.store.swarm.DownloadStep.Ask;
+import io.rhizome.store.swarm.DownloadStep.Tell;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/** Single transitions. The simulator's {@code DownloadSimulationTest} runs whole swarms. */
 class DownloadTest {
-  private static final int CHUNK_BYTES = 1000;
-  private static final DownloadConfig CONFIG = new DownloadConfig(4, 3, 1000, 100, 2);
+  private static final int BLOCK = PartialFile.BLOCK_BYTES;
+  private static final long MILLISECOND = 1_000_000L;
+  private static final DownloadConfig CONFIG = DownloadConfig.DEFAULT;
 
-  private final NodeId one = node(1);
-  private final NodeId two = node(2);
+  private final SwarmPeer one = holder(1);
+  private final SwarmPeer two = holder(2);
+  private final PartialFile.Contents onDisk = new PartialFile.Contents(new BitSet());
+  private final List<Ask> open = new ArrayList<>();
+  private final List<DownloadStep> taken = new ArrayList<>();
+
+  @SuppressWarnings("NullAway.Init") // Each test calls start().
+  private Download download;
+
+  private Offer.Kind answer = Offer.Kind.COMPLETE;
+  private boolean matches = true;
+  private long now;
 
   @Test
-  void limitsRequestsPerPeerAndInTotal() {
-    assertThat(asks(download(9).onPeers(0, List.of(one)))).hasSize(2);
+  void requestsOnlyWhatIsNotOnDiskAndCompletesWithTheLastChunk() {
+    onDisk.chunks().set(0);
+    onDisk.begunBytes().put(1, BLOCK);
+    start(2, 3 * BLOCK, one);
 
-    List<DownloadStep.Ask> asks = asks(download(9).onPeers(0, List.of(one, two)));
-    assertThat(asks).extracting(DownloadStep.Ask::chunk).containsExactly(0, 1, 2);
-    assertThat(asks).extracting(DownloadStep.Ask::peer).contains(one, two);
+    assertThat(download.bytesHere()).isEqualTo(4 * BLOCK);
+    assertThat(open).extracting(Ask::chunk).containsOnly(1);
+    assertThat(open).extracting(Ask::offset).containsExactly(BLOCK, 2 * BLOCK);
+    deliver(false);
+    assertThat(taken).endsWith(new DownloadStep.Verify(1), new DownloadStep.Complete());
   }
 
   @Test
-  void growsThePerPeerWindowOnSuccessUpToTheLimit() {
-    Download download = download(new BitSet(), 20, new DownloadConfig(4, 16, 1000, 100, 2), 0);
-    List<DownloadStep.Ask> open = new ArrayList<>(asks(download.onPeers(0, List.of(one))));
-    for (int expected : new int[] {3, 4, 4}) {
-      open.addAll(asks(download.onChunk(1, open.remove(0), false)));
-      assertThat(open).hasSize(expected);
-    }
-    assertThat(download.peersAsked()).isEqualTo(1);
-  }
+  void asksRelease02ForWholeChunks() {
+    onDisk.begunBytes().put(0, BLOCK);
+    answer = Offer.Kind.WHOLE_CHUNKS;
+    start(3, 100 * BLOCK, one);
 
-  @Test
-  void requestsMoreChunksAsTheyArriveAndCompletesWithTheLast() {
-    Download download = download(4);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
-
-    List<DownloadStep> next = download.onChunk(1, asks.get(1), false);
-    assertThat(asks(next)).extracting(DownloadStep.Ask::chunk).containsExactly(2, 3);
-    assertThat(download.onChunk(2, asks.get(0), false)).isEmpty();
-    assertThat(download.onChunk(3, asks(next).get(0), false)).isEmpty();
-    assertThat(download.onChunk(3, asks(next).get(1), false))
-        .containsExactly(new DownloadStep.Complete());
-    assertThat(download.onTick(4)).isEmpty();
-  }
-
-  @Test
-  void doesNotRequestChunksThatItAlreadyHas() {
-    BitSet here = new BitSet();
-    here.set(0, 2);
-    assertThat(asks(download(here, 3, CONFIG, 0).onPeers(0, List.of(one))))
-        .extracting(DownloadStep.Ask::chunk)
-        .containsExactly(2);
-    here.set(2);
-    assertThat(download(here, 3, CONFIG, 0).onPeers(0, List.of()))
-        .containsExactly(new DownloadStep.Complete());
-    assertThat(download(0).onTick(0)).containsExactly(new DownloadStep.Complete());
-  }
-
-  @Test
-  void bansAPeerThatSendsWrongBytesAndReassignsItsChunks() {
-    Download download = download(new BitSet(), 4, new DownloadConfig(4, 2, 1000, 100, 2), 0);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
-    DownloadStep.Ask lie = asks.get(0);
-
-    List<DownloadStep> steps = download.onWrongBytes(1, lie);
-
-    assertThat(asks(steps)).extracting(DownloadStep.Ask::chunk).contains(lie.chunk());
-    assertThat(asks(steps)).extracting(DownloadStep.Ask::peer).doesNotContain(lie.peer());
-    for (DownloadStep.Ask other : asks) {
-      if (!other.equals(lie) && other.peer().equals(lie.peer())) {
-        assertThat(steps).contains(new DownloadStep.Cancel(other));
-      }
-    }
-    assertThat(download.onPeers(2, List.of(one, two))).isEmpty();
+    assertThat(open).singleElement().returns(0, Ask::offset).returns(100 * BLOCK, Ask::length);
   }
 
   @Test
   void failsWithAReasonIfTheOnlyPeerSendsWrongBytes() {
-    Download download = download(4);
-    DownloadStep.Ask ask = asks(download.onPeers(0, List.of(one))).get(0);
+    matches = false;
+    start(1, 2 * BLOCK, one);
 
-    assertThat(download.onWrongBytes(1, ask))
-        .last()
-        .isEqualTo(new DownloadStep.Failed(one.shortName() + " sent wrong bytes"));
+    deliver(false);
+
+    assertThat(taken)
+        .endsWith(
+            new DownloadStep.Banned(one.id(), 0),
+            new DownloadStep.Failed(one.id().shortName() + " sent wrong bytes"));
   }
 
   @Test
-  void backsOffFromAFailingPeerAndFinallyBansIt() {
-    Download download = download(1);
-    DownloadStep.Ask first = asks(download.onPeers(0, List.of(one))).get(0);
+  void blamesNoPeerForAChunkThatItSentOnlyInPart() {
+    onDisk.begunBytes().put(0, BLOCK);
+    matches = false;
+    start(1, 2 * BLOCK, one);
 
-    assertThat(download.onFailure(10, first, "reset")).isEmpty();
-    assertThat(download.nextDeadlineNanos()).isEqualTo(110);
-    DownloadStep.Ask again = asks(download.onTick(110)).get(0);
-    assertThat(again.chunk()).isZero();
+    deliver(false);
 
-    assertThat(download.onFailure(120, again, "reset"))
-        .containsExactly(new DownloadStep.Failed(one.shortName() + ": reset"));
+    assertThat(taken).noneMatch(DownloadStep.Banned.class::isInstance);
+    assertThat(open).extracting(Ask::offset).startsWith(0);
   }
 
   @Test
-  void concurrentFailuresOfOnePeerCountOnce() {
-    Download download = download(9);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
+  void backsOffFromARefusingPeerAndFinallyBansIt() {
+    start(1, 2 * BLOCK, one);
 
-    download.onFailure(10, asks.get(0), "connection lost");
-    assertThat(download.onFailure(11, asks.get(1), "connection lost")).isEmpty();
-    assertThat(asks(download.onTick(110))).as("a halved window").hasSize(1);
+    for (int refusal = 0; refusal < CONFIG.maxRefusals(); refusal++) {
+      act(download.onFailure(now, open.get(0), "no such file", true));
+      assertThat(open).isEmpty();
+      pass((CONFIG.restNanos() << refusal) - 1);
+      assertThat(open).isEmpty();
+      pass(1);
+    }
+
+    assertThat(taken).endsWith(new DownloadStep.Failed(one.id().shortName() + ": no such file"));
   }
 
   @Test
-  void aReceivedChunkResetsThePeersFailureCount() {
-    Download download = download(3);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
-    download.onFailure(1, asks.get(0), "reset");
-    download.onChunk(2, asks.get(1), false);
-    DownloadStep.Ask again = asks(download.onTick(200)).get(0);
+  void keepsTryingAPeerThatIsOutOfReachUntilItsPatienceEnds() {
+    start(1, 2 * BLOCK, one);
 
-    assertThat(download.onFailure(201, again, "reset")).isEmpty();
+    while (now < CONFIG.patienceNanos()) {
+      assertThat(taken).noneMatch(DownloadStep.Failed.class::isInstance);
+      if (!open.isEmpty()) {
+        act(download.onFailure(now, open.get(0), "connection refused", false));
+      }
+      pass(1_000 * MILLISECOND);
+    }
+
+    assertThat(taken).last().isInstanceOf(DownloadStep.Failed.class);
   }
 
   @Test
-  void reassignsAStalledChunkAndIgnoresItsLateResponse() {
-    Download download = download(1);
-    DownloadStep.Ask first = asks(download.onPeers(0, List.of(one, two))).get(0);
-    assertThat(download.onTick(999)).isEmpty();
+  void doesNotTimeOutAnAnswerThatKeepsArriving() {
+    answer = Offer.Kind.WHOLE_CHUNKS;
+    start(1, 100 * BLOCK, one);
+    Ask slow = open.get(0);
 
-    List<DownloadStep> steps = download.onTick(1000);
+    for (int i = 0; i < 10; i++) {
+      pass(CONFIG.stallNanos() - 1);
+      download.onProgress(now, slow);
+    }
+    assertThat(open).containsExactly(slow);
 
-    assertThat(steps.get(0)).isEqualTo(new DownloadStep.Cancel(first));
-    assertThat(asks(steps))
-        .singleElement()
-        .extracting(DownloadStep.Ask::peer)
-        .isNotEqualTo(first.peer());
-    assertThat(download.onChunk(1001, first, false)).isEmpty();
-    assertThat(download.onChunk(1002, asks(steps).get(0), false))
-        .containsExactly(new DownloadStep.Complete());
+    pass(CONFIG.stallNanos());
+    assertThat(taken).contains(new DownloadStep.Cancel(slow));
   }
 
   @Test
-  void reassignsTheChunksOfADepartedPeerAndUsesNewPeers() {
-    Download download = download(2);
-    DownloadStep.Ask orphan = asks(download.onPeers(0, List.of(one))).get(0);
+  void givesTheRestOfAStalledChunkToAnotherPeerAndIgnoresLateAnswers() {
+    start(1, 2 * BLOCK, one, two);
+    act(download.onRange(now, now, open.remove(0), false));
+    Ask late = open.get(0);
 
-    List<DownloadStep> steps = download.onPeers(1, List.of(two));
+    pass(CONFIG.stallNanos() / 10);
 
-    assertThat(steps).contains(new DownloadStep.Cancel(orphan));
-    assertThat(asks(steps)).extracting(DownloadStep.Ask::chunk).containsExactly(0, 1);
-    assertThat(asks(steps)).extracting(DownloadStep.Ask::peer).containsOnly(two);
-    assertThat(download.onPeers(2, List.of()))
-        .last()
-        .isEqualTo(new DownloadStep.Failed(two.shortName() + " left"));
+    assertThat(open).singleElement().returns(two.id(), Ask::peer).returns(BLOCK, Ask::offset);
+    assertThat(download.onRange(now, now, late, false)).isEmpty();
   }
 
   @Test
-  void fetchesOneChunkAtATimeWhileLocalRequestsAreQueued() {
-    Download download = download(9);
+  void reassignsTheChunksOfADepartedPeer() {
+    start(1, 2 * BLOCK, one);
+
+    act(download.onPeers(now, List.of(two)));
+
+    assertThat(open).extracting(Ask::peer).containsExactly(two.id(), two.id());
+  }
+
+  @Test
+  void neverHasMoreBytesInFlightThanItsLimit() {
+    start(200, Chunker.TARGET_BYTES, one, two);
+
+    assertThat(mostInFlight(false))
+        .isBetween(CONFIG.maxBytesInFlight(), CONFIG.maxBytesInFlight() + Chunker.TARGET_BYTES);
+  }
+
+  @Test
+  void fetchesAboutOneChunkAtATimeWhileLocalRequestsAreQueued() {
+    start(50, Chunker.TARGET_BYTES, one, two);
     download.requestsWait(true);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one, two)));
-    assertThat(asks).hasSize(1);
-    assertThat(asks(download.onChunk(1, asks.get(0), false))).hasSize(1);
 
-    download.requestsWait(false);
-    assertThat(asks(download.onTick(2))).hasSize(2);
+    assertThat(mostInFlight(false)).isLessThan(2L * Chunker.TARGET_BYTES);
   }
 
   @Test
-  void fetchesOneChunkAtATimeFromABusyPeer() {
-    Download download = download(9);
-    List<DownloadStep.Ask> asks = asks(download.onPeers(0, List.of(one)));
-    assertThat(asks).hasSize(2);
+  void fetchesAboutOneChunkAtATimeFromABusyPeer() {
+    start(50, Chunker.TARGET_BYTES, one);
 
-    assertThat(download.onChunk(1, asks.get(0), true)).isEmpty();
-    DownloadStep.Ask next = asks(download.onChunk(2, asks.get(1), true)).get(0);
-    assertThat(asks(download.onChunk(3, next, false))).hasSizeGreaterThan(1);
+    assertThat(mostInFlight(true)).isLessThan(2L * Chunker.TARGET_BYTES);
   }
 
-  @Test
-  void obeysTheRateLimit() {
-    DownloadConfig wide = new DownloadConfig(8, 8, 1L << 40, 100, 2);
-    Download download = download(new BitSet(), 100, wide, 10_000);
-    long now = 0;
-    int arrived = 0;
-    List<DownloadStep> steps = download.onPeers(now, List.of(one));
-    while (arrived < 50) {
-      List<DownloadStep> next = new ArrayList<>();
-      for (DownloadStep.Ask ask : asks(steps)) {
-        next.addAll(download.onChunk(now, ask, false));
-        arrived++;
-      }
-      if (next.isEmpty()) {
-        now = download.nextDeadlineNanos();
-        next.addAll(download.onTick(now));
-      }
-      steps = next;
+  private long mostInFlight(boolean requestsWait) {
+    long most = 0;
+    while (!open.isEmpty()) {
+      most = Math.max(most, open.stream().mapToLong(Ask::length).sum());
+      deliver(requestsWait);
     }
-    assertThat(now / 1e9).isBetween(4.7, 5.1);
+    assertThat(taken).endsWith(new DownloadStep.Complete());
+    return most;
   }
 
-  private static Download download(int chunks) {
-    return download(new BitSet(), chunks, CONFIG, 0);
+  private void start(int chunks, int chunkBytes, SwarmPeer... peers) {
+    Digest any = Digest.sha256(new byte[0]);
+    ChunkIndex index =
+        new ChunkIndex(
+            IntStream.range(0, chunks)
+                .mapToObj(i -> new Chunk((long) i * chunkBytes, chunkBytes, any))
+                .toList());
+    download =
+        new Download(
+            holder(0).id(), "", index, onDisk, CONFIG, new RateCap(0, 0), new Random(1), 0);
+    act(download.onPeers(now, List.of(peers)));
   }
 
-  private static Download download(BitSet here, int chunks, DownloadConfig config, long rate) {
-    List<Chunk> all = new ArrayList<>();
-    for (int i = 0; i < chunks; i++) {
-      all.add(new Chunk((long) i * CHUNK_BYTES, CHUNK_BYTES, Digest.sha256(new byte[] {(byte) i})));
+  /** Answers all open requests after a millisecond. */
+  private void deliver(boolean requestsWait) {
+    now += MILLISECOND;
+    for (Ask ask : List.copyOf(open)) {
+      open.remove(ask);
+      act(download.onRange(now, now, ask, requestsWait));
     }
-    return new Download(new ChunkIndex(all), here, config, new RateCap(rate, 0), new Random(1), 0);
   }
 
-  private static NodeId node(int number) {
-    byte[] bytes = new byte[NodeId.BYTES];
-    bytes[0] = (byte) number;
-    return NodeId.of(bytes);
+  private void pass(long nanos) {
+    now += nanos;
+    act(download.onTick(now));
   }
 
-  private static List<DownloadStep.Ask> asks(List<DownloadStep> steps) {
-    return steps.stream()
-        .filter(DownloadStep.Ask.class::isInstance)
-        .map(DownloadStep.Ask.class::cast)
-        .toList();
+  private void act(List<DownloadStep> steps) {
+    taken.addAll(steps);
+    for (DownloadStep step : steps) {
+      if (step instanceof Ask ask) {
+        open.add(ask);
+      } else if (step instanceof DownloadStep.Cancel cancel) {
+        open.removeIf(cancel.call()::equals);
+      } else if (step instanceof Tell tell) {
+        act(download.onOffer(now, tell, Offer.of(answer)));
+      } else if (step instanceof DownloadStep.Verify verify) {
+        act(download.onVerified(now, verify.chunk(), matches));
+      }
+    }
+  }
+
+  private static SwarmPeer holder(int number) {
+    byte[] id = new byte[NodeId.BYTES];
+    id[0] = (byte) number;
+    return new SwarmPeer(NodeId.of(id), "", 0, true);
   }
 }

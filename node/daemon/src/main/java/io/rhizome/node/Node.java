@@ -131,10 +131,10 @@ public final class Node implements AutoCloseable {
    */
   private void addFeatures(FeatureContext node) throws IOException {
     add(policy.feature());
-    add(new ModelsFeature(node));
+    SitesFeature sites = add(new SitesFeature(node));
+    add(new ModelsFeature(node, sites));
     add(new EnginesFeature(node, requests.engines));
     add(new JobsFeature(node, cluster.peerHost()));
-    SitesFeature sites = add(new SitesFeature(node));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
     OverviewFeature overview = add(new OverviewFeature(node, sites));

@@ -11,6 +11,7 @@ import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
@@ -176,7 +177,7 @@ final class ServingWiring {
                     .withDevice(config.executor().device()),
                 new Models.Dependencies(
                     executor,
-                    source,
+                    new GrpcModelSource(cluster.channels.calls(Lane.BULK), cluster.blocking),
                     cluster.signing,
                     cluster.membership,
                     cluster.advertisement::setModels,

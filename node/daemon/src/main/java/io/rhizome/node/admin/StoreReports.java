@@ -36,7 +36,7 @@ final class StoreReports {
                     .name());
     models.device(manifest).ifPresent(device -> shown.setDevice(device.toString()));
     for (Manifest.File file : manifest.manifest().files()) {
-      int chunks = models.exports().index(file.digest()).chunks().size();
+      int chunks = models.exports().chunkCount(file);
       shown.addFiles(message(file).toBuilder().setChunks(chunks));
     }
     return shown.build();

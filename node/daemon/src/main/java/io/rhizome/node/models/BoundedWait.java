@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
-/** Blocking waits with timeouts, for the models thread. */
+/** Blocking waits with timeouts, for the threads of models and downloads. */
 final class BoundedWait {
   private BoundedWait() {}
 

@@ -6,14 +6,17 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.util.function.Consumer;
 
-/** Tracks a model's download and reports the progress to a listener. Not thread-safe. */
+/**
+ * Tracks a model's download and reports the progress to a listener. Only {@link #fileBytes} is
+ * thread-safe.
+ */
 final class FetchProgress {
   private final SignedManifest manifest;
   private final long total;
   private final Consumer<LoadProgress> listener;
   private final TransferCounters transfers;
   private long files;
-  private long file;
+  private volatile long file;
   private long fetched;
 
   FetchProgress(
@@ -24,18 +27,29 @@ final class FetchProgress {
     this.transfers = transfers;
   }
 
-  /** Starts the next file, of which {@code bytesHere} are already on disk. */
-  void begin(long bytesHere) {
+  /** Reports the bytes of the current file that are on disk, and the peers that are sending. */
+  void report(long bytesHere, int peers) {
     file = bytesHere;
-    reportProgress(0);
+    listener.accept(
+        new LoadProgress(
+            Stage.FETCHING,
+            files + bytesHere,
+            total,
+            fetched,
+            peers,
+            manifest.id(),
+            manifest.manifest().version()));
   }
 
-  /** Records a received chunk and the number of peers that are still sending. */
-  void arrived(int bytes, int peers) {
-    file += bytes;
+  /** Counts bytes that came from a peer. */
+  void received(int bytes) {
     fetched += bytes;
     transfers.addFetched(bytes);
-    reportProgress(peers);
+  }
+
+  /** The bytes of the current file that are on disk. */
+  long fileBytes() {
+    return file;
   }
 
   /** Records a completed file. */
@@ -47,17 +61,5 @@ final class FetchProgress {
   /** The bytes received from peers, over all files. */
   long fetched() {
     return fetched;
-  }
-
-  private void reportProgress(int peers) {
-    listener.accept(
-        new LoadProgress(
-            Stage.FETCHING,
-            files + file,
-            total,
-            fetched,
-            peers,
-            manifest.id(),
-            manifest.manifest().version()));
   }
 }

@@ -7,13 +7,24 @@ import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.PartialFile;
+import io.rhizome.store.StoredChunk;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.DownloadStep;
+import io.rhizome.store.swarm.DownloadStep.Ask;
+import io.rhizome.store.swarm.DownloadStep.Call;
+import io.rhizome.store.swarm.DownloadStep.Tell;
+import io.rhizome.store.swarm.Holdings;
+import io.rhizome.store.swarm.Offer;
+import io.rhizome.store.swarm.SwarmPeer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.BitSet;
-import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -21,104 +32,136 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives one {@link Download}: requests chunks, writes them and reports the results. Chunks are
- * hashed and written concurrently on the receiving threads. Everything else runs on the models
- * thread, which {@link #run} blocks.
+ * Drives one {@link Download}: makes its calls, writes what arrives and reports the results. Whole
+ * chunks are hashed and written concurrently on the receiving threads. Everything else runs on the
+ * thread that {@link #run} blocks; only the methods for {@link ModelExports} are thread-safe.
  */
 final class FileFetch {
   private static final Logger LOG = LoggerFactory.getLogger(FileFetch.class);
   private static final long PEERS_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long SETTLE_BYTES = 8L << 20;
+  private static final long REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long LAST_TELL_SECONDS = 30;
+
+  /** Holdings that peers send are dropped above this many queued events. Peers repeat them. */
+  private static final int MAX_EVENTS = 1_024;
 
   private final Manifest.File file;
   private final PartialFile partial;
   private final ChunkIndex index;
   private final Download download;
-  private final ModelSource source;
-  private final Supplier<? extends Collection<NodeId>> holders;
-  private final BooleanSupplier requestsWait;
-  private final FetchProgress progress;
-  private final Executor settling;
-  private final BitSet present;
-  // Bounded by the download's limit on outstanding requests.
-  private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
-  private final SortedMap<Long, CompletableFuture<?>> calls = new TreeMap<>();
+  private final Surroundings around;
+  private final FileCheckpoints checkpoints;
+  private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+  private final Map<Long, CompletableFuture<?>> calls = new HashMap<>();
+  private final Map<Long, Ask> moving = new ConcurrentHashMap<>();
+
+  /** The chunks that nodes of this site have in other files. */
+  private final Map<NodeId, SortedMap<Integer, StoredChunk>> elsewhere = new HashMap<>();
+
+  /** The results of chunks that were verified when they arrived in one piece. */
+  private final Map<Integer, Boolean> verdicts = new HashMap<>();
+
   private final SortedSet<NodeId> senders = new TreeSet<>();
-  private CompletableFuture<Void> settled = CompletableFuture.completedFuture(null);
-  private long settledTo;
+  private volatile Holdings holdings;
+  private long reportedAt;
   private @Nullable DownloadStep end;
 
-  private sealed interface Answer {
-    DownloadStep.Ask ask();
-  }
-
-  private record Arrived(DownloadStep.Ask ask, boolean requestsWait) implements Answer {}
-
-  private record Corrupt(DownloadStep.Ask ask) implements Answer {}
-
-  private record Refused(DownloadStep.Ask ask, Throwable why) implements Answer {}
-
-  private record WriteFailed(DownloadStep.Ask ask, IOException why) implements Answer {}
-
   /**
-   * Creates a fetch of the missing chunks.
+   * What a fetch needs from its node.
    *
-   * @param present the chunks already on disk; this object takes ownership
+   * @param site the node's site; empty if it has none
+   * @param contacts the holders and the nodes of the site
    * @param settling hashes and syncs received data while the download continues
    */
+  record Surroundings(
+      SwarmCalls peers,
+      String site,
+      Supplier<List<SwarmPeer>> contacts,
+      PeerDirectory directory,
+      BooleanSupplier requestsWait,
+      FetchProgress progress,
+      Executor settling) {}
+
+  /** Something that happened on another thread, and is applied on the fetch's own. */
+  @FunctionalInterface
+  private interface Event {
+    List<DownloadStep> apply(long nowNanos) throws IOException;
+  }
+
   FileFetch(
       Manifest.File file,
       PartialFile partial,
       ChunkIndex index,
-      BitSet present,
       Download download,
-      ModelSource source,
-      Supplier<? extends Collection<NodeId>> holders,
-      BooleanSupplier requestsWait,
-      FetchProgress progress,
-      Executor settling) {
+      Surroundings around) {
     this.file = file;
     this.partial = partial;
     this.index = index;
     this.download = download;
-    this.source = source;
-    this.holders = holders;
-    this.requestsWait = requestsWait;
-    this.progress = progress;
-    this.present = present;
-    this.settling = settling;
+    this.around = around;
+    this.checkpoints = new FileCheckpoints(partial, around.settling());
+    this.holdings = download.holdings();
+  }
+
+  ChunkIndex index() {
+    return index;
+  }
+
+  /** True if a chunk is here and verified. */
+  boolean has(Chunk chunk) {
+    int at = Collections.binarySearch(index.chunks(), chunk, Comparator.comparing(Chunk::offset));
+    return at >= 0 && index.chunks().get(at).equals(chunk) && holdings.have().get(at);
+  }
+
+  /** Takes the holdings of a peer that calls, and returns this node's. */
+  Holdings exchange(NodeId caller, Holdings theirs) {
+    if (events.size() < MAX_EVENTS) {
+      around
+          .directory()
+          .find(caller)
+          .ifPresent(peer -> events.add(now -> download.onHoldings(now, peer, theirs)));
+    }
+    return holdings;
   }
 
   /**
    * Fetches all missing chunks.
    *
-   * @return the peers that sent at least one chunk
+   * @return the peers that sent at least one range
    * @throws ModelException {@code UNAVAILABLE} if no usable peer is left
    * @throws IOException if a chunk cannot be written
    */
   SortedSet<NodeId> run() throws ModelException, IOException {
     try {
       long peersAt = System.nanoTime();
+      reportedAt = peersAt;
       while (end == null) {
         long now = System.nanoTime();
-        download.requestsWait(requestsWait.getAsBoolean());
+        download.requestsWait(around.requestsWait().getAsBoolean());
         if (now - peersAt >= 0) {
-          executeSteps(download.onPeers(now, holders.get()));
+          execute(download.onPeers(now, around.contacts().get()));
           peersAt = now + PEERS_NANOS;
+        } else if (now - download.nextDeadlineNanos() >= 0) {
+          noteMovingAsks(now);
+          execute(download.onTick(now));
         } else {
           long wait = Math.min(download.nextDeadlineNanos() - now, peersAt - now);
-          Answer answer = answers.poll(wait, TimeUnit.NANOSECONDS);
-          executeSteps(answer == null ? download.onTick(System.nanoTime()) : handleAnswer(answer));
+          Event event = events.poll(wait, TimeUnit.NANOSECONDS);
+          now = System.nanoTime();
+          noteMovingAsks(now);
+          execute(event == null ? List.of() : event.apply(now));
         }
       }
     } catch (InterruptedException e) {
@@ -126,126 +169,191 @@ final class FileFetch {
       throw new ModelException(
           Code.UNAVAILABLE, "fetching '" + file.name() + "': this node is stopping", e);
     } finally {
-      calls.values().forEach(call -> call.cancel(true));
+      calls.values().forEach(this::abandon);
     }
-    awaitSettled();
+    checkpoints.await();
     if (end instanceof DownloadStep.Failed failed) {
       throw new ModelException(Code.UNAVAILABLE, failed.why());
     }
     return senders;
   }
 
-  /** Hashes and syncs the file's contiguous prefix in the background, once it has grown enough. */
-  private void settle() throws IOException {
-    int gap = present.nextClearBit(0);
-    long end = gap < index.chunks().size() ? index.chunks().get(gap).offset() : file.bytes();
-    if (end - settledTo < SETTLE_BYTES || !settled.isDone()) {
-      return;
+  /** Cancels a call. After a success, it gets time to tell its peer that all chunks are here. */
+  private void abandon(CompletableFuture<?> call) {
+    if (end instanceof DownloadStep.Complete) {
+      var unused = call.orTimeout(LAST_TELL_SECONDS, TimeUnit.SECONDS);
+    } else {
+      call.cancel(true);
     }
-    awaitSettled();
-    settledTo = end;
-    settled =
-        CompletableFuture.runAsync(
-            () -> {
-              try {
-                partial.checkpoint(end);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e.getMessage(), e);
-              }
-            },
-            settling);
   }
 
-  private void awaitSettled() throws IOException {
-    try {
-      settled.join();
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof UncheckedIOException failure) {
-        throw new IOException(failure.getMessage(), failure);
+  private void noteMovingAsks(long nowNanos) {
+    for (Ask ask : List.copyOf(moving.values())) {
+      moving.remove(ask.number());
+      download.onProgress(nowNanos, ask);
+      if (nowNanos - reportedAt >= REPORT_NANOS) {
+        report();
       }
-      throw e;
     }
   }
 
-  private void executeSteps(List<DownloadStep> steps) {
-    for (DownloadStep step : steps) {
-      if (step instanceof DownloadStep.Ask ask) {
+  private void execute(List<DownloadStep> first) throws IOException {
+    Deque<DownloadStep> steps = new ArrayDeque<>(first);
+    for (DownloadStep step = steps.poll(); step != null; step = steps.poll()) {
+      if (step instanceof Ask ask) {
         ask(ask);
+      } else if (step instanceof Tell tell) {
+        tell(tell);
       } else if (step instanceof DownloadStep.Cancel cancel) {
-        CompletableFuture<?> call = calls.remove(cancel.ask().number());
+        CompletableFuture<?> call = calls.remove(cancel.call().number());
         if (call != null) {
           call.cancel(true);
         }
+      } else if (step instanceof DownloadStep.Verify verify) {
+        steps.addAll(verify(verify.chunk()));
+      } else if (step instanceof DownloadStep.Banned banned) {
+        warn(banned.chunk(), banned.peer(), "digest mismatch; excluding the node");
       } else {
         end = step;
       }
     }
+    if (!first.isEmpty()) {
+      holdings = download.holdings();
+    }
   }
 
-  private void ask(DownloadStep.Ask ask) {
-    Chunk chunk = index.chunks().get(ask.chunk());
-    CompletableFuture<ModelSource.Fetched> call =
-        source.chunk(ask.peer(), file.digest(), chunk).toCompletableFuture();
-    calls.put(ask.number(), call);
+  private List<DownloadStep> verify(int chunk) throws IOException {
+    Boolean known = verdicts.remove(chunk);
+    boolean matches = known != null ? known : partial.verify(index.chunks().get(chunk));
+    List<DownloadStep> steps = download.onVerified(System.nanoTime(), chunk, matches);
+    // Peers may ask for the chunk as soon as they are told of it.
+    holdings = download.holdings();
+    report();
+    int gap = download.firstMissing();
+    checkpoints.advance(
+        gap < index.chunks().size() ? index.chunks().get(gap).offset() : file.bytes());
+    return steps;
+  }
+
+  private void report() {
+    reportedAt = System.nanoTime();
+    around.progress().report(download.bytesHere(), download.peersAsked());
+  }
+
+  /** Applies the result of a call on this fetch's thread, unless the call is cancelled by then. */
+  private <T> void follow(Call step, CompletableFuture<T> call, Function<T, Event> onResult) {
+    calls.put(step.number(), call);
     var unused =
         call.whenComplete(
-            (fetched, failure) ->
-                answers.add(
-                    failure != null ? new Refused(ask, failure) : write(ask, chunk, fetched)));
+            (result, failure) -> {
+              Event event =
+                  failure == null ? onResult.apply(result) : now -> fail(now, step, failure);
+              events.add(now -> calls.remove(step.number()) == null ? List.of() : event.apply(now));
+            });
   }
 
-  private Answer write(DownloadStep.Ask ask, Chunk chunk, ModelSource.Fetched fetched) {
-    try {
-      return partial.write(chunk, fetched.bytes())
-          ? new Arrived(ask, fetched.requestsWait())
-          : new Corrupt(ask);
-    } catch (IOException e) {
-      return new WriteFailed(ask, e);
-    }
+  private void tell(Tell tell) {
+    follow(
+        tell,
+        around
+            .peers()
+            .exchange(
+                tell.peer(), file.digest(), tell.holdings(), tell.insists(), around.directory()),
+        offer -> now -> onOffer(now, tell, offer));
   }
 
-  private List<DownloadStep> handleAnswer(Answer answer) throws IOException {
-    DownloadStep.Ask ask = answer.ask();
-    if (calls.remove(ask.number()) == null) {
+  private List<DownloadStep> onOffer(long nowNanos, Tell tell, Offer offer) {
+    SortedMap<Integer, StoredChunk> stored = elsewhere.get(tell.peer());
+    if (stored == null && offer.kind() == Offer.Kind.IDLE && isInSite(tell.peer())) {
+      follow(
+          tell,
+          around.peers().locate(tell.peer(), index),
+          found ->
+              now -> {
+                elsewhere.put(tell.peer(), new TreeMap<>(found));
+                return onOffer(now, tell, offer);
+              });
       return List.of();
     }
+    BitSet positions = new BitSet();
+    if (stored != null) {
+      stored.keySet().forEach(positions::set);
+    }
+    return download.onOffer(nowNanos, tell, offer.withStored(positions));
+  }
+
+  private boolean isInSite(NodeId node) {
+    return around.directory().find(node).filter(peer -> peer.isIn(around.site())).isPresent();
+  }
+
+  private void ask(Ask ask) {
     Chunk chunk = index.chunks().get(ask.chunk());
-    long now = System.nanoTime();
-    if (answer instanceof Arrived arrived) {
-      senders.add(ask.peer());
-      present.set(ask.chunk());
-      List<DownloadStep> steps = download.onChunk(now, ask, arrived.requestsWait());
-      progress.arrived(chunk.length(), download.peersAsked());
-      settle();
-      return steps;
-    }
-    if (answer instanceof WriteFailed unwritten) {
-      throw unwritten.why();
-    }
-    if (answer instanceof Refused refused) {
-      String why = reason(refused.why());
-      warn(ask, chunk, why);
-      return download.onFailure(now, ask, why);
-    }
-    warn(ask, chunk, "digest mismatch; excluding the node");
-    return download.onWrongBytes(now, ask);
+    StoredChunk stored = storedAt(ask.peer()).get(ask.chunk());
+    ChunkRange range =
+        stored == null
+            ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length())
+            : new ChunkRange(stored.file(), stored.copyOf(chunk), -1, ask.offset(), ask.length());
+    follow(
+        ask,
+        around.peers().range(ask.peer(), range, () -> moving.put(ask.number(), ask)),
+        fetched -> receive(ask, chunk, fetched));
   }
 
-  private void warn(DownloadStep.Ask ask, Chunk chunk, String what) {
-    LOG.warn(
-        "chunk at {} of file '{}' ({}) could not be fetched from node {}: {}",
-        chunk.offset(),
-        file.name(),
-        file.digest().shortName(),
-        ask.peer().shortName(),
-        what);
+  private Map<Integer, StoredChunk> storedAt(NodeId peer) {
+    return elsewhere.getOrDefault(peer, Collections.emptySortedMap());
   }
 
-  private static String reason(Throwable failure) {
+  /** Runs on a receiving thread. Unverified bytes are written only if their call is still open. */
+  private Event receive(Ask ask, Chunk chunk, SwarmCalls.Fetched fetched) {
+    long arrivedAt = System.nanoTime();
+    if (ask.length() < chunk.length()) {
+      return now -> {
+        partial.writeRange(chunk, ask.offset(), fetched.bytes());
+        return onRange(arrivedAt, ask, fetched);
+      };
+    }
+    try {
+      boolean matches = partial.write(chunk, fetched.bytes());
+      return now -> {
+        verdicts.put(ask.chunk(), matches);
+        return onRange(arrivedAt, ask, fetched);
+      };
+    } catch (IOException e) {
+      return now -> {
+        throw e;
+      };
+    }
+  }
+
+  private List<DownloadStep> onRange(long arrivedAt, Ask ask, SwarmCalls.Fetched fetched) {
+    senders.add(ask.peer());
+    around.progress().received(ask.length());
+    return download.onRange(System.nanoTime(), arrivedAt, ask, fetched.requestsWait());
+  }
+
+  private List<DownloadStep> fail(long nowNanos, Call call, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    return String.valueOf(cause.getMessage());
+    String why = String.valueOf(cause.getMessage());
+    boolean refused = cause instanceof ModelException;
+    if (call instanceof Ask ask) {
+      warn(ask.chunk(), ask.peer(), why);
+      if (refused && storedAt(ask.peer()).containsKey(ask.chunk())) {
+        storedAt(ask.peer()).remove(ask.chunk());
+      }
+    }
+    return download.onFailure(nowNanos, call, why, refused);
+  }
+
+  private void warn(int chunk, NodeId peer, String what) {
+    LOG.warn(
+        "chunk at {} of file '{}' ({}) could not be fetched from node {}: {}",
+        index.chunks().get(chunk).offset(),
+        file.name(),
+        file.digest().shortName(),
+        peer.shortName(),
+        what);
   }
 }

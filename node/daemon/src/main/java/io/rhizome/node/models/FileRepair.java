@@ -2,7 +2,7 @@
 package io.rhizome.node.models;
 
 import io.rhizome.node.models.FileVerification.State;
-import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.models.ModelOperationQueue.Work;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileModelStore;
@@ -12,46 +12,65 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies stored files against their digests and refetches damaged ones from peers. Blocks; runs
- * only on the models thread.
+ * Verifies stored files against their digests and refetches damaged ones from peers, on the threads
+ * of downloads. Thread-safe.
  */
 final class FileRepair {
   private static final Logger LOG = LoggerFactory.getLogger(FileRepair.class);
 
   private final FileModelStore store;
+  private final Inventory inventory;
   private final ModelFetcher fetch;
+  private final ModelDownloads downloads;
+  private final Set<Digest> scheduled = ConcurrentHashMap.newKeySet();
 
-  FileRepair(FileModelStore store, ModelFetcher fetch) {
+  FileRepair(
+      FileModelStore store, Inventory inventory, ModelFetcher fetch, ModelDownloads downloads) {
     this.store = store;
+    this.inventory = inventory;
     this.fetch = fetch;
+    this.downloads = downloads;
   }
 
-  /** Verifies all files of these models, and repairs what it can. */
-  List<FileVerification> verify(List<SignedManifest> models) throws ModelException, IOException {
+  /** Verifies all files of some models, and repairs what it can. */
+  CompletableFuture<List<FileVerification>> verify(Work<List<SignedManifest>> models) {
+    return downloads.submit("verification", () -> verify(models.run(), file -> true));
+  }
+
+  /** Verifies a file that seems damaged, unless that is under way. */
+  void schedule(Digest digest, DamagedFileException sign) {
+    if (scheduled.add(digest)) {
+      LOG.warn(
+          "{}: verifying the file, and repairing it from peers if necessary", sign.getMessage());
+      var unused =
+          downloads
+              .submit(
+                  "repair of file " + digest.shortName(),
+                  () -> verify(inventory.all(), file -> file.digest().equals(digest)))
+              .whenComplete((done, failure) -> scheduled.remove(digest));
+    }
+  }
+
+  private List<FileVerification> verify(List<SignedManifest> models, Predicate<Manifest.File> which)
+      throws ModelException, IOException {
     List<FileVerification> verified = new ArrayList<>();
     for (SignedManifest manifest : models) {
       for (Manifest.File file : manifest.manifest().files()) {
-        verified.add(verify(manifest, file));
-      }
-    }
-    return verified;
-  }
-
-  /** Verifies one file, whichever of these models it belongs to. */
-  List<FileVerification> verify(List<SignedManifest> models, Digest digest)
-      throws ModelException, IOException {
-    for (SignedManifest manifest : models) {
-      for (Manifest.File file : manifest.manifest().files()) {
-        if (file.digest().equals(digest)) {
-          return List.of(verify(manifest, file));
+        // A model may be removed meanwhile, and must not be fetched again.
+        if (which.test(file) && inventory.get(manifest.id()).isPresent()) {
+          verified.add(verify(manifest, file));
         }
       }
     }
-    return List.of();
+    return verified;
   }
 
   private FileVerification verify(SignedManifest manifest, Manifest.File file)
@@ -66,7 +85,7 @@ final class FileRepair {
       fetch.file(manifest, file);
       return new FileVerification(manifest, file, State.REPAIRED, "");
     } catch (ModelException e) {
-      if (e.code() != Code.UNAVAILABLE || Thread.currentThread().isInterrupted()) {
+      if (Thread.currentThread().isInterrupted()) {
         throw e;
       }
       return new FileVerification(manifest, file, State.DAMAGED, String.valueOf(e.getMessage()));

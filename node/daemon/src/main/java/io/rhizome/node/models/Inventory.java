@@ -158,6 +158,11 @@ final class Inventory {
    * space.
    */
   void requireRoom(SignedManifest manifest) throws ModelException {
+    requireRoom(manifest, 0);
+  }
+
+  /** Like {@link #requireRoom(SignedManifest)}, if other downloads will take so many bytes. */
+  void requireRoom(SignedManifest manifest, long promisedBytes) throws ModelException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (file.bytes() > config.maxFileBytes()) {
         throw new ModelException(
@@ -175,7 +180,7 @@ final class Inventory {
           "this node keeps " + config.maxModels() + " versions already; remove one that is idle");
     }
     try {
-      long missing = 0;
+      long missing = promisedBytes;
       for (Manifest.File file : manifest.manifest().files()) {
         missing += store.has(file) ? 0 : file.bytes();
       }

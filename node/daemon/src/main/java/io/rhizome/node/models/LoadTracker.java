@@ -2,13 +2,15 @@
 package io.rhizome.node.models;
 
 import io.rhizome.store.SignedManifest;
+import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Publishes the progress of the models thread's current fetch or load to other threads. */
+/** Publishes the progress of the running fetches and loads to other threads. */
 final class LoadTracker {
-  private volatile @Nullable Step current;
+  private final Deque<Step> steps = new ConcurrentLinkedDeque<>();
 
   /** A fetch or load, which receives progress until it is closed. */
   final class Step implements Consumer<LoadProgress>, AutoCloseable {
@@ -29,18 +31,19 @@ final class LoadTracker {
 
     @Override
     public void close() {
-      current = null;
+      steps.remove(this);
     }
   }
 
   /** Begins a step that passes its progress on to a listener. */
   Step begin(SignedManifest manifest, Consumer<LoadProgress> listener) {
     Step step = new Step(manifest.manifest().name(), listener);
-    current = step;
+    steps.addFirst(step);
     return step;
   }
 
+  /** The step that began last, among those that have reported. */
   Optional<RunningLoad> running() {
-    return Optional.ofNullable(current).map(step -> step.latest);
+    return steps.stream().flatMap(step -> Optional.ofNullable(step.latest).stream()).findFirst();
   }
 }

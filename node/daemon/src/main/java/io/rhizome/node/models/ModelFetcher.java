@@ -2,11 +2,11 @@
 package io.rhizome.node.models;
 
 import io.rhizome.gossip.Member;
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
@@ -15,83 +15,77 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.PartialFile;
 import io.rhizome.store.SignedManifest;
-import io.rhizome.store.Signers;
+import io.rhizome.store.StoredChunk;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.RateCap;
+import io.rhizome.store.swarm.SwarmPeer;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches models from the peers that advertise them: first the manifest, which is fully validated,
- * then each file in chunks from all holders in parallel. A partial file is kept for resuming,
- * unless the local disk failed. Blocks; runs only on the models thread.
+ * Fetches models from peers: first the manifest, which is fully validated, then each file from the
+ * swarm. Chunks that are in other stored files are copied from there. A partial file is kept for
+ * resuming, unless the local disk failed. Blocks; thread-safe.
  */
 final class ModelFetcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ModelFetcher.class);
 
-  private static final long SETTLING_IDLE_SECONDS = 10;
   private static final long GOSSIP_POLL_NANOS = 50_000_000L;
+  private static final Duration CLAIM_POLL = Duration.ofMillis(100);
 
   private final ModelsConfig config;
   private final FileModelStore store;
-  private final ModelSource source;
-  private final Signers signers;
-  private final Supplier<MembershipView> membership;
-  private final BooleanSupplier requestsWait;
+  private final Models.Dependencies ports;
+  private final TransferPeers peers;
+  private final RunningFetches running;
   private final RateCap cap;
   private final TransferCounters transfers;
-  private final ThreadPoolExecutor settling =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          SETTLING_IDLE_SECONDS,
-          TimeUnit.SECONDS,
-          new ArrayBlockingQueue<>(1),
-          work -> new Thread(work, "rhizome-settling"));
+
+  /** Has at most one task for each running download. */
+  private final ExecutorService settling =
+      Executors.newCachedThreadPool(work -> new Thread(work, "rhizome-settling"));
 
   ModelFetcher(
       ModelsConfig config,
       FileModelStore store,
-      ModelSource source,
-      Signers signers,
-      Supplier<MembershipView> membership,
-      BooleanSupplier requestsWait,
+      Models.Dependencies ports,
+      TransferPeers peers,
+      RunningFetches running,
       TransferCounters transfers) {
     this.config = config;
     this.store = store;
-    this.source = source;
-    this.signers = signers;
-    this.membership = membership;
-    this.requestsWait = requestsWait;
+    this.ports = ports;
+    this.peers = peers;
+    this.running = running;
     this.cap = new RateCap(config.maxBytesPerSecond(), System.nanoTime());
     this.transfers = transfers;
-    this.settling.allowCoreThreadTimeOut(true);
   }
 
   /** The versions of a model that usable peers advertise; counter 0 stands for any. */
   NavigableSet<ModelVersion> advertised(String name, long counter) {
     NavigableSet<ModelVersion> versions = new TreeSet<>();
-    for (Member peer : peers()) {
+    for (Member peer : peers.usable()) {
       for (Residency held : peer.state().models()) {
         boolean wanted = counter == 0 || held.version() == counter;
         boolean possible = held.version() >= 1 && held.version() < ManifestJson.MAX_INTEGER;
@@ -121,66 +115,51 @@ final class ModelFetcher implements AutoCloseable {
     return versions;
   }
 
-  /** The usable peers that advertise that manifest, nearest first. */
-  List<NodeId> holders(Digest manifest) {
-    String id = manifest.toString();
-    return peers().stream()
-        .filter(peer -> peer.state().models().stream().anyMatch(m -> m.manifest().equals(id)))
-        .sorted(Comparator.comparingLong((Member peer) -> distance(peer)).thenComparing(Member::id))
-        .map(Member::id)
-        .toList();
-  }
-
   /**
    * Fetches a manifest from any holder. The id, name and counter must match the advertisement, and
    * the signer must be trusted.
    */
   SignedManifest manifest(String name, ModelVersion wanted) throws ModelException {
-    List<String> reasons = new ArrayList<>();
-    for (NodeId holder : holders(wanted.manifest())) {
-      String asked = "asking " + holder.shortName() + " for the manifest of " + name;
-      try {
-        SignedManifest got =
-            BoundedWait.forResult(
-                source.manifest(holder, wanted.manifest()), config.manifestTimeout(), asked);
-        if (got.id().equals(wanted.manifest())) {
-          return requireWanted(got, name, wanted);
-        }
-        reasons.add(holder.shortName() + " sent another manifest");
-      } catch (ExecutionException e) {
-        reasons.add(asked + ": " + BoundedWait.cause(e));
-      } catch (ModelException e) {
-        if (e.code() != Code.UNAVAILABLE || Thread.currentThread().isInterrupted()) {
-          throw e;
-        }
-        reasons.add(e.getMessage());
+    HolderRequests<SignedManifest> requests =
+        new HolderRequests<>(
+            "the manifest of " + name,
+            () -> peers.holders(wanted.manifest()),
+            (holder, onBytes) -> ports.source().manifest(holder, wanted.manifest(), onBytes),
+            config.stallTimeout());
+    for (var got = requests.next(); got.isPresent(); got = requests.next()) {
+      if (got.get().value().id().equals(wanted.manifest())) {
+        return requireWanted(got.get().value(), name, wanted);
       }
-      LOG.warn("no manifest of {} yet: {}", name, reasons.get(reasons.size() - 1));
+      requests.reject(got.get().peer(), "sent another manifest");
     }
     throw new ModelException(
         Code.UNAVAILABLE,
         "no holder gave the manifest of '%s' version %d: %s"
-            .formatted(name, wanted.counter(), String.join("; ", reasons)));
+            .formatted(name, wanted.counter(), String.join("; ", requests.reasons())));
   }
 
   /** Fetches the missing files of a validated manifest. */
   void files(SignedManifest manifest, Consumer<LoadProgress> listener)
       throws ModelException, IOException {
     FetchProgress progress = new FetchProgress(manifest, listener, transfers);
+    SortedSet<NodeId> senders = new TreeSet<>();
     for (Manifest.File file : manifest.manifest().files()) {
-      if (!store.has(file)) {
-        file(manifest, file, progress);
-      }
+      file(manifest, file, progress, senders);
       progress.end(file);
     }
   }
 
   /** Refetches one file of a validated manifest. */
   void file(SignedManifest manifest, Manifest.File file) throws ModelException, IOException {
-    file(manifest, file, new FetchProgress(manifest, progress -> {}, transfers));
+    running.add(manifest);
+    try {
+      file(manifest, file, new FetchProgress(manifest, progress -> {}, transfers), new TreeSet<>());
+    } finally {
+      running.remove(manifest);
+    }
   }
 
-  /** Stops the background sync thread. */
+  /** Stops the background sync threads. */
   @Override
   public void close() {
     settling.shutdownNow();
@@ -193,19 +172,53 @@ final class ModelFetcher implements AutoCloseable {
           Code.INVALID,
           "a peer advertises %s as '%s' version %d".formatted(got, name, wanted.counter()));
     }
-    if (!got.trustedBy(signers)) {
+    if (!got.trustedBy(ports.signers())) {
       throw new ModelException(Code.UNTRUSTED, "no trusted key signed " + got);
     }
     return got;
   }
 
-  private void file(SignedManifest manifest, Manifest.File file, FetchProgress progress)
+  /**
+   * Fetches a file unless it is here. If another fetch is at it, waits and reports its progress.
+   *
+   * @param earlier the senders of the model's other files, which may outlive its holders; extended
+   */
+  private void file(
+      SignedManifest manifest,
+      Manifest.File file,
+      FetchProgress progress,
+      SortedSet<NodeId> earlier)
+      throws ModelException, IOException {
+    for (Optional<FetchProgress> first = running.claim(file.digest(), progress);
+        first.isPresent();
+        first = running.claim(file.digest(), progress)) {
+      long bytes = first.get().fileBytes();
+      if (bytes != progress.fileBytes()) {
+        progress.report(bytes, 0);
+      }
+      BoundedWait.sleep(CLAIM_POLL, "fetching '" + file.name() + "'");
+    }
+    try {
+      if (!store.has(file)) {
+        earlier.addAll(claimedFile(manifest, file, progress, earlier));
+      }
+    } finally {
+      running.unclaim(file.digest());
+    }
+  }
+
+  private SortedSet<NodeId> claimedFile(
+      SignedManifest manifest,
+      Manifest.File file,
+      FetchProgress progress,
+      SortedSet<NodeId> earlier)
       throws ModelException, IOException {
     long started = System.nanoTime();
     long before = progress.fetched();
     PartialFile partial = store.resume(file);
     try (partial) {
-      SortedSet<NodeId> senders = new FileAttempts(manifest, file, partial, progress).run();
+      SortedSet<NodeId> senders =
+          new FileAttempts(manifest, file, partial, progress, earlier).run();
       LOG.info(
           "file '{}' of {} is here: {} of {} bytes fetched in {} ms from {}",
           file.name(),
@@ -213,7 +226,10 @@ final class ModelFetcher implements AutoCloseable {
           progress.fetched() - before,
           file.bytes(),
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started),
-          senders.stream().map(NodeId::shortName).collect(Collectors.joining(", ")));
+          senders.isEmpty()
+              ? "no peer"
+              : senders.stream().map(NodeId::shortName).collect(Collectors.joining(", ")));
+      return senders;
     } catch (IOException e) {
       // The partial file may have filled the disk. On shutdown it is kept for resuming.
       if (!Thread.currentThread().isInterrupted()) {
@@ -229,16 +245,22 @@ final class ModelFetcher implements AutoCloseable {
     private final Manifest.File file;
     private final PartialFile partial;
     private final FetchProgress progress;
+    private final SortedSet<NodeId> earlier;
     private final List<String> reasons = new ArrayList<>();
-    private final SortedSet<NodeId> excluded = new TreeSet<>();
+    private final Set<NodeId> excluded = ConcurrentHashMap.newKeySet();
     private final List<ChunkIndex> tried = new ArrayList<>();
 
     FileAttempts(
-        SignedManifest manifest, Manifest.File file, PartialFile partial, FetchProgress progress) {
+        SignedManifest manifest,
+        Manifest.File file,
+        PartialFile partial,
+        FetchProgress progress,
+        SortedSet<NodeId> earlier) {
       this.manifest = manifest;
       this.file = file;
       this.partial = partial;
       this.progress = progress;
+      this.earlier = earlier;
     }
 
     SortedSet<NodeId> run() throws ModelException, IOException {
@@ -249,17 +271,23 @@ final class ModelFetcher implements AutoCloseable {
           return senders.get();
         }
       }
-      for (NodeId holder : holders(manifest.id())) {
-        Optional<ChunkIndex> index = index(holder);
-        if (index.isPresent() && !tried.contains(index.get())) {
-          Optional<SortedSet<NodeId>> senders = attempt(index.get(), holder);
+      HolderRequests<ChunkIndex> indexes =
+          new HolderRequests<>(
+              "the chunks of '" + file.name() + "'",
+              this::indexGivers,
+              (peer, onBytes) -> ports.source().index(peer, file, onBytes),
+              config.stallTimeout());
+      for (var index = indexes.next(); index.isPresent(); index = indexes.next()) {
+        if (!tried.contains(index.get().value())) {
+          Optional<SortedSet<NodeId>> senders = attempt(index.get().value(), index.get().peer());
           if (senders.isPresent()) {
             return senders.get();
           }
         }
       }
+      reasons.addAll(indexes.reasons());
       throw new ModelException(
-          Code.UNAVAILABLE,
+          indexes.failureCode(),
           "no holder gave file '%s' of %s: %s"
               .formatted(
                   file.name(),
@@ -271,23 +299,35 @@ final class ModelFetcher implements AutoCloseable {
     private Optional<SortedSet<NodeId>> attempt(ChunkIndex index, @Nullable NodeId origin)
         throws ModelException, IOException {
       tried.add(index);
-      BitSet here = partial.useIndex(index);
-      progress.begin(here.stream().mapToLong(i -> index.chunks().get(i).length()).sum());
+      PartialFile.Contents here = partial.useIndex(index);
+      copyStoredChunks(index, here);
+      String site = peers.siteOf(peers.self());
       Download download =
           new Download(
-              index, here, config.download(), cap, new SplittableRandom(), System.nanoTime());
+              peers.self(),
+              site,
+              index,
+              here,
+              config.download(),
+              cap,
+              new SplittableRandom(),
+              System.nanoTime());
+      progress.report(download.bytesHere(), 0);
       FileFetch fetch =
           new FileFetch(
               file,
               partial,
               index,
-              here,
               download,
-              source,
-              this::eligibleHolders,
-              requestsWait,
-              progress,
-              settling);
+              new FileFetch.Surroundings(
+                  ports.source(),
+                  site,
+                  this::contacts,
+                  this::describe,
+                  ports.requestsWait(),
+                  progress,
+                  settling));
+      running.share(file.digest(), fetch);
       try {
         SortedSet<NodeId> senders = fetch.run();
         partial.commit(index);
@@ -308,36 +348,51 @@ final class ModelFetcher implements AutoCloseable {
       return Optional.empty();
     }
 
-    private Optional<ChunkIndex> index(NodeId holder) throws ModelException {
-      String asked = "asking " + holder.shortName() + " for the chunks of '" + file.name() + "'";
-      try {
-        return Optional.of(
-            BoundedWait.forResult(source.index(holder, file), config.manifestTimeout(), asked));
-      } catch (ExecutionException e) {
-        reasons.add(asked + ": " + BoundedWait.cause(e).getMessage());
-      } catch (ModelException e) {
-        if (Thread.currentThread().isInterrupted()) {
-          throw e;
+    /** Copies the missing chunks that other stored files contain, and adds them to the contents. */
+    private void copyStoredChunks(ChunkIndex index, PartialFile.Contents here) throws IOException {
+      List<Manifest.File> stored =
+          store.manifests().stream()
+              .flatMap(m -> m.manifest().files().stream())
+              .distinct()
+              .toList();
+      long bytes = here.chunks().stream().mapToLong(i -> index.chunks().get(i).length()).sum();
+      for (Map.Entry<Integer, StoredChunk> found : store.locate(index, stored).entrySet()) {
+        Chunk chunk = index.chunks().get(found.getKey());
+        StoredChunk place = found.getValue();
+        if (here.chunks().get(found.getKey()) || place.file().equals(file.digest())) {
+          continue;
         }
-        reasons.add(String.valueOf(e.getMessage()));
+        try {
+          partial.writeRange(chunk, 0, store.chunk(place.file(), place.copyOf(chunk)));
+          here.chunks().set(found.getKey());
+          here.begunBytes().remove(found.getKey());
+          bytes += chunk.length();
+          progress.report(bytes, 0);
+        } catch (DamagedFileException | NoSuchFileException e) {
+          LOG.debug("a chunk of file '{}' is not copied from a stored file", file.name(), e);
+        }
       }
-      LOG.warn("no chunk index yet: {}", reasons.get(reasons.size() - 1));
-      return Optional.empty();
     }
 
-    private List<NodeId> eligibleHolders() {
-      return holders(manifest.id()).stream().filter(holder -> !excluded.contains(holder)).toList();
+    private List<NodeId> indexGivers() {
+      return Stream.concat(
+              peers.holders(manifest.id()).stream(),
+              earlier.stream().filter(peer -> describe(peer).isPresent()))
+          .distinct()
+          .toList();
     }
-  }
 
-  private List<Member> peers() {
-    MembershipView view = membership.get();
-    return view.members().values().stream()
-        .filter(member -> member.status().usable() && !member.id().equals(view.self()))
-        .toList();
-  }
+    private List<SwarmPeer> contacts() {
+      return Stream.concat(
+              peers.firstContacts(manifest, file).stream(),
+              earlier.stream().flatMap(peer -> describe(peer).stream()))
+          .distinct()
+          .filter(peer -> !excluded.contains(peer.id()))
+          .toList();
+    }
 
-  private static long distance(Member peer) {
-    return peer.rttNanos() < 0 ? Long.MAX_VALUE : peer.rttNanos();
+    private Optional<SwarmPeer> describe(NodeId peer) {
+      return excluded.contains(peer) ? Optional.empty() : peers.describe(peer, manifest, file);
+    }
   }
 }

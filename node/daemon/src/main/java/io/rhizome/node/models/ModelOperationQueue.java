@@ -8,22 +8,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Runs operations sequentially on the models thread and returns their results as futures. */
+/** Runs operations on threads of their own and returns their results as futures. */
 final class ModelOperationQueue implements AutoCloseable {
   private static final int CLOSE_SECONDS = 10;
+  private static final int IDLE_SECONDS = 10;
 
-  private final ThreadPoolExecutor thread;
+  private final ThreadPoolExecutor threads;
+  private final String name;
 
-  ModelOperationQueue(int maxQueued) {
-    thread =
+  /** With one thread, operations run in the order of their submission. */
+  ModelOperationQueue(String name, int count, int maxQueued) {
+    this.name = name;
+    threads =
         new ThreadPoolExecutor(
-            1,
-            1,
-            0,
+            count,
+            count,
+            IDLE_SECONDS,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued),
-            work -> new Thread(work, "rhizome-models"));
+            work -> new Thread(work, name));
+    threads.allowCoreThreadTimeOut(count > 1);
   }
 
   /** The body of an operation. Checked failures reach the caller as {@link ModelException}. */
@@ -33,30 +39,46 @@ final class ModelOperationQueue implements AutoCloseable {
   }
 
   <T> CompletableFuture<T> submit(String what, Work<T> work) {
+    return submit(new Operation<>(what, work));
+  }
+
+  /** Like {@link #submit(String, Work)}, but cancelling the future interrupts the work. */
+  <T> CompletableFuture<T> submitInterruptible(String what, Work<T> work) {
     Operation<T> operation = new Operation<>(what, work);
+    var unused =
+        operation.future.whenComplete(
+            (value, failure) -> {
+              if (operation.future.isCancelled()) {
+                operation.interrupt();
+              }
+            });
+    return submit(operation);
+  }
+
+  private <T> CompletableFuture<T> submit(Operation<T> operation) {
     try {
-      thread.execute(operation);
+      threads.execute(operation);
     } catch (RejectedExecutionException e) {
       operation.refuse(
-          thread.isShutdown()
+          threads.isShutdown()
               ? "this node is stopping"
               : "too many operations are queued; retry later");
     }
     return operation.future;
   }
 
-  /** Interrupts the running operation and fails the queued ones. Blocks for at most 10 s. */
+  /** Interrupts the running operations and fails the queued ones. Blocks for at most 10 s. */
   @Override
   public void close() {
-    for (Runnable waiting : thread.shutdownNow()) {
+    for (Runnable waiting : threads.shutdownNow()) {
       if (waiting instanceof Operation<?> operation) {
         operation.refuse("this node is stopping");
       }
     }
     try {
-      if (!thread.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+      if (!threads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
         throw new IllegalStateException(
-            "the models thread did not stop in " + CLOSE_SECONDS + " s");
+            "thread " + name + " did not stop in " + CLOSE_SECONDS + " s");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -67,6 +89,8 @@ final class ModelOperationQueue implements AutoCloseable {
     private final CompletableFuture<T> future = new CompletableFuture<>();
     private final String what;
     private final Work<T> work;
+    private @Nullable Thread runner;
+    private boolean interrupted;
 
     Operation(String what, Work<T> work) {
       this.what = what;
@@ -75,6 +99,9 @@ final class ModelOperationQueue implements AutoCloseable {
 
     @Override
     public void run() {
+      if (!setRunner(Thread.currentThread())) {
+        return;
+      }
       try {
         future.complete(work.run());
       } catch (IOException e) {
@@ -85,6 +112,21 @@ final class ModelOperationQueue implements AutoCloseable {
       } catch (Error e) {
         future.completeExceptionally(e);
         throw e;
+      } finally {
+        setRunner(null);
+      }
+    }
+
+    /** Returns false if the operation has been interrupted. */
+    private synchronized boolean setRunner(@Nullable Thread thread) {
+      runner = interrupted ? null : thread;
+      return !interrupted;
+    }
+
+    synchronized void interrupt() {
+      interrupted = true;
+      if (runner != null) {
+        runner.interrupt();
       }
     }
 

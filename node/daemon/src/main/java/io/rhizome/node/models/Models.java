@@ -11,7 +11,6 @@ import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;
-import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FileModelStore;
@@ -21,7 +20,6 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import io.rhizome.store.UnreferencedFile;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,9 +43,9 @@ import org.slf4j.LoggerFactory;
  * loaded and warm, and as STORED while it is only on disk. Loading a newer version does not unload
  * older ones.
  *
- * <p>Thread-safe. Operations run sequentially on the models thread, and their futures fail with a
- * {@link ModelException}. {@link #ready} and {@link #resident} read a snapshot without locking.
- * Does not close the executor.
+ * <p>Thread-safe. Operations run sequentially on the models thread, except for their downloads.
+ * Their futures fail with a {@link ModelException}. {@link #ready} and {@link #resident} read a
+ * snapshot without locking. Does not close the executor.
  */
 public final class Models implements ReadyModels, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Models.class);
@@ -55,7 +53,9 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final Dependencies ports;
   private final FileModelStore store;
   private final Inventory inventory;
+  private final TransferPeers peers;
   private final ModelFetcher fetcher;
+  private final ModelDownloads downloads;
   private final FileRepair repair;
   private final VerifyingLoader engine;
   private final ModelLoader loader;
@@ -77,7 +77,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public record Dependencies(
       Executor executor,
-      ModelSource source,
+      SwarmCalls source,
       Signers signers,
       Supplier<MembershipView> membership,
       Consumer<List<Residency>> advertise,
@@ -88,27 +88,28 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.ports = ports;
     this.store = store;
     this.inventory = inventory;
-    this.fetcher =
-        new ModelFetcher(
-            config,
-            store,
-            ports.source(),
-            ports.signers(),
-            ports.membership(),
-            ports.requestsWait(),
-            transfers);
-    this.repair = new FileRepair(store, fetcher);
+    this.peers = new TransferPeers(ports.membership());
+    RunningFetches running = new RunningFetches(store);
+    this.fetcher = new ModelFetcher(config, store, ports, peers, running, transfers);
     this.engine =
         new VerifyingLoader(
             config, store, ports.executor(), ports.signers(), inventory::configured);
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
-    this.operations = new ModelOperationQueue(config.maxQueuedOperations());
+    this.operations = new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations());
+    this.downloads = new ModelDownloads(config, inventory, fetcher, running, tracker, operations);
+    this.repair = new FileRepair(store, inventory, fetcher, downloads);
     this.imports =
         new ModelImport(
             store, inventory, fetcher, loader, engine, ports.signers(), this::isOfEngine);
     this.exports =
         new ModelExports(
-            store, inventory, repair, operations, transfers, ports.signers(), ports.requestsWait());
+            store,
+            new ExportRights(inventory, running, peers, ports.signers()),
+            running,
+            peers,
+            repair,
+            transfers,
+            ports.requestsWait());
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
@@ -177,16 +178,17 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
-    return operations.submit(
+    return downloads.withFiles(
         "load of '" + name + "'",
-        () -> {
-          SignedManifest manifest = resolveManifest(name, version);
+        newest(name, version, true),
+        progress,
+        manifest -> {
           inventory.setPinned(manifest, true);
           if (device == null) {
-            return fetchAndLoad(manifest, progress);
+            return loadAndServe(manifest, inventory.device(manifest), progress);
           }
           requireNotOnOther(manifest, device);
-          ReadyModel loaded = fetchAndLoad(manifest, device, progress);
+          ReadyModel loaded = loadAndServe(manifest, device, progress);
           inventory.choose(manifest, device);
           return loaded;
         });
@@ -203,12 +205,15 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   @Override
   public CompletableFuture<ReadyModel> loadStored(String name, long version) {
-    return operations.submit(
+    List<SignedManifest> stored = inventory.versions(name, version);
+    SignedManifest newest = stored.isEmpty() ? null : stored.get(stored.size() - 1);
+    return downloads.withFiles(
         "load of '" + name + "' on demand",
-        () -> {
-          SignedManifest manifest = find(name, version);
+        new ModelDownloads.Need(name, version, false, newest, () -> find(name, version)),
+        progress -> {},
+        manifest -> {
           unpinIfNew(manifest);
-          ReadyModel loaded = fetchAndLoad(manifest, progress -> {});
+          ReadyModel loaded = loadAndServe(manifest, inventory.device(manifest), progress -> {});
           inventory.use(loaded.id()).begin(System.nanoTime());
           return loaded;
         });
@@ -221,14 +226,14 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public CompletableFuture<SignedManifest> place(
       String name, long version, boolean warm, Consumer<LoadProgress> progress) {
-    return operations.submit(
+    return downloads.withFiles(
         "placement of '" + name + "'",
-        () -> {
-          SignedManifest manifest = resolveManifest(name, version);
-          fetchIfAbsent(manifest, progress);
+        newest(name, version, false),
+        progress,
+        manifest -> {
           unpinIfNew(manifest);
           if (warm) {
-            var unused = fetchAndLoad(manifest, progress);
+            var unused = loadAndServe(manifest, inventory.device(manifest), progress);
           } else if (!inventory.isServed(manifest)) {
             inventory.evict(manifest);
           }
@@ -238,9 +243,13 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   /** Unloads a version unless it is pinned, and completes with true if it did. */
   public CompletableFuture<Boolean> release(String name, long version, boolean deleteFiles) {
+    int cancelled = downloads.cancel(name, version, false);
     return operations.submit(
         "unload of '" + name + "'",
         () -> {
+          if (cancelled > 0 && inventory.versions(name, version).isEmpty()) {
+            return true;
+          }
           SignedManifest manifest = find(name, version);
           if (isPinned(manifest.id()) || !inventory.retire(manifest)) {
             return false;
@@ -281,6 +290,11 @@ public final class Models implements ReadyModels, AutoCloseable {
     inventory.setRules(rules);
   }
 
+  /** Sets the rules that later transfers follow. */
+  public void setTransferRules(TransferRules rules) {
+    peers.setRules(rules);
+  }
+
   /** The number of further versions that the store takes. */
   public int freeSlots() {
     return inventory.freeSlots();
@@ -297,17 +311,19 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /**
-   * Stops serving a model; its files stay.
+   * Stops serving or fetching a model; its files stay.
    *
    * @param version the version counter; 0 for all versions
    * @return how many versions were unloaded
    */
   public CompletableFuture<Integer> unload(String name, long version) {
+    int cancelled = downloads.cancel(name, version, true);
     return operations.submit(
         "unload of '" + name + "'",
         () -> {
-          int unloaded = 0;
-          for (SignedManifest manifest : stored(name, version)) {
+          int unloaded = cancelled;
+          for (SignedManifest manifest :
+              cancelled > 0 ? inventory.versions(name, version) : stored(name, version)) {
             // Stop routing to the model first, then let running requests finish.
             if (inventory.retire(manifest)) {
               engine.unload(manifest);
@@ -349,9 +365,7 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param version the version counter; 0 for all
    */
   public CompletableFuture<List<FileVerification>> verify(String name, long version) {
-    return operations.submit(
-        "verification",
-        () -> repair.verify(name.isEmpty() ? inventory.all() : stored(name, version)));
+    return repair.verify(() -> name.isEmpty() ? inventory.all() : stored(name, version));
   }
 
   /** Deletes and returns the files that no model references. A dry run only returns them. */
@@ -416,8 +430,9 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** Interrupts and fails pending operations. Loaded models stay in the executor. Blocks. */
   @Override
   public void close() {
-    try (fetcher) {
-      operations.close();
+    try (fetcher;
+        operations) {
+      downloads.close();
     }
     try {
       inventory.save();
@@ -467,6 +482,16 @@ public final class Models implements ReadyModels, AutoCloseable {
     return new ReadyModel(manifest.id(), manifest.manifest());
   }
 
+  /** Asks for the newest matching version on this node or a peer. Does not block. */
+  private ModelDownloads.Need newest(String name, long version, boolean byHand) {
+    NavigableSet<ModelVersion> known = inventory.numbers(name, version);
+    known.addAll(fetcher.advertised(name, version));
+    SignedManifest stored =
+        known.isEmpty() ? null : inventory.get(known.last().manifest()).orElse(null);
+    return new ModelDownloads.Need(
+        name, version, byHand, stored, () -> resolveManifest(name, version));
+  }
+
   /** Returns the validated manifest to load, from the local store or a peer. */
   private SignedManifest resolveManifest(String name, long version) throws ModelException {
     NavigableSet<ModelVersion> known = inventory.numbers(name, version);
@@ -493,40 +518,6 @@ public final class Models implements ReadyModels, AutoCloseable {
         }
         LOG.warn("version {} of {} is skipped: {}", newest.counter(), name, e.getMessage());
       }
-    }
-  }
-
-  private ReadyModel fetchAndLoad(SignedManifest manifest, Consumer<LoadProgress> progress)
-      throws ModelException, IOException {
-    return fetchAndLoad(manifest, inventory.device(manifest), progress);
-  }
-
-  private ReadyModel fetchAndLoad(
-      SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
-      throws ModelException, IOException {
-    fetchIfAbsent(manifest, progress);
-    try {
-      return loadAndServe(manifest, device, progress);
-    } catch (DamagedFileException | NoSuchFileException e) {
-      // The store has set the damaged file aside. Peers may have an intact copy.
-      fetch(manifest, progress);
-      return loadAndServe(manifest, device, progress);
-    }
-  }
-
-  private void fetchIfAbsent(SignedManifest manifest, Consumer<LoadProgress> progress)
-      throws ModelException, IOException {
-    inventory.requireRoom(manifest);
-    if (inventory.get(manifest.id()).isEmpty()) {
-      fetch(manifest, progress);
-      inventory.keep(manifest);
-    }
-  }
-
-  private void fetch(SignedManifest manifest, Consumer<LoadProgress> progress)
-      throws ModelException, IOException {
-    try (LoadTracker.Step step = tracker.begin(manifest, progress)) {
-      fetcher.files(manifest, step);
     }
   }
 

@@ -13,8 +13,8 @@ import java.time.Duration;
  * @param maxFileBytes the maximum size of a file
  * @param maxQueuedOperations the queue length above which operations are rejected
  * @param gossipDelay the time to wait for gossip to advertise a model pushed to another node
- * @param manifestTimeout the timeout for fetching a manifest
- * @param stallTimeout the time after which a chunk is requested from another holder
+ * @param manifestTimeout the timeout for fetching a manifest that a request waits for
+ * @param stallTimeout the time after which a download gives up on a peer that sends nothing
  * @param loadTimeout the timeout for loading, warming up or unloading
  * @param maxBytesPerSecond the limit on the total download rate; 0 for none
  * @param device the default device
@@ -29,11 +29,6 @@ public record ModelsConfig(
     Duration loadTimeout,
     long maxBytesPerSecond,
     DeviceChoice device) {
-  private static final int MAX_CHUNKS_PER_PEER = 8;
-  private static final int MAX_CHUNKS = 16;
-  private static final long REST_NANOS = 100_000_000L;
-  private static final int MAX_FAILURES = 5;
-
   /** The default limits, with an unlimited download rate and automatic device selection. */
   public static final ModelsConfig DEFAULT =
       new ModelsConfig(
@@ -76,7 +71,6 @@ public record ModelsConfig(
   }
 
   DownloadConfig download() {
-    return new DownloadConfig(
-        MAX_CHUNKS_PER_PEER, MAX_CHUNKS, stallTimeout.toNanos(), REST_NANOS, MAX_FAILURES);
+    return DownloadConfig.stallingAfter(stallTimeout.toNanos());
   }
 }

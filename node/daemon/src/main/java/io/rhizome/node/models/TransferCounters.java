@@ -8,7 +8,7 @@ public final class TransferCounters {
   private final LongAdder fetched = new LongAdder();
   private final LongAdder served = new LongAdder();
 
-  /** Counts verified bytes received from a peer. */
+  /** Counts bytes received from a peer. */
   void addFetched(long bytes) {
     fetched.add(bytes);
   }

@@ -53,8 +53,6 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.admission.AdmissionConfig;
-import io.rhizome.store.Chunk;
-import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -242,16 +240,6 @@ class InferenceItemRunnerTest {
   private static final class EmptyNode implements ReadyModels, Executor, Forwarder, ModelSource {
     @Override
     public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-      throw new AssertionError("there are no peers");
-    }
-
-    @Override
-    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
-      throw new AssertionError("there are no peers");
-    }
-
-    @Override
-    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
       throw new AssertionError("there are no peers");
     }
 

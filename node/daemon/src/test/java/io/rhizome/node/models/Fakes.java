@@ -19,7 +19,10 @@ import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.store.StoredChunk;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.store.swarm.Holdings;
+import io.rhizome.store.swarm.Offer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +43,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Stand-ins for the rest of a node. */
@@ -159,7 +163,7 @@ final class Fakes {
   }
 
   /** Fake peers that return correct or corrupted data. */
-  static final class Source implements ModelSource {
+  static final class Source implements SwarmCalls {
     private static final int CHUNK_BYTES = 3;
 
     final List<String> asked = Collections.synchronizedList(new ArrayList<>());
@@ -168,6 +172,7 @@ final class Fakes {
     private final SortedMap<NodeId, SortedMap<Digest, byte[]>> files =
         new ConcurrentSkipListMap<>();
     private final SortedSet<NodeId> flipping = new ConcurrentSkipListSet<>();
+    private volatile BiPredicate<NodeId, Chunk> silent = (peer, chunk) -> false;
 
     Source manifest(int node, Digest id, SignedManifest answer) {
       manifests.computeIfAbsent(node(node), n -> new ConcurrentSkipListMap<>()).put(id, answer);
@@ -191,11 +196,11 @@ final class Fakes {
     }
 
     @Override
-    public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
+    public CompletableFuture<SignedManifest> manifest(NodeId holder, Digest id, Runnable onBytes) {
       asked.add("manifest from " + holder.bytes()[0]);
       SignedManifest answer = manifests.getOrDefault(holder, new TreeMap<>()).get(id);
       return answer == null
-          ? CompletableFuture.failedFuture(new IOException("connection refused"))
+          ? refuse("no such manifest")
           : CompletableFuture.completedFuture(answer);
     }
 
@@ -206,11 +211,12 @@ final class Fakes {
     }
 
     @Override
-    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
+    public CompletableFuture<ChunkIndex> index(
+        NodeId holder, Manifest.File file, Runnable onBytes) {
       asked.add("index of " + file.name() + " from " + holder.bytes()[0]);
       byte[] content = files.getOrDefault(holder, new TreeMap<>()).get(file.digest());
       if (content == null || content.length != file.bytes()) {
-        return CompletableFuture.failedFuture(new IOException("connection reset"));
+        return refuse("no such file");
       }
       List<Chunk> chunks = new ArrayList<>();
       for (int at = 0; at < content.length; at += CHUNK_BYTES) {
@@ -221,16 +227,44 @@ final class Fakes {
     }
 
     @Override
-    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
+    public CompletableFuture<Offer> exchange(
+        NodeId peer, Digest file, Holdings holdings, boolean insists, PeerDirectory directory) {
+      return CompletableFuture.completedFuture(Offer.of(Offer.Kind.COMPLETE));
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<Integer, StoredChunk>> locate(
+        NodeId peer, ChunkIndex index) {
+      return CompletableFuture.completedFuture(new TreeMap<>());
+    }
+
+    /** Answers no request for the chunks that match. */
+    Source silent(BiPredicate<NodeId, Chunk> which) {
+      silent = which;
+      return this;
+    }
+
+    private static <T> CompletableFuture<T> refuse(String why) {
+      return CompletableFuture.failedFuture(
+          new ModelException(ModelException.Code.UNAVAILABLE, why));
+    }
+
+    /** The chunks are so short that each range is a whole one. */
+    @Override
+    public CompletableFuture<Fetched> range(NodeId holder, ChunkRange range, Runnable onBytes) {
+      Chunk chunk = range.chunk();
+      if (silent.test(holder, chunk)) {
+        return new CompletableFuture<>();
+      }
       asked.add("chunk at " + chunk.offset() + " from " + holder.bytes()[0]);
-      byte[] content = files.getOrDefault(holder, new TreeMap<>()).get(file);
+      byte[] content = files.getOrDefault(holder, new TreeMap<>()).get(range.file());
       if (content == null) {
-        return CompletableFuture.failedFuture(new IOException("connection reset"));
+        return refuse("no such file");
       }
       byte[] bytes =
           Arrays.copyOfRange(content, (int) chunk.offset(), (int) chunk.offset() + chunk.length());
       if (!Digest.sha256(bytes).equals(chunk.digest())) {
-        return CompletableFuture.failedFuture(new IOException("no such chunk"));
+        return refuse("no such chunk");
       }
       if (flipping.contains(holder)) {
         bytes[0] ^= 1;

@@ -7,7 +7,9 @@ import static io.rhizome.node.models.Fakes.failure;
 import static io.rhizome.node.models.Fakes.node;
 import static io.rhizome.node.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadProgress.Stage;
@@ -15,18 +17,20 @@ import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
-import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.store.swarm.Holdings;
+import io.rhizome.store.swarm.Offer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,7 +61,7 @@ class ModelFetcherTest {
 
   @Test
   void getsAFileFromAllHoldersAtOnce() throws Exception {
-    String weights = "weights ".repeat(40);
+    String weights = "weights ".repeat(200);
     SignedManifest large = signed("large", 1, weights);
     for (int i = 1; i <= 3; i++) {
       membership.holder(i, large);
@@ -107,17 +111,10 @@ class ModelFetcherTest {
   void aRestartedNodeFetchesOnlyWhatHadNotArrived() throws Exception {
     String weights = "a fairly long file";
     SignedManifest large = signed("large", 1, weights);
-    membership.holder(1, large);
-    source.holder(1, large, weights);
-    CountDownLatch arrived = new CountDownLatch(1);
-    models.close();
-    models = open(ModelsConfig.DEFAULT, new UntilByte(source, 9, arrived));
-    CompletableFuture<ReadyModel> cut = models.load("large", 1, progress::add);
-    assertThat(arrived.await(10, TimeUnit.SECONDS)).isTrue();
-    Awaitility.await().until(() -> progress.stream().anyMatch(step -> step.bytesDone() == 9));
+    CompletableFuture<ReadyModel> cut = loadUntilByte(9, large, weights);
     models.close();
     assertThat(failure(cut)).hasMessageContaining("stopping");
-    source.asked.clear();
+    source.silent((peer, chunk) -> false).asked.clear();
     progress.clear();
 
     models = open(ModelsConfig.DEFAULT, source);
@@ -129,29 +126,6 @@ class ModelFetcherTest {
         .containsExactlyInAnyOrder("chunk at 9 from 1", "chunk at 12 from 1", "chunk at 15 from 1");
     assertThat(progress).contains(new LoadProgress(Stage.FETCHING, 18, 18, 9, 0, large.id(), 1));
     assertThat(directory.resolve("incoming")).isEmptyDirectory();
-  }
-
-  /** Serves the chunks before an offset and never answers for later ones. */
-  private record UntilByte(ModelSource source, long end, CountDownLatch reached)
-      implements ModelSource {
-    @Override
-    public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-      return source.manifest(holder, id);
-    }
-
-    @Override
-    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
-      return source.index(holder, file);
-    }
-
-    @Override
-    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
-      if (chunk.offset() >= end) {
-        reached.countDown();
-        return new CompletableFuture<>();
-      }
-      return source.chunk(holder, file, chunk);
-    }
   }
 
   @Test
@@ -172,12 +146,12 @@ class ModelFetcherTest {
   void switchesFromAStalledHolderToTheNext() throws Exception {
     membership.holder(1, second).holder(2, second);
     source.holder(1, second).holder(2, second, "better");
-    ModelSource silent = new SilentChunks(source, node(1));
+    source.silent((peer, chunk) -> peer.equals(node(1)));
     models.close();
     Duration limit = Duration.ofSeconds(30);
     Duration stall = Duration.ofSeconds(1);
     models =
-        open(new ModelsConfig(8, 100, 8, limit, limit, stall, limit, 0, DeviceChoice.AUTO), silent);
+        open(new ModelsConfig(8, 100, 8, limit, limit, stall, limit, 0, DeviceChoice.AUTO), source);
 
     done(models.load("digits", 0, progress::add));
 
@@ -185,25 +159,111 @@ class ModelFetcherTest {
     assertThat(directory.resolve("incoming")).isEmptyDirectory();
   }
 
-  /** A source in which one peer never sends a chunk. */
-  private record SilentChunks(ModelSource source, NodeId silent) implements ModelSource {
-    @Override
-    public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-      return source.manifest(holder, id);
-    }
+  @Test
+  void aDownloadDelaysNoOtherLoadOrUnload() throws Exception {
+    CompletableFuture<ReadyModel> stuck = loadUntilByte(3, digits, "weights", "labels");
+    membership.holder(2, second);
+    source.holder(2, second, "better");
 
-    @Override
-    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
-      return source.index(holder, file);
-    }
+    done(models.load("digits", 2, step -> {}));
 
-    @Override
-    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
-      return holder.equals(silent) ? new CompletableFuture<>() : source.chunk(holder, file, chunk);
+    assertThat(done(models.unload("digits", 2))).isEqualTo(1);
+    assertThat(done(models.collectGarbage(false))).as("the running download's files").isEmpty();
+    assertThat(stuck).isNotDone();
+  }
+
+  @Test
+  void anUnloadStopsTheDownloadAndKeepsItsProgress() throws Exception {
+    CompletableFuture<ReadyModel> stuck = loadUntilByte(3, digits, "weights", "labels");
+
+    assertThat(done(models.unload("digits", 1))).isEqualTo(1);
+
+    assertThat(failure(stuck)).hasMessageContaining("the model was unloaded");
+    source.silent((peer, chunk) -> false).asked.clear();
+    done(models.load("digits", 1, step -> {}));
+    assertThat(source.asked).filteredOn("chunk at 0 from 1"::equals).as("of 'labels'").hasSize(1);
+  }
+
+  @Test
+  void twoLoadsOfOneModelFetchItOnce() throws Exception {
+    membership.holder(1, second);
+    source.holder(1, second, "better");
+
+    CompletableFuture<ReadyModel> first = models.load("digits", 2, step -> {});
+    done(models.load("digits", 2, step -> {}));
+    done(first);
+
+    assertThat(source.asked).filteredOn(ask -> ask.startsWith("chunk")).hasSize(2);
+    assertThat(engine.calls).containsExactly("load digits 2 better");
+  }
+
+  @Test
+  void servesTheVerifiedChunksOfAFileThatItStillFetches() throws Exception {
+    var unused = loadUntilByte(3, digits, "weights", "labels");
+    Digest file = Digest.sha256(bytes("weights"));
+    List<Chunk> chunks = models.exports().index(node(1), file).chunks();
+
+    Offer offer = models.exports().exchange(node(1), file, Holdings.NONE, false);
+
+    assertThat(offer.kind()).isEqualTo(Offer.Kind.FETCHING);
+    assertThat(offer.holdings().have().stream()).containsExactly(0);
+    assertThat(models.exports().range(node(1), new ChunkRange(file, chunks.get(0), 0, 1, 2)))
+        .isEqualTo(ByteBuffer.wrap(bytes("ei")));
+    assertThatExceptionOfType(NoSuchFileException.class)
+        .isThrownBy(
+            () -> models.exports().range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2)));
+  }
+
+  @Test
+  void givesNoPartOfAModelToANodeThatPolicyKeepsItFrom() throws Exception {
+    membership.holder(1, second).holder(2);
+    source.holder(1, second, "better");
+    done(models.load("digits", 2, step -> {}));
+    models.setTransferRules(new KeptFrom(node(2)));
+    ModelExports exports = models.exports();
+    Digest file = Digest.sha256(bytes("better"));
+    ChunkIndex index = exports.index(node(1), file);
+    ChunkRange range = ChunkRange.whole(file, index.chunks().get(0));
+
+    assertThat(exports.locate(node(1), index)).hasSize(1);
+    assertThat(exports.locate(node(2), index)).isEmpty();
+    for (ThrowingCallable call :
+        List.<ThrowingCallable>of(
+            () -> exports.index(node(2), file),
+            () -> exports.range(node(2), range),
+            () -> exports.exchange(node(2), file, Holdings.NONE, true))) {
+      assertThatExceptionOfType(ModelException.class)
+          .isThrownBy(call)
+          .withMessageContaining("a Route keeps 'digits' from node " + node(2).shortName())
+          .returns(Code.FORBIDDEN, ModelException::code);
     }
   }
 
-  private Models open(ModelsConfig config, ModelSource from) throws IOException {
+  private record KeptFrom(NodeId node) implements TransferRules {
+    @Override
+    public Optional<String> objection(Member peer, String model) {
+      return peer.id().equals(node) ? Optional.of("it is abroad") : Optional.empty();
+    }
+
+    @Override
+    public double price(String site, long bytes) {
+      return 0;
+    }
+  }
+
+  /** Begins a load from node 1, which sends only the chunks before an offset. */
+  private CompletableFuture<ReadyModel> loadUntilByte(
+      int end, SignedManifest model, String... contents) {
+    membership.holder(1, model);
+    source.holder(1, model, contents);
+    source.silent((peer, chunk) -> peer.equals(node(1)) && chunk.offset() >= end);
+    CompletableFuture<ReadyModel> load = models.load(model.manifest().name(), 1, progress::add);
+    Awaitility.await()
+        .until(() -> List.copyOf(progress).stream().anyMatch(step -> step.bytesDone() == end));
+    return load;
+  }
+
+  private Models open(ModelsConfig config, SwarmCalls from) throws IOException {
     return Models.open(
         directory,
         config,

@@ -9,7 +9,6 @@ import static io.rhizome.node.models.Fakes.signedByAStranger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.DeviceChoice;
@@ -17,10 +16,8 @@ import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Chunk;
-import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
-import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,10 +29,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -180,7 +175,7 @@ class ModelsTest {
     ModelException failure = failure(models.load("digits", 0, progress::add));
 
     assertThat(failure.code()).isEqualTo(Code.UNAVAILABLE);
-    assertThat(failure).hasMessageContaining("connection refused");
+    assertThat(failure).hasMessageContaining("no such manifest");
   }
 
   @Test
@@ -214,8 +209,9 @@ class ModelsTest {
     assertThat(models.manifest(digits.id())).isPresent();
     Digest weights = digits.manifest().files().get(0).digest();
     Chunk whole = new Chunk(0, 7, weights);
-    assertThat(models.exports().index(weights).chunks()).containsExactly(whole);
-    assertThat(models.exports().chunk(weights, whole)).isEqualTo(ByteBuffer.wrap(bytes("weights")));
+    assertThat(models.exports().index(Fakes.node(0), weights).chunks()).containsExactly(whole);
+    assertThat(models.exports().range(Fakes.node(0), ChunkRange.whole(weights, whole)))
+        .isEqualTo(ByteBuffer.wrap(bytes("weights")));
   }
 
   @Test
@@ -329,7 +325,8 @@ class ModelsTest {
     assertThat(failure(models.remove("digits", 0)).code()).isEqualTo(Code.NOT_FOUND);
     assertThat(failure(models.unload("digits", 3)).code()).isEqualTo(Code.NOT_FOUND);
     assertThatExceptionOfType(NoSuchFileException.class)
-        .isThrownBy(() -> models.exports().index(digits.manifest().files().get(0).digest()));
+        .isThrownBy(
+            () -> models.exports().index(Fakes.node(0), digits.manifest().files().get(0).digest()));
   }
 
   @Test
@@ -443,13 +440,17 @@ class ModelsTest {
     Path blob = directory.resolve("blobs").resolve(weights.toString());
     Chunk never = new Chunk(0, 3, weights);
     assertThatExceptionOfType(DamagedFileException.class)
-        .isThrownBy(() -> models.exports().chunk(weights, never));
+        .isThrownBy(() -> models.exports().range(Fakes.node(0), ChunkRange.whole(weights, never)));
     assertThat(done(models.unload("digits", 0))).isEqualTo(1);
     assertThat(source.asked).as("a chunk that never was there repairs nothing").isEmpty();
     Files.writeString(blob, "wEights");
 
     assertThatExceptionOfType(DamagedFileException.class)
-        .isThrownBy(() -> models.exports().chunk(weights, new Chunk(0, 7, weights)));
+        .isThrownBy(
+            () ->
+                models
+                    .exports()
+                    .range(Fakes.node(0), ChunkRange.whole(weights, new Chunk(0, 7, weights))));
 
     Awaitility.await().until(() -> Files.exists(blob) && Files.readString(blob).equals("weights"));
     assertThat(source.asked).contains("index of file0 from 1").doesNotHaveDuplicates();
@@ -470,36 +471,15 @@ class ModelsTest {
 
   @Test
   void closingFailsRunningAndQueuedOperations() throws Exception {
-    CountDownLatch entered = new CountDownLatch(1);
     membership.holder(1, digits);
-    ModelSource stuck =
-        new ModelSource() {
-          @Override
-          public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-            entered.countDown();
-            return new CompletableFuture<>();
-          }
-
-          @Override
-          public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
-            return new CompletableFuture<>();
-          }
-
-          @Override
-          public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
-            return new CompletableFuture<>();
-          }
-        };
-    models.close();
-    models = open(ModelsConfig.DEFAULT, stuck);
-    CompletableFuture<ReadyModel> running = models.load("digits", 0, progress::add);
-    CompletableFuture<Integer> waiting = models.unload("digits", 0);
-    assertThat(entered.await(10, TimeUnit.SECONDS)).isTrue();
+    source.holder(1, digits, "weights", "labels").silent((peer, chunk) -> true);
+    List<CompletableFuture<ReadyModel>> loads =
+        Stream.generate(() -> models.load("digits", 0, step -> {})).limit(20).toList();
+    Awaitility.await().until(() -> source.asked.contains("index of file0 from 1"));
 
     models.close();
 
-    assertThat(failure(running)).hasMessageContaining("stopping");
-    assertThat(failure(waiting)).hasMessageContaining("stopping");
+    loads.forEach(load -> assertThat(failure(load)).hasMessageContaining("stopping"));
     assertThat(failure(models.unload("digits", 0))).hasMessageContaining("stopping");
   }
 
@@ -520,7 +500,7 @@ class ModelsTest {
     assertThat(ModelsConfig.DEFAULT.withMaxBytesPerSecond(7).maxBytesPerSecond()).isEqualTo(7);
   }
 
-  private Models open(ModelsConfig config, ModelSource from) throws IOException {
+  private Models open(ModelsConfig config, SwarmCalls from) throws IOException {
     return Models.open(
         directory,
         config,

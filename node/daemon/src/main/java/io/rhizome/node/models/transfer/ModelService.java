@@ -1,23 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models.transfer;
 
-import com.google.protobuf.ByteString;
+import static io.rhizome.node.models.transfer.SwarmMessages.digest;
+
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.ExchangeHoldingsRequest;
+import io.rhizome.mesh.v1.ExchangeHoldingsResponse;
 import io.rhizome.mesh.v1.FetchChunkRequest;
 import io.rhizome.mesh.v1.FetchChunkResponse;
 import io.rhizome.mesh.v1.GetChunkIndexRequest;
 import io.rhizome.mesh.v1.GetChunkIndexResponse;
 import io.rhizome.mesh.v1.GetManifestRequest;
+import io.rhizome.mesh.v1.LocateChunksRequest;
+import io.rhizome.mesh.v1.LocateChunksResponse;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
+import io.rhizome.node.mesh.CallingPeer;
+import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelExports;
-import io.rhizome.store.Chunk;
+import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.DamagedFileException;
-import io.rhizome.store.Digest;
+import io.rhizome.store.FileModelStore;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -57,42 +64,75 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
       GetChunkIndexRequest request, StreamObserver<GetChunkIndexResponse> observer) {
     answer(
         observer,
-        () ->
-            GetChunkIndexResponse.newBuilder()
-                .setIndex(
-                    UnsafeByteOperations.unsafeWrap(
-                        models.index(digest("file", request.getFile())).encode()))
-                .build());
+        caller -> {
+          ChunkIndex index = models.index(caller, digest("file", request.getFile()));
+          return GetChunkIndexResponse.newBuilder()
+              .setIndex(UnsafeByteOperations.unsafeWrap(index.encode()))
+              .build();
+        });
+  }
+
+  @Override
+  public void exchangeHoldings(
+      ExchangeHoldingsRequest request, StreamObserver<ExchangeHoldingsResponse> observer) {
+    answer(
+        observer,
+        caller ->
+            SwarmMessages.encode(
+                models.exchange(
+                    caller,
+                    digest("file", request.getFile()),
+                    SwarmMessages.holdings(request.getHoldings()),
+                    request.getInsists())));
+  }
+
+  @Override
+  public void locateChunks(
+      LocateChunksRequest request, StreamObserver<LocateChunksResponse> observer) {
+    answer(
+        observer,
+        caller -> {
+          if (request.getFileBytes() > FileModelStore.DEFAULT_MAX_FILE_BYTES) {
+            throw new IllegalArgumentException(
+                "file_bytes is larger than any stored file: " + request.getFileBytes());
+          }
+          ChunkIndex wanted =
+              ChunkIndex.parse(
+                  request.getIndex().toByteArray(), Math.max(0, request.getFileBytes()));
+          return SwarmMessages.encode(models.locate(caller, wanted));
+        });
   }
 
   @Override
   public void fetchChunk(FetchChunkRequest request, StreamObserver<FetchChunkResponse> observer) {
     answer(
         observer,
-        () -> {
-          Chunk chunk =
-              new Chunk(
-                  request.getOffset(), request.getLength(), digest("chunk", request.getChunk()));
-          ByteBuffer bytes = models.chunk(digest("file", request.getFile()), chunk);
-          return FetchChunkResponse.newBuilder()
-              .setData(UnsafeByteOperations.unsafeWrap(bytes))
-              .setRequestsWait(models.requestsWait())
-              .build();
-        });
+        caller ->
+            FetchChunkResponse.newBuilder()
+                .setData(
+                    UnsafeByteOperations.unsafeWrap(
+                        models.range(caller, SwarmMessages.range(request))))
+                .setRequestsWait(models.requestsWait())
+                .build());
   }
 
   /** Reads a response from disk. */
   @FunctionalInterface
   private interface Reading<M> {
-    M read() throws IOException;
+    M read(NodeId caller) throws IOException, ModelException;
   }
 
   private static <M> void answer(StreamObserver<M> observer, Reading<M> reading) {
     M message;
     try {
-      message = reading.read();
+      message = reading.read(CallingPeer.KEY.get());
     } catch (IllegalArgumentException e) {
       observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+      return;
+    } catch (ModelException e) {
+      Status status =
+          e.code() == ModelException.Code.FORBIDDEN ? Status.PERMISSION_DENIED : Status.UNAVAILABLE;
+      observer.onError(status.withDescription(e.getMessage()).asException());
       return;
     } catch (NoSuchFileException e) {
       observer.onError(
@@ -103,19 +143,10 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
       return;
     } catch (IOException e) {
       log.warn("cannot read a model file for a peer", e);
-      observer.onError(
-          Status.UNAVAILABLE.withDescription("cannot read the file here").asException());
+      observer.onError(Status.DATA_LOSS.withDescription("cannot read the file here").asException());
       return;
     }
     observer.onNext(message);
     observer.onCompleted();
-  }
-
-  private static Digest digest(String field, ByteString bytes) {
-    try {
-      return Digest.of(bytes.toByteArray());
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(field + ": " + e.getMessage(), e);
-    }
   }
 }

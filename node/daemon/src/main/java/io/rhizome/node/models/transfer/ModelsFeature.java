@@ -6,6 +6,7 @@ import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.models.Models;
+import io.rhizome.node.sites.SitesFeature;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -19,9 +20,12 @@ public final class ModelsFeature implements Feature {
   private final Models models;
   private final Executor blocking;
 
-  public ModelsFeature(FeatureContext node) {
+  public ModelsFeature(FeatureContext node, SitesFeature sites) {
     models = node.models();
     blocking = node.blocking();
+    models.setTransferRules(
+        new PolicyTransferRules(
+            node.routing(), () -> sites.accounts().facts(node.traffic().site())));
   }
 
   @Override

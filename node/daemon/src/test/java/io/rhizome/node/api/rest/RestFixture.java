@@ -51,8 +51,6 @@ import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.serving.stats.TokenCounters;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.admission.AdmissionConfig;
-import io.rhizome.store.Chunk;
-import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -389,16 +387,6 @@ final class RestFixture implements AutoCloseable {
 
     @Override
     public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-      throw new AssertionError("there are no peers");
-    }
-
-    @Override
-    public CompletionStage<ChunkIndex> index(NodeId holder, Manifest.File file) {
-      throw new AssertionError("there are no peers");
-    }
-
-    @Override
-    public CompletionStage<Fetched> chunk(NodeId holder, Digest file, Chunk chunk) {
       throw new AssertionError("there are no peers");
     }
   }

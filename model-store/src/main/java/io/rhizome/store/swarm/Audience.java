@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * The giving side of a swarm: the nodes that ask this node for one file. It introduces them to each
+ * other, so no tracker is needed, and remembers which chunks have left the site, so that they can
+ * ask for the others first.
+ *
+ * <p>A node with the whole file serves at most {@value #MAX_SERVED} nodes of other sites. If
+ * hundreds shared its uplink, none would complete a chunk that it could pass on. Not thread-safe.
+ */
+public final class Audience {
+  private static final int MAX_SERVED = 12;
+  private static final int MAX_KNOWN = 1_024;
+  private static final int MAX_INTRODUCED = 8;
+
+  /** Three times the interval at which a fetching node repeats its holdings. */
+  private static final long SERVED_NANOS = 15_000_000_000L;
+
+  private static final long KNOWN_NANOS = 120_000_000_000L;
+
+  private final String site;
+  private final RandomGenerator random;
+  private final SortedMap<NodeId, Asker> known = new TreeMap<>();
+  private final SortedMap<NodeId, Long> servedAt = new TreeMap<>();
+  private final BitSet exported = new BitSet();
+
+  private record Asker(SwarmPeer peer, long askedAt) {}
+
+  /** Creates the audience of a node in a site, which is empty if it has none. */
+  public Audience(String site, RandomGenerator random) {
+    this.site = site;
+    this.random = random;
+  }
+
+  /** Answers a peer while this node is still fetching the file. */
+  public Offer answerFetching(long nowNanos, SwarmPeer asker, Holdings own) {
+    markServed(nowNanos, asker);
+    return new Offer(Offer.Kind.FETCHING, own, new BitSet(), introduce(nowNanos, asker));
+  }
+
+  /**
+   * Answers a peer once this node has the whole file.
+   *
+   * @param insists true if the peer gets nothing elsewhere; it is then served in any case
+   */
+  public Offer answerComplete(long nowNanos, SwarmPeer asker, boolean insists) {
+    servedAt.values().removeIf(at -> nowNanos - at > SERVED_NANOS);
+    List<SwarmPeer> others = introduce(nowNanos, asker);
+    boolean hasPlace = servedAt.size() < MAX_SERVED || servedAt.containsKey(asker.id());
+    if (!hasPlace && !insists && !asker.isIn(site)) {
+      return new Offer(Offer.Kind.BUSY, Holdings.NONE, new BitSet(), others);
+    }
+    markServed(nowNanos, asker);
+    return new Offer(Offer.Kind.COMPLETE, Holdings.NONE, (BitSet) exported.clone(), others);
+  }
+
+  /** Records that this node sends the beginning of a chunk to a peer. */
+  public void onSending(SwarmPeer asker, int chunk) {
+    if (!asker.isIn(site)) {
+      exported.set(chunk);
+    }
+  }
+
+  /** True if nobody has asked for so long that this object can be dropped. */
+  public boolean isGone(long nowNanos) {
+    known.values().removeIf(asker -> nowNanos - asker.askedAt() > KNOWN_NANOS);
+    return known.isEmpty();
+  }
+
+  private void markServed(long nowNanos, SwarmPeer asker) {
+    if (!asker.isIn(site) && (servedAt.size() < MAX_KNOWN || servedAt.containsKey(asker.id()))) {
+      servedAt.put(asker.id(), nowNanos);
+    }
+  }
+
+  /** Remembers a peer, and draws some others for it. Random links keep a swarm's paths short. */
+  private List<SwarmPeer> introduce(long nowNanos, SwarmPeer asker) {
+    if (isGone(nowNanos)) {
+      exported.clear();
+    }
+    known.remove(asker.id());
+    List<SwarmPeer> others = new ArrayList<>();
+    int seen = 0;
+    for (Asker other : known.values()) {
+      int place = seen < MAX_INTRODUCED ? seen : random.nextInt(seen + 1);
+      if (place == others.size() && place < MAX_INTRODUCED) {
+        others.add(other.peer());
+      } else if (place < MAX_INTRODUCED) {
+        others.set(place, other.peer());
+      }
+      seen++;
+    }
+    if (known.size() < MAX_KNOWN) {
+      known.put(asker.id(), new Asker(asker, nowNanos));
+    }
+    return others;
+  }
+}

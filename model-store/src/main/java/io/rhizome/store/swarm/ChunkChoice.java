@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.store.ChunkIndex;
+import io.rhizome.store.Chunker;
+import io.rhizome.store.swarm.Neighbour.State;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/**
+ * Decides which chunk to request from a peer, so that each chunk crosses an uplink once.
+ *
+ * <ol>
+ *   <li>Nothing comes from outside that a node of the site has or is fetching, and nothing over a
+ *       priced link that a cheaper peer has or is fetching.
+ *   <li>The origin is asked for chunks that have not left it yet. The others come from the sites
+ *       that got them. Only if that takes long does the origin send them again.
+ *   <li>Rendezvous hashing gives each chunk an owner among the site's fetching nodes. Another node
+ *       fetches it from outside only if the owner has let it wait.
+ *   <li>Of the remaining chunks, the rarest is taken. A node that fetches alone goes in order,
+ *       which lets it hash the file while it arrives.
+ * </ol>
+ *
+ * <p>Not thread-safe.
+ */
+final class ChunkChoice {
+  private static final long SECOND = 1_000_000_000L;
+
+  /** The time for which the site's nodes may delay the start by not answering. */
+  private static final long SITE_ANSWER_NANOS = 5 * SECOND;
+
+  /** The time for which only its owner fetches a chunk that another site offers. */
+  private static final long OWNER_NANOS = SECOND;
+
+  /** The least time for which other sites get to pass on the origin's last chunks. */
+  private static final long RELAY_NANOS = 3 * SECOND;
+
+  private static final int RARITY_SAMPLES = 64;
+
+  private final NodeId self;
+  private final int chunks;
+  private final Neighbourhood peers;
+  private final long stallNanos;
+  private final RandomGenerator random;
+  private final long startedAt;
+  private final BitSet offered = new BitSet();
+  private final long[] offeredAt;
+  private final BitSet owned = new BitSet();
+  private List<NodeId> owners = List.of();
+  private long sawUnexportedAt;
+
+  ChunkChoice(
+      NodeId self,
+      ChunkIndex index,
+      Neighbourhood peers,
+      long stallNanos,
+      RandomGenerator random,
+      long nowNanos) {
+    this.self = self;
+    this.chunks = index.chunks().size();
+    this.peers = peers;
+    this.stallNanos = stallNanos;
+    this.random = random;
+    this.startedAt = nowNanos;
+    this.sawUnexportedAt = nowNanos;
+    this.offeredAt = new long[chunks];
+    owned.set(0, chunks);
+  }
+
+  /** Returns those of the wanted chunks that may be requested from a peer now. */
+  BitSet allowed(long nowNanos, Neighbour peer, BitSet wanted) {
+    BitSet allowed = (BitSet) peer.have.clone();
+    allowed.and(wanted);
+    if (peer.inSite || allowed.isEmpty()) {
+      return allowed;
+    }
+    noteOffered(nowNanos, allowed);
+    for (Neighbour other : peers.all()) {
+      if (other.inSite
+          && other.state == State.CONTACTED
+          && nowNanos - startedAt < SITE_ANSWER_NANOS) {
+        return new BitSet();
+      }
+      if (other.isReliable() && (other.inSite || other.peer.price() < peer.peer.price())) {
+        allowed.andNot(other.have);
+        if (isAdvancing(nowNanos, other)) {
+          allowed.andNot(other.fetching);
+        }
+      }
+    }
+    return peers.isOrigin(peer) ? sparingOrigin(nowNanos, peer, allowed) : allowed;
+  }
+
+  /** Returns the best of the allowed chunks; -1 if all should be left to their owners for now. */
+  int choose(long nowNanos, Neighbour peer, BitSet allowed) {
+    if (peer.inSite || allowed.isEmpty()) {
+      return rarest(allowed);
+    }
+    assignOwners(nowNanos);
+    BitSet choices = (BitSet) allowed.clone();
+    choices.and(owned);
+    if (choices.isEmpty()) {
+      allowed.stream().filter(i -> nowNanos - offeredAt[i] >= OWNER_NANOS).forEach(choices::set);
+    }
+    return rarest(choices);
+  }
+
+  /** True if this node should stop fetching a chunk from outside, since its site gets it anyway. */
+  boolean isLeftToSite(long nowNanos, int chunk) {
+    for (Neighbour other : peers.all()) {
+      if (other.inSite && other.isReliable()) {
+        boolean wins =
+            other.fetching.get(chunk)
+                && isAdvancing(nowNanos, other)
+                && score(other.id(), chunk) > score(self, chunk);
+        if (wins || other.have.get(chunk)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** The number of nodes that fetch for this site, as of the last choice. */
+  int siteFetchers() {
+    return 1 + owners.size();
+  }
+
+  private boolean isAdvancing(long nowNanos, Neighbour peer) {
+    return peer.state == State.FETCHING && nowNanos - peer.advancedAt < stallNanos;
+  }
+
+  private void noteOffered(long nowNanos, BitSet available) {
+    BitSet added = (BitSet) available.clone();
+    added.andNot(offered);
+    added.stream().forEach(chunk -> offeredAt[chunk] = nowNanos);
+    offered.or(added);
+  }
+
+  private BitSet sparingOrigin(long nowNanos, Neighbour origin, BitSet allowed) {
+    if (!peers.hasRelayingSite()) {
+      sawUnexportedAt = nowNanos;
+      return allowed;
+    }
+    BitSet unexported = (BitSet) allowed.clone();
+    for (Neighbour other : peers.all()) {
+      if (peers.isOrigin(other)) {
+        unexported.andNot(other.exported);
+      } else if (other.isReliable()) {
+        unexported.andNot(other.have);
+        unexported.andNot(other.fetching);
+      }
+    }
+    if (!unexported.isEmpty()) {
+      sawUnexportedAt = nowNanos;
+      return unexported;
+    }
+    long twoChunks = origin.path.window.nanosFor(2L * Chunker.TARGET_BYTES);
+    long wait = Math.min(stallNanos, Math.max(RELAY_NANOS, twoChunks));
+    return nowNanos - sawUnexportedAt < wait ? unexported : allowed;
+  }
+
+  private void assignOwners(long nowNanos) {
+    List<NodeId> fetching = new ArrayList<>();
+    for (Neighbour other : peers.all()) {
+      if (other.inSite && isAdvancing(nowNanos, other)) {
+        fetching.add(other.id());
+      }
+    }
+    if (fetching.equals(owners)) {
+      return;
+    }
+    owners = fetching;
+    owned.set(0, chunks);
+    for (NodeId other : owners) {
+      for (int chunk = owned.nextSetBit(0); chunk >= 0; chunk = owned.nextSetBit(chunk + 1)) {
+        owned.set(chunk, score(self, chunk) >= score(other, chunk));
+      }
+    }
+  }
+
+  private int rarest(BitSet choices) {
+    if (choices.isEmpty() || peers.all().stream().noneMatch(ChunkChoice::mayBeFetching)) {
+      return choices.nextSetBit(0);
+    }
+    int best = -1;
+    int fewest = Integer.MAX_VALUE;
+    int chunk = random.nextInt(chunks);
+    for (int left = Math.min(RARITY_SAMPLES, choices.cardinality()); left > 0; left--) {
+      chunk = choices.nextSetBit(chunk + 1);
+      chunk = chunk < 0 ? choices.nextSetBit(0) : chunk;
+      int copies = 0;
+      for (Neighbour other : peers.all()) {
+        copies += other.serves() && (other.have.get(chunk) || other.fetching.get(chunk)) ? 1 : 0;
+      }
+      if (copies < fewest) {
+        best = chunk;
+        fewest = copies;
+      }
+    }
+    return best;
+  }
+
+  private static boolean mayBeFetching(Neighbour peer) {
+    return peer.state == State.FETCHING || (peer.state == State.CONTACTED && !peer.listed);
+  }
+
+  /** The weight of a node for a chunk: the finaliser of SplitMix64. */
+  private static long score(NodeId node, int chunk) {
+    long mixed = node.prefix() + chunk * 0x9e3779b97f4a7c15L;
+    mixed = (mixed ^ (mixed >>> 30)) * 0xbf58476d1ce4e5b9L;
+    mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
+    return mixed ^ (mixed >>> 31);
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import io.rhizome.store.Chunker;
+import io.rhizome.store.PartialFile;
+
+/**
+ * Limits the bytes that are requested over one path, so that they build only a short queue. Other
+ * traffic on the path then hardly waits.
+ *
+ * <p>As in LEDBAT (RFC 6817), the shortest round trip is that of the empty path, and the rest of a
+ * round trip is time in a queue. The window is what the path delivers in the shortest round trip
+ * plus the target: 40 ms and the time of three packets. At 20 Mbit/s and 100 ms that is 355 kB; at
+ * 64 kbit/s and 800 ms it is 11 kB. Each round uses its best sample, so one lost packet or a pause
+ * of the process does not count as a queue. Not thread-safe.
+ */
+final class DelayWindow {
+  private static final double NANOS_PER_SECOND = 1e9;
+  private static final long TARGET_NANOS = 40_000_000L;
+  private static final int TARGET_BYTES = 3 * 1_500;
+  private static final long RANGE_NANOS = TARGET_NANOS / 2;
+  private static final int MIN_BYTES = 2 * PartialFile.BLOCK_BYTES;
+  private static final int FIRST_BYTES = 4 * PartialFile.BLOCK_BYTES;
+  private static final int ROUND_SAMPLES = 4;
+
+  /** The shortest round trip is forgotten after two such periods, since routes change. */
+  private static final long BASE_PERIOD_NANOS = 300_000_000_000L;
+
+  private final long maxBytes;
+  private long window = FIRST_BYTES;
+  private long inFlight;
+  private long delivered;
+  private boolean slowStart = true;
+  private long base = Long.MAX_VALUE;
+  private long earlierBase = Long.MAX_VALUE;
+  private long basePeriodAt;
+  private long latency;
+  private double earlierRate;
+  private double roundRate;
+  private long roundLatency = Long.MAX_VALUE;
+  private long roundAt;
+  private int roundSamples;
+
+  /** A request that is in flight. */
+  record Flight(int bytes, long sentAt, long deliveredBefore) {}
+
+  DelayWindow(long maxBytes, long nowNanos) {
+    this.maxBytes = maxBytes;
+    this.basePeriodAt = nowNanos;
+    this.roundAt = nowNanos;
+  }
+
+  /** The bytes that may still be requested; the last request may exceed them. */
+  long room() {
+    return window - inFlight;
+  }
+
+  long inFlight() {
+    return inFlight;
+  }
+
+  /** The recent rate in bytes per second; 0 before the first answer. */
+  double rate() {
+    return Math.max(earlierRate, roundRate);
+  }
+
+  /** The time that the latest answer took; 0 before the first. */
+  long latencyNanos() {
+    return latency;
+  }
+
+  /** The time that the path needs for some bytes; 0 before the first answer. */
+  long nanosFor(long bytes) {
+    return rate() == 0 ? 0 : (long) (bytes / rate() * NANOS_PER_SECOND);
+  }
+
+  /** The size of a request that is short beside the target. */
+  long rangeBytes() {
+    long byRate = (long) (rate() * RANGE_NANOS / NANOS_PER_SECOND);
+    return Math.min(Chunker.MAX_BYTES, Math.min(byRate, window / 2));
+  }
+
+  Flight send(long nowNanos, int bytes) {
+    inFlight += bytes;
+    return new Flight(bytes, nowNanos, delivered);
+  }
+
+  void onLost(Flight flight) {
+    inFlight -= flight.bytes();
+  }
+
+  /** Starts over after a failure, since the path may have changed. */
+  void restart() {
+    window = FIRST_BYTES;
+    slowStart = true;
+  }
+
+  /** Takes the round trip of any message on the path into account. */
+  void onRoundTrip(long nowNanos, long nanos) {
+    if (nowNanos - basePeriodAt > BASE_PERIOD_NANOS) {
+      earlierBase = base;
+      base = Long.MAX_VALUE;
+      basePeriodAt = nowNanos;
+    }
+    latency = Math.max(1, nanos);
+    base = Math.min(base, latency);
+  }
+
+  void onAnswer(long nowNanos, Flight flight) {
+    boolean limiting = 2 * inFlight >= window;
+    inFlight -= flight.bytes();
+    delivered += flight.bytes();
+    onRoundTrip(nowNanos, nowNanos - flight.sentAt());
+    double sample = (delivered - flight.deliveredBefore()) * NANOS_PER_SECOND / latency;
+    roundRate = Math.max(roundRate, sample);
+    roundLatency = Math.min(roundLatency, latency);
+    if (slowStart && limiting && latency <= allowedNanos()) {
+      window = Math.min(maxBytes, window + flight.bytes());
+    }
+    roundSamples++;
+    if (roundSamples >= ROUND_SAMPLES
+        && nowNanos - roundAt >= Math.min(base, earlierBase) + TARGET_NANOS) {
+      endRound(nowNanos);
+    }
+  }
+
+  /** The round trip with a queue of the target's length. */
+  private long allowedNanos() {
+    return Math.min(base, earlierBase) + TARGET_NANOS + nanosFor(TARGET_BYTES);
+  }
+
+  private void endRound(long nowNanos) {
+    long fitting = (long) (roundRate * allowedNanos() / NANOS_PER_SECOND);
+    if (roundLatency > allowedNanos()) {
+      slowStart = false;
+      window = Math.max(window / 2, Math.min(window, fitting));
+    } else {
+      window = Math.max(window, Math.min(2 * window, fitting));
+    }
+    window = Math.max(MIN_BYTES, Math.min(maxBytes, window));
+    earlierRate = roundRate;
+    roundRate = 0;
+    roundLatency = Long.MAX_VALUE;
+    roundSamples = 0;
+    roundAt = nowNanos;
+  }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import java.util.BitSet;
+
+/**
+ * What a fetching node tells its peers about one file. Nobody may change the sets.
+ *
+ * @param have the positions of its verified chunks
+ * @param fetching the positions of the chunks that are on their way to it
+ * @param receivedBytes grows while its download makes progress
+ */
+public record Holdings(BitSet have, BitSet fetching, long receivedBytes) {
+  /** The holdings of a node without any chunk. */
+  public static final Holdings NONE = new Holdings(new BitSet(), new BitSet(), 0);
+}

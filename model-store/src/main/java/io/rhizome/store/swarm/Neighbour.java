@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import io.rhizome.gossip.NodeId;
+import java.util.BitSet;
+
+/**
+ * What a download knows of one peer.
+ *
+ * <pre>
+ * state      meaning                                  left on
+ * KNOWN      it has not been contacted                being chosen, or its own call
+ * CONTACTED  its first offer is awaited               an offer or a failure
+ * IDLE       it is no part of the swarm               its own call, or its advertisement
+ * FETCHING   it has some chunks, and gets more        an offer or a failure
+ * COMPLETE   it has all chunks                        an offer or a failure
+ * BUSY       it has all chunks, but serves others     a later offer
+ * LOST       it did not answer                        a later offer
+ * </pre>
+ */
+final class Neighbour {
+  enum State {
+    KNOWN,
+    CONTACTED,
+    IDLE,
+    FETCHING,
+    COMPLETE,
+    BUSY,
+    LOST
+  }
+
+  /** One failure may be an accident. After this many, others stop counting on the peer. */
+  private static final int UNRELIABLE_FAILURES = 2;
+
+  final boolean inSite;
+  final SwarmPath path;
+  SwarmPeer peer;
+  State state = State.KNOWN;
+
+  /** True if the membership lists it, and false if only other peers do. */
+  boolean listed;
+
+  boolean wholeChunks;
+  BitSet have = new BitSet();
+  BitSet fetching = new BitSet();
+  BitSet exported = new BitSet();
+  long receivedBytes;
+
+  /** The time at which its own download last made progress. */
+  long advancedAt;
+
+  /** The time at which it last sent bytes to this node, or got its only open request. */
+  long heardAt;
+
+  int openAsks;
+  int failures;
+  int refusals;
+  long restUntil;
+  boolean requestsWait;
+
+  /** The time of the last holdings that it was sent, and the change that they included. */
+  long toldAt;
+
+  long toldChange;
+  int unansweredTells;
+
+  Neighbour(SwarmPeer peer, boolean inSite, SwarmPath path, long nowNanos) {
+    this.peer = peer;
+    this.inSite = inSite;
+    this.path = path;
+    this.advancedAt = nowNanos;
+    this.restUntil = nowNanos;
+    this.toldAt = nowNanos;
+  }
+
+  NodeId id() {
+    return peer.id();
+  }
+
+  boolean sendsWholeChunks() {
+    return wholeChunks;
+  }
+
+  /** True if it serves the chunks in {@link #have}. */
+  boolean serves() {
+    return state == State.FETCHING || state == State.COMPLETE || state == State.IDLE;
+  }
+
+  /** True if a chunk that it has need not be fetched from a worse place. */
+  boolean isReliable() {
+    return serves() && failures < UNRELIABLE_FAILURES;
+  }
+
+  /** True if it takes one of the limited places among the peers that this node talks to. */
+  boolean isEngaged() {
+    return state == State.CONTACTED || (isReliable() && state != State.IDLE);
+  }
+}

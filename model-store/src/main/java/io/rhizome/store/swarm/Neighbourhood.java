@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.store.swarm;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.store.swarm.Neighbour.State;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The peers of one download: whom it talks to, and when.
+ *
+ * <p>It talks to the nodes of its site. Unless one of them has the whole file, it also talks to the
+ * cheapest few holders elsewhere, to a few of the fetching nodes that peers introduce, and to those
+ * that call it. Not thread-safe.
+ */
+final class Neighbourhood {
+  private static final int MAX_IN_SITE = 32;
+  private static final int MAX_OUTSIDE = 64;
+  private static final int HOLDERS = 4;
+  private static final int FETCHERS = 4;
+
+  private static final long MILLISECOND = 1_000_000L;
+  private static final long IN_SITE_HEARTBEAT_NANOS = 1_000 * MILLISECOND;
+  private static final long HEARTBEAT_NANOS = 5_000 * MILLISECOND;
+  private static final long BUSY_NANOS = 10_000 * MILLISECOND;
+  private static final int MAX_DOUBLINGS = 6;
+
+  /** A path carries at least so many bytes of chunks for each exchange of holdings. */
+  private static final int BYTES_PER_TELL = 32 << 10;
+
+  private final String site;
+  private final int chunks;
+  private final DownloadConfig config;
+  private final Map<NodeId, Neighbour> peers = new LinkedHashMap<>();
+  private final Map<String, SwarmPath> paths = new TreeMap<>();
+  private final SortedSet<NodeId> banned = new TreeSet<>();
+
+  /** The uplinks of the holders with which the download began. */
+  private final SortedSet<String> origins = new TreeSet<>();
+
+  Neighbourhood(String site, int chunks, DownloadConfig config) {
+    this.site = site;
+    this.chunks = chunks;
+    this.config = config;
+  }
+
+  Collection<Neighbour> all() {
+    return peers.values();
+  }
+
+  @Nullable Neighbour get(NodeId id) {
+    return peers.get(id);
+  }
+
+  /** True if a peer is in another site, from which the file spreads. */
+  boolean isOrigin(Neighbour peer) {
+    return !peer.inSite && origins.contains(peer.peer.uplink());
+  }
+
+  /** True if a third site takes part, which can pass on the chunks that it gets. */
+  boolean hasRelayingSite() {
+    return all().stream().anyMatch(peer -> !peer.inSite && peer.isEngaged() && !isOrigin(peer));
+  }
+
+  /** Takes the holders and the site's nodes from the membership. Returns those that are gone. */
+  List<Neighbour> list(long nowNanos, Collection<SwarmPeer> members) {
+    boolean first = origins.isEmpty();
+    SortedSet<NodeId> ids = new TreeSet<>();
+    List<SwarmPeer> holdersFirst = new ArrayList<>(members);
+    holdersFirst.sort(
+        Comparator.comparing((SwarmPeer peer) -> !peer.holder())
+            .thenComparingDouble(SwarmPeer::price));
+    for (SwarmPeer member : holdersFirst) {
+      ids.add(member.id());
+      if (first && member.holder()) {
+        origins.add(member.uplink());
+      }
+      Neighbour peer = add(nowNanos, member);
+      if (peer != null) {
+        if (member.holder() && !peer.peer.holder() && peer.state == State.IDLE) {
+          peer.state = State.KNOWN;
+        }
+        peer.peer = member;
+        peer.listed = true;
+      }
+    }
+    return all().stream().filter(peer -> peer.listed && !ids.contains(peer.id())).toList();
+  }
+
+  void remove(Neighbour peer) {
+    peers.remove(peer.id());
+    if (all().stream().noneMatch(other -> other.path.equals(peer.path))) {
+      paths.values().remove(peer.path);
+    }
+  }
+
+  void ban(NodeId id) {
+    banned.add(id);
+  }
+
+  /** Returns the entry of a peer; null if it is banned, or if there is no room for it. */
+  private @Nullable Neighbour add(long nowNanos, SwarmPeer peer) {
+    Neighbour known = peers.get(peer.id());
+    if (known != null || banned.contains(peer.id())) {
+      return known;
+    }
+    boolean inSite = peer.isIn(site);
+    long count = all().stream().filter(other -> other.inSite == inSite).count();
+    if (count >= (inSite ? MAX_IN_SITE : MAX_OUTSIDE)) {
+      return null;
+    }
+    SwarmPath path =
+        paths.computeIfAbsent(
+            inSite ? peer.id().toString() : peer.uplink(),
+            name -> new SwarmPath(new DelayWindow(config.maxBytesInFlight(), nowNanos)));
+    Neighbour added = new Neighbour(peer, inSite, path, nowNanos);
+    peers.put(peer.id(), added);
+    return added;
+  }
+
+  /** Adds a peer that takes part in the swarm, if need be in place of one that does not. */
+  private @Nullable Neighbour addActive(long nowNanos, SwarmPeer peer) {
+    Neighbour added = add(nowNanos, peer);
+    if (added != null || banned.contains(peer.id())) {
+      return added;
+    }
+    all().stream()
+        .filter(other -> other.inSite == peer.isIn(site) && !other.peer.holder())
+        .filter(other -> other.state != State.CONTACTED && other.state != State.FETCHING)
+        .filter(other -> other.state == State.LOST || other.have.isEmpty())
+        .findFirst()
+        .ifPresent(this::remove);
+    return add(nowNanos, peer);
+  }
+
+  /** Handles the holdings that a fetching peer sent on its own. */
+  void onHoldings(long nowNanos, SwarmPeer sender, Holdings holdings) {
+    Neighbour peer = addActive(nowNanos, sender);
+    if (peer != null) {
+      setFetching(nowNanos, peer, holdings);
+    }
+  }
+
+  void onOffer(long nowNanos, Neighbour peer, Offer offer) {
+    peer.unansweredTells = 0;
+    peer.wholeChunks = offer.kind() == Offer.Kind.WHOLE_CHUNKS;
+    peer.exported = offer.exported();
+    if (offer.kind() == Offer.Kind.FETCHING) {
+      setFetching(nowNanos, peer, offer.holdings());
+    } else if (offer.kind() == Offer.Kind.COMPLETE || (peer.wholeChunks && peer.peer.holder())) {
+      peer.state = State.COMPLETE;
+      peer.have.set(0, chunks);
+      peer.fetching = new BitSet();
+    } else if (offer.kind() == Offer.Kind.BUSY) {
+      peer.state = State.BUSY;
+    } else if (peer.state != State.FETCHING || peer.advancedAt - peer.toldAt < 0) {
+      // Otherwise the peer began to fetch after it had answered, and its own call came first.
+      peer.state = State.IDLE;
+      peer.have = offer.holdings().have().get(0, chunks);
+      peer.fetching = new BitSet();
+    }
+    offer.others().forEach(other -> addActive(nowNanos, other));
+  }
+
+  private void setFetching(long nowNanos, Neighbour peer, Holdings holdings) {
+    if (peer.state != State.FETCHING || holdings.receivedBytes() != peer.receivedBytes) {
+      peer.advancedAt = nowNanos;
+    }
+    peer.receivedBytes = holdings.receivedBytes();
+    // A call and an answer may overtake each other, so chunks are only added.
+    peer.have.or(holdings.have().get(0, chunks));
+    peer.fetching = holdings.fetching();
+    peer.state = peer.have.cardinality() == chunks ? State.COMPLETE : State.FETCHING;
+  }
+
+  void onNoOffer(Neighbour peer) {
+    peer.state = State.LOST;
+    peer.unansweredTells++;
+  }
+
+  /**
+   * Chooses further peers to talk to, if there are too few.
+   *
+   * @param starving true if the present ones have given nothing for long
+   */
+  void engage(boolean starving) {
+    boolean siteSuffices = false;
+    double priceLimit = Double.POSITIVE_INFINITY;
+    int holders = 0;
+    int fetchers = 0;
+    List<Neighbour> candidates = new ArrayList<>();
+    for (Neighbour peer : all()) {
+      if (peer.inSite && peer.state == State.KNOWN) {
+        peer.state = State.CONTACTED;
+      }
+      boolean source = peer.isEngaged() && (peer.peer.holder() || peer.state == State.COMPLETE);
+      if (peer.inSite) {
+        siteSuffices |= source;
+      } else if (peer.state == State.KNOWN) {
+        candidates.add(peer);
+      } else if (source) {
+        holders++;
+        priceLimit = Math.min(priceLimit, peer.peer.price());
+      } else if (peer.isEngaged()) {
+        fetchers++;
+      }
+    }
+    candidates.sort(Comparator.comparingDouble(peer -> peer.peer.price()));
+    for (Neighbour peer : candidates) {
+      boolean wanted =
+          !siteSuffices
+              && peer.peer.price() <= priceLimit
+              && (peer.peer.holder() ? holders++ < HOLDERS : fetchers++ < FETCHERS);
+      if (wanted || starving) {
+        peer.state = State.CONTACTED;
+        priceLimit = peer.peer.holder() ? Math.min(priceLimit, peer.peer.price()) : priceLimit;
+      }
+    }
+  }
+
+  /**
+   * Returns the time after the last holdings at which a peer gets the next; {@link Long#MAX_VALUE}
+   * for never.
+   *
+   * @param change counts the changes of this node's holdings
+   * @param sharesOrigin true if other sites compete for the chunks that have not left the origin
+   */
+  long tellIntervalNanos(Neighbour peer, long change, boolean sharesOrigin) {
+    long heartbeat = peer.inSite ? IN_SITE_HEARTBEAT_NANOS : HEARTBEAT_NANOS;
+    return switch (peer.state) {
+      case KNOWN, IDLE -> Long.MAX_VALUE;
+      case CONTACTED -> 0;
+      case BUSY -> BUSY_NANOS;
+      case LOST -> restNanos(peer.unansweredTells);
+      case FETCHING -> peer.toldChange == change ? heartbeat : pauseNanos(peer);
+      case COMPLETE ->
+          peer.wholeChunks
+              ? Long.MAX_VALUE
+              : sharesOrigin && isOrigin(peer) && peer.openAsks > 0
+                  ? pauseNanos(peer)
+                  : HEARTBEAT_NANOS;
+    };
+  }
+
+  /** The back-off after so many failures in a row. */
+  long restNanos(int failures) {
+    return config.restNanos() << Math.max(0, Math.min(MAX_DOUBLINGS, failures - 1));
+  }
+
+  /** The least time between two holdings. It grows with their size, and on a thin path. */
+  private long pauseNanos(Neighbour peer) {
+    if (peer.inSite) {
+      return 5 * MILLISECOND + chunks * MILLISECOND / 100;
+    }
+    long bySize = 50 * MILLISECOND + chunks * MILLISECOND / 4;
+    return Math.min(HEARTBEAT_NANOS, Math.max(bySize, peer.path.window.nanosFor(BYTES_PER_TELL)));
+  }
+}
