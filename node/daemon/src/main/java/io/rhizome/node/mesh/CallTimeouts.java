@@ -12,9 +12,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
-import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.runtime.Timers;
 import java.time.Duration;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -49,7 +48,7 @@ final class CallTimeouts implements ClientInterceptor {
   private static final long LAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Supplier<LinkProfile> link;
-  private final Supplier<Timers> timers;
+  private final Scheduler scheduler;
   private final LongSupplier nanoTime;
   private final AtomicInteger waitingCalls = new AtomicInteger();
   private final AtomicInteger standingCalls = new AtomicInteger();
@@ -60,9 +59,15 @@ final class CallTimeouts implements ClientInterceptor {
 
   private long uploadEndNanos;
 
-  CallTimeouts(Supplier<LinkProfile> link, Supplier<Timers> timers, LongSupplier nanoTime) {
+  /** Runs a task later; throws {@link RejectedExecutionException} after a shutdown. */
+  @FunctionalInterface
+  interface Scheduler {
+    Future<?> schedule(Runnable task, long delayNanos);
+  }
+
+  CallTimeouts(Supplier<LinkProfile> link, Scheduler scheduler, LongSupplier nanoTime) {
     this.link = link;
-    this.timers = timers;
+    this.scheduler = scheduler;
     this.nanoTime = nanoTime;
     this.transferNanos = nanoTime.getAsLong();
     this.uploadEndNanos = transferNanos;
@@ -121,7 +126,7 @@ final class CallTimeouts implements ClientInterceptor {
     private final Duration patience;
     private volatile long messageNanos = nanoTime.getAsLong();
     private volatile boolean ended;
-    private volatile @Nullable Cancellable timer;
+    private volatile @Nullable Future<?> timer;
 
     Watchdog(Duration patience) {
       this.patience = patience;
@@ -151,7 +156,7 @@ final class CallTimeouts implements ClientInterceptor {
 
     private void checkAfter(long nanos) {
       try {
-        timer = timers.get().schedule(this::check, nanos);
+        timer = scheduler.schedule(this::check, nanos);
       } catch (RejectedExecutionException e) {
         context.cancel(new TimeoutException("the node is stopping"));
       }
@@ -160,9 +165,9 @@ final class CallTimeouts implements ClientInterceptor {
     /** Stops watching. Returns the status for the caller. */
     Status end(Status status) {
       ended = true;
-      Cancellable pending = timer;
+      Future<?> pending = timer;
       if (pending != null) {
-        pending.cancel();
+        pending.cancel(false);
       }
       Throwable cause = context.cancellationCause();
       return cause == null || status.isOk()

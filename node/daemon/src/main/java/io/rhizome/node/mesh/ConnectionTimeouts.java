@@ -45,7 +45,11 @@ final class ConnectionTimeouts extends ChannelDuplexHandler {
       ChannelFactory<? extends Channel> sockets,
       EventLoops loops,
       Supplier<LinkProfile> link) {
-    CallTimeouts calls = new CallTimeouts(link, loops::timers, System::nanoTime);
+    CallTimeouts calls =
+        new CallTimeouts(
+            link,
+            (task, nanos) -> loops.current().schedule(task, nanos, TimeUnit.NANOSECONDS),
+            System::nanoTime);
     builder
         .intercept(calls)
         .channelFactory(

@@ -16,7 +16,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LinkProbeRequest;
 import io.rhizome.mesh.v1.LinkProbeResponse;
 import io.rhizome.mesh.v1.LinkProbeServiceGrpc;
-import io.rhizome.node.runtime.Timers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,15 +29,14 @@ final class CallTimeoutsTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
   private final List<Runnable> checks = new ArrayList<>();
-  private final Timers everySecond =
+  private final CallTimeouts.Scheduler everySecond =
       (task, delayNanos) -> {
         checks.add(task);
-        return () -> {};
+        return new CompletableFuture<>();
       };
   private long nowNanos;
   private LinkProfile link = new LinkProfile(false, false, SECOND);
-  private final CallTimeouts timeouts =
-      new CallTimeouts(() -> link, () -> everySecond, () -> nowNanos);
+  private final CallTimeouts timeouts = new CallTimeouts(() -> link, everySecond, () -> nowNanos);
   private final String name = InProcessServerBuilder.generateName();
   private final Server server =
       InProcessServerBuilder.forName(name)
