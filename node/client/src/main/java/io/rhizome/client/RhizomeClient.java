@@ -11,17 +11,21 @@ import io.rhizome.client.calls.JobFollower;
 import io.rhizome.client.calls.JobProtocol;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.KnownMesh;
+import io.rhizome.client.calls.MeshConnection;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.client.calls.UploadProgress;
+import io.rhizome.client.entry.RoamingChannel;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.store.Manifest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobResult;
+import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.ReadResultsRequest;
 import java.io.IOException;
@@ -35,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to one node, through which a program uses the whole mesh. Thread-safe. All calls
- * block.
+ * A connection to one node, through which a program uses the whole mesh. With {@link
+ * Builder#roaming()}, it changes to the nearest node that answers. Thread-safe. All calls block.
  *
  * <pre>{@code
  * try (RhizomeClient mesh = RhizomeClient.to("127.0.0.1:8001").apiKey(key).connect()) {
@@ -51,12 +55,14 @@ import org.slf4j.LoggerFactory;
 public final class RhizomeClient implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RhizomeClient.class);
 
-  private final NodeClient node;
+  private static final Duration READ_LIMIT = Duration.ofSeconds(30);
+
+  private final MeshConnection mesh;
   private final @Nullable Path operatorKey;
   private final Duration timeout;
 
-  private RhizomeClient(NodeClient node, @Nullable Path operatorKey, Duration timeout) {
-    this.node = node;
+  private RhizomeClient(MeshConnection mesh, @Nullable Path operatorKey, Duration timeout) {
+    this.mesh = mesh;
     this.operatorKey = operatorKey;
     this.timeout = timeout;
   }
@@ -80,6 +86,8 @@ public final class RhizomeClient implements AutoCloseable {
     private @Nullable Path clientKey;
     private @Nullable Path authority;
     private Duration timeout = Duration.ofSeconds(30);
+    private boolean roaming;
+    private @Nullable Path entriesFile;
 
     private Builder(NodeAddress address) {
       this.address = address;
@@ -122,6 +130,22 @@ public final class RhizomeClient implements AutoCloseable {
     }
 
     /**
+     * Learns the mesh's entry nodes from the given one, and uses the nearest that answers. A
+     * repeatable call is sent again if its entry fails. {@link #connect} then waits for the given
+     * node, and throws {@link ConfigException} if that is unreachable or refuses the key.
+     */
+    public Builder roaming() {
+      roaming = true;
+      return this;
+    }
+
+    /** Like {@link #roaming()}, and remembers the entries in a file, to start without that node. */
+    public Builder roaming(Path file) {
+      entriesFile = file;
+      return roaming();
+    }
+
+    /**
      * Reads the keys and returns a client, which the caller closes. If the address has no prefix,
      * the node must be up, so that its transport can be detected.
      */
@@ -138,13 +162,17 @@ public final class RhizomeClient implements AutoCloseable {
               clientKey == null ? null : Identity.load(clientKey),
               operatorKey,
               authority == null ? known : known.with(authority));
-      return new RhizomeClient(new NodeClient(address, credentials), operatorKey, timeout);
+      MeshConnection mesh =
+          roaming
+              ? new RoamingChannel(address, credentials, entriesFile)
+              : MeshConnection.to(new NodeClient(address, credentials));
+      return new RhizomeClient(mesh, operatorKey, timeout);
     }
   }
 
   /** Runs a request on a node that holds the model. The request may name a version. */
   public ModelInferResponse infer(String model, ModelInferRequest request) {
-    return node.inference()
+    return GRPCInferenceServiceGrpc.newBlockingStub(channel())
         .withDeadlineAfter(timeout)
         .modelInfer(request.toBuilder().setModelName(model).build());
   }
@@ -160,6 +188,12 @@ public final class RhizomeClient implements AutoCloseable {
       throw new IllegalStateException(
           "pushing a model needs an operator's key: connect with operatorKey(FILE)");
     }
+    Identity signer = Identity.load(operatorKey);
+    return mesh.atOneNode(node -> push(node, signer, name, model));
+  }
+
+  private static long push(NodeClient node, Identity signer, String name, ModelBundle model)
+      throws IOException, InterruptedException {
     Manifest manifest =
         new Manifest(
             name,
@@ -170,7 +204,7 @@ public final class RhizomeClient implements AutoCloseable {
             model.outputs(),
             new TreeMap<>());
     try {
-      return new ModelUpload(node, Identity.load(operatorKey), UploadProgress.NONE)
+      return new ModelUpload(node, signer, UploadProgress.NONE)
           .send(manifest, List.copyOf(model.files().values()))
           .getVersion();
     } catch (StatusException e) {
@@ -195,23 +229,28 @@ public final class RhizomeClient implements AutoCloseable {
       throws IOException, InterruptedException {
     boolean fresh = spec.getId().isEmpty();
     JobSpec named = fresh ? spec.toBuilder().setId(JobUpload.newId()).build() : spec;
-    try {
-      return new JobUpload(node, UploadProgress.NONE, backOff())
-          .send(named, new IteratedItems(items), fresh);
-    } catch (StatusException e) {
-      throw unchecked(e);
-    }
+    return mesh.atOneNode(
+        node -> {
+          try {
+            return new JobUpload(node, UploadProgress.NONE, backOff())
+                .send(named, new IteratedItems(items), fresh);
+          } catch (StatusException e) {
+            throw unchecked(e);
+          }
+        });
   }
 
   /** Returns a job's current state. */
   public JobInfo job(String id) {
-    return node.jobs().getJob(JobProtocol.request(id));
+    return JobServiceGrpc.newBlockingStub(channel())
+        .withDeadlineAfter(READ_LIMIT)
+        .getJob(JobProtocol.request(id));
   }
 
   /** Waits until a job is done or cancelled, and returns its last state. */
   public JobInfo awaitJob(String id) throws IOException, InterruptedException {
     try {
-      return new JobFollower(node, backOff(), state -> {}).awaitEnd(id);
+      return new JobFollower(channel(), backOff(), state -> {}).awaitEnd(id);
     } catch (StatusException e) {
       throw unchecked(e);
     }
@@ -223,7 +262,7 @@ public final class RhizomeClient implements AutoCloseable {
   public void readResults(String id, Consumer<JobResult> consumer)
       throws IOException, InterruptedException {
     try {
-      new JobDownload(node, backOff())
+      new JobDownload(channel(), backOff())
           .read(ReadResultsRequest.newBuilder().setId(id).build(), consumer::accept);
     } catch (StatusException e) {
       throw unchecked(e);
@@ -235,13 +274,13 @@ public final class RhizomeClient implements AutoCloseable {
    * operator proof.
    */
   public Channel channel() {
-    return node.channel();
+    return mesh.channel();
   }
 
   /** Closes the connection. Calls in progress fail. */
   @Override
   public void close() {
-    node.close();
+    mesh.close();
   }
 
   private static BackOff backOff() {

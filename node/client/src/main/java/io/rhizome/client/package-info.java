@@ -3,7 +3,7 @@
  * The Java client library. Start reading at {@link io.rhizome.client.RhizomeClient}. Requests,
  * responses and jobs are the messages of the gRPC protocol.
  *
- * <p>Depends on {@code calls}, and on nothing of the daemon.
+ * <p>Depends on {@code calls} and {@code entry}, and on nothing of the daemon.
  */
 @NullMarked
 package io.rhizome.client;

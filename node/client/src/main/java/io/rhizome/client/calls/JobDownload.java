@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.rhizome.v1.JobResult;
+import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ReadResultsRequest;
 import java.io.IOException;
 
 /** Reads a job's results. After a broken connection, resumes behind the last result. */
 public final class JobDownload {
-  private final NodeClient client;
+  private final Channel channel;
   private final BackOff backOff;
 
   /** Receives results one at a time. */
@@ -18,8 +20,8 @@ public final class JobDownload {
     void accept(JobResult result) throws IOException;
   }
 
-  public JobDownload(NodeClient client, BackOff backOff) {
-    this.client = client;
+  public JobDownload(Channel channel, BackOff backOff) {
+    this.channel = channel;
     this.backOff = backOff;
   }
 
@@ -31,7 +33,8 @@ public final class JobDownload {
     int next = request.getFirstItem();
     while (true) {
       BlockingClientCall<?, JobResult> results =
-          client.jobStreams().readResults(request.toBuilder().setFirstItem(next).build());
+          JobServiceGrpc.newBlockingV2Stub(channel)
+              .readResults(request.toBuilder().setFirstItem(next).build());
       try {
         for (JobResult result = results.read(); result != null; result = results.read()) {
           sink.accept(result);

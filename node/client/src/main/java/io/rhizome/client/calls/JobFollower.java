@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobServiceGrpc;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Watches a job until it ends, reconnecting if the connection breaks. */
 public final class JobFollower {
-  private final NodeClient client;
+  private final Channel channel;
   private final BackOff backOff;
   private final Consumer<JobInfo> listener;
 
   /** Passes each job state received to {@code listener}. */
-  public JobFollower(NodeClient client, BackOff backOff, Consumer<JobInfo> listener) {
-    this.client = client;
+  public JobFollower(Channel channel, BackOff backOff, Consumer<JobInfo> listener) {
+    this.channel = channel;
     this.backOff = backOff;
     this.listener = listener;
   }
@@ -39,7 +41,8 @@ public final class JobFollower {
   }
 
   private @Nullable JobInfo watch(String id) throws StatusException, InterruptedException {
-    BlockingClientCall<?, JobInfo> states = client.jobStreams().watchJob(JobProtocol.request(id));
+    BlockingClientCall<?, JobInfo> states =
+        JobServiceGrpc.newBlockingV2Stub(channel).watchJob(JobProtocol.request(id));
     JobInfo last = null;
     try {
       for (JobInfo now = states.read(); now != null; now = states.read()) {

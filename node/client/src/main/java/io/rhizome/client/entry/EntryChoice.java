@@ -72,8 +72,8 @@ final class EntryChoice {
   /** Limits the handshakes that a survey starts within a second, for thin links. */
   private static final int MAX_FRESH_PROBES = 4;
 
-  /** Another entry must be nearer by a quarter and by this much, so that noise changes nothing. */
-  private static final long MARGIN_NANOS = MILLISECONDS.toNanos(3);
+  /** Another entry must be nearer by an eighth and by this much, so that noise changes nothing. */
+  private static final long MARGIN_NANOS = MILLISECONDS.toNanos(2);
 
   private static final Comparator<State> BY_DISTANCE =
       Comparator.comparingLong(
@@ -333,7 +333,7 @@ final class EntryChoice {
   }
 
   private static boolean isNearer(State one, State other) {
-    return one.rttNanos() + MARGIN_NANOS < other.rttNanos() * 3 / 4;
+    return one.rttNanos() + MARGIN_NANOS < other.rttNanos() * 7 / 8;
   }
 
   private Optional<State> nearest(Predicate<State> wanted) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,7 @@ public final class EntryDriver<C> implements AutoCloseable {
   private final Map<Entry, EntryLink> probeLinks = new HashMap<>();
   private final Map<Entry, C> connections = new HashMap<>();
   private final Map<Entry, Answered> answered = new HashMap<>();
+  private final Set<Entry> tried = new HashSet<>();
   private final Set<RoamingRequest<C>> requests = new LinkedHashSet<>();
   private final CompletableFuture<Void> started = new CompletableFuture<>();
   private Set<InetAddress> addresses = LocalAddresses.read();
@@ -257,11 +259,15 @@ public final class EntryDriver<C> implements AutoCloseable {
     if (answer != null && known.learn(entry, answer)) {
       choice.setEntries(known.entries(), System.nanoTime());
       answered.keySet().retainAll(known.entries());
+      tried.retainAll(known.entries());
       save();
     }
     if (answer == null && status.getCode() != Status.Code.UNIMPLEMENTED) {
       started.completeExceptionally(new IOException(entry + ": " + status.getDescription()));
-    } else if (wantedList) {
+    } else if (wantedList && !started.isDone()) {
+      if (answer == null) {
+        report.accept(entry + " runs an earlier release, and names no other entries");
+      }
       // Queued behind the saving of the list.
       timer.execute(() -> started.complete(null));
     }
@@ -295,6 +301,7 @@ public final class EntryDriver<C> implements AutoCloseable {
   }
 
   private void disconnect(Entry entry) {
+    tried.add(entry);
     EntryLink link = probeLinks.remove(entry);
     if (link != null) {
       link.close();
@@ -349,9 +356,13 @@ public final class EntryDriver<C> implements AutoCloseable {
     return known.site(entry);
   }
 
-  /** Returns the sites of all entries, whether they answer or not. */
+  /** Returns the sites of the entries, except of those that this client has never reached. */
   List<String> sites() {
-    return known.entries().stream().map(this::site).distinct().toList();
+    return known.entries().stream()
+        .filter(entry -> answered.containsKey(entry) || !tried.contains(entry))
+        .map(this::site)
+        .distinct()
+        .toList();
   }
 
   List<String> unrepeatableModels() {

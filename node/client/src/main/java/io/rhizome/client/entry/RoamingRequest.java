@@ -37,6 +37,9 @@ public final class RoamingRequest<C> {
     /** Returns whether the request may run twice, given the models whose requests must not. */
     boolean isRepeatable(List<String> unrepeatableModels);
 
+    /** Is called several times a second while the request waits for an entry. */
+    default void onWaiting() {}
+
     /** Ends the request, or its answer if that has begun. */
     void fail(Failure failure, String message);
   }
@@ -235,6 +238,8 @@ public final class RoamingRequest<C> {
       }
     } else if (driver.isClosed() || System.nanoTime() - waitingSinceNanos > WAIT_NANOS) {
       fail(Failure.UNAVAILABLE, "no entry node answers: " + driver.lastFailure());
+    } else {
+      exchange.onWaiting();
     }
   }
 

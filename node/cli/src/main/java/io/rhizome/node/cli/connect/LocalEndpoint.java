@@ -145,6 +145,6 @@ final class LocalEndpoint implements AutoCloseable {
 
   @Override
   public void close() {
-    server.close();
+    var unused = server.closeAsync();
   }
 }

@@ -87,7 +87,7 @@ final class JobResultsCommand implements Callable<Integer> {
             .setFirstItem(first)
             .setFailedOnly(failedOnly)
             .build();
-    new JobDownload(client, BackOff.sleeping(spec.commandLine().getErr()::println))
+    new JobDownload(client.channel(), BackOff.sleeping(spec.commandLine().getErr()::println))
         .read(request, sink);
   }
 }

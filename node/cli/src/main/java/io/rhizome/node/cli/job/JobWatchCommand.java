@@ -38,7 +38,7 @@ final class JobWatchCommand implements Callable<Integer> {
     ProgressBar bar = ProgressBar.on(spec.commandLine().getErr());
     JobInfo last =
         new JobFollower(
-                client,
+                client.channel(),
                 BackOff.sleeping(spec.commandLine().getErr()::println),
                 job -> {
                   if (json) {

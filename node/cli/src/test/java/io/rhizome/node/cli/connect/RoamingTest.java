@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.connect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.linecorp.armeria.client.BlockingWebClient;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.client.RhizomeClient;
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.KnownMesh;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.client.entry.EntryDriver;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The local endpoint and the Java client, in front of two fake nodes of different sites. */
+@Tag("slow")
+final class RoamingTest {
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final ModelInferRequest EMPTY = ModelInferRequest.getDefaultInstance();
+
+  private final List<FakeEntry> mesh = new CopyOnWriteArrayList<>();
+  private final List<AggregatedHttpRequest> received = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean breakNext = new AtomicBoolean();
+  private final AtomicBoolean refuseNext = new AtomicBoolean();
+  private final AtomicBoolean cancelled = new AtomicBoolean();
+  private final EntryDriver<EntryConnection> entries;
+  private final LocalEndpoint endpoint;
+  private final BlockingWebClient client;
+
+  RoamingTest() throws IOException {
+    for (String site : List.of("a", "b")) {
+      mesh.add(new FakeEntry(site, () -> mesh, this::answer, () -> breakNext.getAndSet(false)));
+    }
+    entries =
+        EntryDriver.start(
+            NodeAddress.parse("plain://" + mesh.get(0).address()),
+            new Credentials("rzk1.id.secret", null, null, KnownMesh.NOTHING),
+            null,
+            EntryConnection.TRANSPORT,
+            change -> {});
+    endpoint =
+        LocalEndpoint.start(
+            new InetSocketAddress("127.0.0.1", 0),
+            new PageGuard(List.of("https://app.example"), List.of("gateway")),
+            entries);
+    client =
+        WebClient.builder("h1c://127.0.0.1:" + endpoint.port())
+            .responseTimeout(LIMIT)
+            .writeTimeout(LIMIT)
+            .build()
+            .blocking();
+    await().atMost(LIMIT).until(() -> isFound("/v1/jobs/a") && isFound("/v1/jobs/b"));
+    received.clear();
+  }
+
+  private boolean isFound(String path) {
+    return client.get(path).status().isSuccess();
+  }
+
+  private HttpResponse answer(
+      FakeEntry at, ServiceRequestContext ctx, AggregatedHttpRequest request) {
+    received.add(request);
+    if (breakNext.getAndSet(false)) {
+      var unused = ctx.log().partial().channel().close();
+      return HttpResponse.streaming();
+    }
+    if (request.path().equals("/endless")) {
+      var unused = ctx.log().whenComplete().thenRun(() -> cancelled.set(true));
+      return HttpResponse.streaming();
+    }
+    if (request.path().startsWith("/v1/jobs/") && !request.path().endsWith("/" + at.site)) {
+      return HttpResponse.of(404);
+    }
+    return refuseNext.getAndSet(false) ? HttpResponse.of(503) : HttpResponse.of(at.site);
+  }
+
+  @AfterEach
+  void stop() {
+    endpoint.close();
+    entries.close();
+    mesh.forEach(FakeEntry::close);
+  }
+
+  private int status(String header, String value) {
+    return client
+        .execute(RequestHeaders.builder(HttpMethod.GET, "/v2").set(header, value).build())
+        .status()
+        .code();
+  }
+
+  private RhizomeClient.Builder java() {
+    return RhizomeClient.to("plain://" + mesh.get(0).address()).timeout(LIMIT);
+  }
+
+  @Test
+  void replacesTheKeyOfALocalClient() {
+    assertThat(status("x-api-key", "placeholder")).isEqualTo(200);
+
+    assertThat(received.get(0).headers().get("authorization")).isEqualTo("Bearer rzk1.id.secret");
+    assertThat(received.get(0).headers().get("x-api-key")).isNull();
+  }
+
+  @Test
+  void keepsWebPagesOut() {
+    assertThat(status("origin", "https://other.example")).isEqualTo(403);
+    assertThat(status("origin", "http://localhost:3000")).isEqualTo(403);
+    assertThat(status("origin", "null")).isEqualTo(403);
+    assertThat(status("sec-fetch-site", "cross-site")).isEqualTo(403);
+    assertThat(status(":authority", "rebound.example:8000")).isEqualTo(403);
+    assertThat(received).isEmpty();
+
+    assertThat(status("origin", "https://app.example")).isEqualTo(200);
+    assertThat(status(":authority", "gateway:8000")).isEqualTo(200);
+    assertThat(status(":authority", "[::1]:8000")).isEqualTo(200);
+  }
+
+  @Test
+  void sendsARepeatableRequestAgainAfterABrokenConnection() {
+    breakNext.set(true);
+
+    assertThat(client.post("/v1/chat/completions", "{}").status().code()).isEqualTo(200);
+    assertThat(received).extracting(AggregatedHttpRequest::contentUtf8).containsExactly("{}", "{}");
+  }
+
+  @Test
+  void sendsOnceWhatMustNotRunTwice() {
+    for (String path : List.of("/v1/responses", "/v1/jobs", "/v2/models/ledger/infer")) {
+      breakNext.set(true);
+      AggregatedHttpResponse answer = client.post(path, "{}");
+
+      assertThat(answer.status().code()).isEqualTo(502);
+      assertThat(answer.contentUtf8()).contains("may have run");
+      assertThat(received).filteredOn(request -> request.path().equals(path)).hasSize(1);
+    }
+  }
+
+  @Test
+  void asksAnotherEntryIfOneCannotServe() {
+    refuseNext.set(true);
+
+    assertThat(client.post("/v1/embeddings", "{}").status().code()).isEqualTo(200);
+    assertThat(received).extracting(AggregatedHttpRequest::authority).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void callsAJobUnknownOnlyIfAllSitesSaySo() {
+    assertThat(client.get("/v1/jobs/c").status().code()).isEqualTo(404);
+
+    mesh.get(1).close();
+
+    await().atMost(LIMIT).until(() -> !isFound("/v1/jobs/b"));
+    assertThat(client.get("/v1/jobs/b").status().code()).isEqualTo(503);
+  }
+
+  @Test
+  void passesOnABodyThatIsTooLargeToKeep() {
+    assertThat(client.post("/v2/models/big/infer", new byte[20 << 20]).status().code())
+        .isEqualTo(200);
+    assertThat(received.get(0).content().length()).isEqualTo(20 << 20);
+  }
+
+  @Test
+  void cancelsTheRequestOfAClientThatLeaves() throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", endpoint.port())) {
+      String request = "GET /endless HTTP/1.1\r\nHost: localhost\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      await().atMost(LIMIT).until(() -> !received.isEmpty());
+    }
+
+    await().atMost(LIMIT).untilTrue(cancelled);
+  }
+
+  @Test
+  void passesGrpcCallsOn() throws IOException {
+    try (RhizomeClient stock =
+        RhizomeClient.to("plain://127.0.0.1:" + endpoint.port()).timeout(LIMIT).connect()) {
+      breakNext.set(true);
+
+      assertThat(stock.infer("digits", EMPTY).getId()).isIn("a", "b");
+    }
+  }
+
+  @Test
+  void theJavaClientFindsJobsAndSurvivesItsEntry() throws IOException {
+    try (RhizomeClient roaming = java().roaming().connect()) {
+      await().atMost(LIMIT).ignoreExceptions().until(() -> roaming.job("b").getId().equals("b"));
+      assertThat(roaming.job("a").getId()).isEqualTo("a");
+      assertThatThrownBy(() -> roaming.job("c")).hasMessageContaining("NOT_FOUND");
+      breakNext.set(true);
+
+      assertThat(roaming.infer("digits", EMPTY).getId()).isIn("a", "b");
+      assertThat(breakNext).isFalse();
+    }
+  }
+
+  @Test
+  void theJavaClientSendsOnceWhatMustNotRunTwice() throws IOException {
+    try (RhizomeClient roaming = java().roaming().connect()) {
+      breakNext.set(true);
+
+      assertThatThrownBy(() -> roaming.infer("ledger", EMPTY)).hasMessageContaining("may have run");
+    }
+  }
+
+  @Test
+  void startsWithoutTheGivenNodeOnlyIfItRemembersOthers(@TempDir Path dir) throws IOException {
+    RhizomeClient.Builder remembering = java().roaming(dir.resolve("entries"));
+    RhizomeClient.Builder fresh = java().roaming();
+    remembering.connect().close();
+    mesh.get(0).close();
+
+    assertThatThrownBy(fresh::connect).isInstanceOf(ConfigException.class);
+    try (RhizomeClient restarted = remembering.connect()) {
+      assertThat(restarted.infer("digits", EMPTY).getId()).isEqualTo("b");
+    }
+  }
+}

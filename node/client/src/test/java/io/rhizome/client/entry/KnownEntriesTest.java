@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.client.entry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.v1.EntryNode;
+import io.rhizome.v1.ListEntriesResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class KnownEntriesTest {
+  private static final NodeAddress SEED = NodeAddress.parse("seed:8001");
+
+  private final KnownEntries known = new KnownEntries(SEED);
+
+  private static ByteString id(String address) {
+    return ByteString.copyFrom(NodeId.ofPublicKey(address.getBytes(UTF_8)).bytes());
+  }
+
+  private void learn(String... addresses) {
+    ListEntriesResponse.Builder answer = ListEntriesResponse.newBuilder();
+    for (String address : addresses) {
+      answer
+          .getListBuilder()
+          .addNodes(EntryNode.newBuilder().setId(id(address)).setAddress(address));
+    }
+    known.learn(known.entries().get(0), answer.build());
+  }
+
+  private static List<String> addresses(KnownEntries entries) {
+    return entries.entries().stream().map(Entry::toString).toList();
+  }
+
+  @Test
+  void leavesOutAddressesOfThisMachineAndItsLink() {
+    learn("seed:8001", "a:1", "127.0.0.1:1", "localhost:1", "0.0.0.0:1", "[fe80::1]:1", "no port");
+
+    assertThat(addresses(known)).containsExactly("seed:8001", "a:1");
+  }
+
+  @Test
+  void keepsAnUnlistedNodeUntilTheMeshHasRemovedIt() {
+    learn("a:1", "b:1");
+    learn("a:1");
+
+    assertThat(addresses(known)).contains("b:1");
+    assertThat(known.listRequest().getUnlistedIdsList()).containsExactly(id("b:1"));
+
+    known.learn(
+        known.entries().get(0), ListEntriesResponse.newBuilder().addRemovedIds(id("b:1")).build());
+
+    assertThat(addresses(known)).doesNotContain("b:1");
+  }
+
+  @Test
+  void forgetsTheOldestEntriesBeyondItsBound() {
+    for (int port = 1; port <= 100; port++) {
+      learn("a:" + port);
+    }
+
+    assertThat(addresses(known)).hasSize(1 + KnownEntries.MAX_ENTRIES).contains("a:100");
+  }
+
+  @Test
+  void restoresOnlyWhatWasLearnedFromTheSameAddress(@TempDir Path dir) throws IOException {
+    learn("a:1");
+    new EntryFile(dir.resolve("entries"), "seed:8001").save(known.toText());
+    KnownEntries same = new KnownEntries(SEED);
+    KnownEntries other = new KnownEntries(SEED);
+
+    new EntryFile(dir.resolve("entries"), "seed:8001").loadInto(same);
+    new EntryFile(dir.resolve("entries"), "other:8001").loadInto(other);
+
+    assertThat(same.entries()).isEqualTo(known.entries());
+    assertThat(addresses(other)).containsExactly("seed:8001");
+  }
+
+  @Test
+  void refusesAFileThatHoldsSomethingElse(@TempDir Path dir) throws IOException {
+    Path notes = Files.writeString(dir.resolve("notes"), "precious");
+
+    assertThatIOException()
+        .isThrownBy(() -> new EntryFile(notes, "seed:8001").loadInto(known))
+        .withMessageContaining("is not a file of entry nodes");
+  }
+}
