@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.v1.EntryList;
+import io.rhizome.v1.EntryNode;
+import io.rhizome.v1.EntryServiceGrpc;
+import io.rhizome.v1.ListEntriesRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -66,8 +70,35 @@ final class ConnectIT {
         near.site().restore();
         awaitEntry(request, near);
         assertThat(files.resolve("entries")).content(UTF_8).contains(near.address());
+
+        assertThatTheListFollowsPolicy(mesh.node(1));
       }
     }
+  }
+
+  private static void assertThatTheListFollowsPolicy(WanNode node) throws Exception {
+    String policy =
+        """
+        {kind: Site, name: a, spec: {residencyZone: eu}}
+        ---
+        {kind: Tenant, name: default, spec: {models: [ledger]}}
+        ---
+        {kind: Model, name: ledger, spec: {versions: [1]}}
+        ---
+        {kind: Route, name: all, spec: {models: "*", residencyZones: [eu], repeatable: false}}
+        """;
+    await().atMost(LIMIT).ignoreExceptions().until(() -> node.tryToApply(policy).orThrow() != null);
+    var entries = EntryServiceGrpc.newBlockingStub(node.client().channel());
+    var request = ListEntriesRequest.newBuilder().setWantsList(true).build();
+
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () -> {
+              EntryList list = entries.listEntries(request).getList();
+              assertThat(list.getNodesList()).extracting(EntryNode::getSite).containsExactly("a");
+              assertThat(list.getUnrepeatableModelsList()).containsExactly("ledger");
+            });
   }
 
   private HttpRequest digitRequest(int port) throws IOException {
