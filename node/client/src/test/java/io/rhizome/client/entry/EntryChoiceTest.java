@@ -48,7 +48,7 @@ final class EntryChoiceTest {
   }
 
   private void run(double seconds) {
-    for (long end = now + (long) (seconds * 1_000) * MILLI; now < end; now += 10 * MILLI) {
+    for (long end = now + Math.round(seconds * 1_000) * MILLI; now < end; now += 10 * MILLI) {
       for (Entry entry : List.copyOf(answersDue.keySet())) {
         if (answersDue.getOrDefault(entry, Long.MAX_VALUE) <= now) {
           answersDue.remove(entry);

@@ -22,6 +22,7 @@ import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.ListEntriesRequest;
 import io.rhizome.v1.ListEntriesResponse;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -50,7 +51,7 @@ final class FakeEntry implements AutoCloseable {
     this.site = site;
     http =
         com.linecorp.armeria.server.Server.builder()
-            .http(new InetSocketAddress("127.0.0.1", 0))
+            .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .requestTimeoutMillis(0)
             .maxRequestLength(0)
             .serviceUnder(
@@ -61,7 +62,7 @@ final class FakeEntry implements AutoCloseable {
             .build();
     http.start().join();
     grpc =
-        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Entries(mesh))
             .addService(new Inference(dies))
             .addService(new Jobs())

@@ -21,6 +21,7 @@ import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -62,7 +63,7 @@ final class RoamingTest {
             change -> {});
     endpoint =
         LocalEndpoint.start(
-            new InetSocketAddress("127.0.0.1", 0),
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             new PageGuard(List.of("https://app.example"), List.of("gateway")),
             entries);
     client =
@@ -183,7 +184,7 @@ final class RoamingTest {
 
   @Test
   void cancelsTheRequestOfAClientThatLeaves() throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", endpoint.port())) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), endpoint.port())) {
       String request = "GET /endless HTTP/1.1\r\nHost: localhost\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       await().atMost(LIMIT).until(() -> !received.isEmpty());
