@@ -65,6 +65,9 @@ public final class NodeClient implements AutoCloseable {
   /** Generous for a thin link: the entry node ends a call as soon as it loses the target. */
   private static final long RELAYED_READ_SECONDS = 60;
 
+  /** The node ends a proposal sooner if the voters are out of reach. */
+  private static final long PROPOSE_SECONDS = 90;
+
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -327,7 +330,12 @@ public final class NodeClient implements AutoCloseable {
     return asOperator(policy());
   }
 
-  /** Returns a stub with a short deadline for proposals, which carry their own signatures. */
+  /** Returns a stub for a proposal, which carries its own signature and may cross a thin link. */
+  public PolicyServiceGrpc.PolicyServiceBlockingStub proposals() {
+    return policy().withDeadlineAfter(PROPOSE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Returns a policy stub with a short deadline and without a proof. */
   public PolicyServiceGrpc.PolicyServiceBlockingStub policy() {
     return PolicyServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS);

@@ -80,7 +80,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
         Proposal replacing = proposal(known, status.getVersion(), old, next);
         version =
             client
-                .policy()
+                .proposals()
                 .propose(
                     ProposeRequest.newBuilder()
                         .setProposal(ByteString.copyFrom(PolicyCodec.encode(replacing)))

@@ -139,7 +139,7 @@ public final class PolicyView implements AutoCloseable {
     ProposeRequest request = ProposeRequest.newBuilder().setProposal(encoded).build();
     while (true) {
       try {
-        return client.policy().propose(request).getVersion();
+        return client.proposals().propose(request).getVersion();
       } catch (StatusRuntimeException e) {
         if (snapshot().version() > 0 || !waitForFounding(e.getStatus())) {
           throw e;
