@@ -52,6 +52,7 @@ final class IdleSiteRow implements WanRow {
   @Override
   public Readings run(ThreeSites sites, Scale scale) throws IOException, InterruptedException {
     WanSite c = sites.site("c");
+    sites.awaitVoterInEachSite();
     sites.placeModelEverywhere();
     sites.node("a1").tryToApply(PRICED_SITE).orThrow();
     Thread.sleep(settling(scale).toMillis());

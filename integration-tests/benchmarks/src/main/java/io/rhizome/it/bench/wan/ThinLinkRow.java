@@ -56,6 +56,7 @@ final class ThinLinkRow implements WanRow {
   public Readings run(ThreeSites sites, Scale scale) throws IOException, InterruptedException {
     WanNode a1 = sites.node("a1");
     WanNode c1 = sites.node("c1");
+    sites.awaitVoterInEachSite();
     sites.pushModel(a1);
     int bytes = pushLargeModel(sites, a1, scale);
 

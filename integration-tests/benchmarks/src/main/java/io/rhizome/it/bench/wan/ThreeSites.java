@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.wan;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.InferResponses;
 import io.rhizome.it.bench.MeshRow;
@@ -30,11 +31,12 @@ import org.awaitility.core.ConditionTimeoutException;
  * @param mesh the nodes
  */
 record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mesh {
+  static final List<String> NAMES = List.of("a", "b", "c");
   static final String MODEL = "timer";
   static final Duration RUN_TIME = Duration.ofMillis(10);
 
   /** The limit for a state that a row starts from. */
-  static final Duration SETTLE_LIMIT = Duration.ofMinutes(3);
+  private static final Duration SETTLE_LIMIT = Duration.ofMinutes(3);
 
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
@@ -116,6 +118,24 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
         .filter(node -> node.host().site().equals(site))
         .map(WanNode::name)
         .collect(Collectors.toSet());
+  }
+
+  /** Returns the site of each voter, as a1 knows them. */
+  List<String> voterSites() throws IOException, InterruptedException {
+    List<String> ids = new ArrayList<>();
+    JsonNode status = node("a1").tryToOperate("policy", "status", "--json").json();
+    status.path("voters").forEach(id -> ids.add(id.asText()));
+    List<String> found = new ArrayList<>();
+    for (WanNode node : mesh.nodes()) {
+      if (ids.contains(node.process().key().id().toString())) {
+        found.add(node.host().site().name());
+      }
+    }
+    return found;
+  }
+
+  void awaitVoterInEachSite() {
+    require("a voter in each site", () -> voterSites().containsAll(NAMES));
   }
 
   /** Pushes the timer model to a node, and waits until all nodes know. */

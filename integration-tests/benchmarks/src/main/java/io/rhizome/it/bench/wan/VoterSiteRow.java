@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.wan;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.Command;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
@@ -16,8 +15,6 @@ import java.util.Set;
 
 /** Policy writes during the outage of any one site, after an earlier outage has moved a vote. */
 final class VoterSiteRow implements WanRow {
-  private static final List<String> SITES = List.of("a", "b", "c");
-
   /** Leaves time for elections, but not for the replacement of a voter, which takes a minute. */
   private static final Duration WRITE_LIMIT = Duration.ofSeconds(45);
 
@@ -42,11 +39,11 @@ final class VoterSiteRow implements WanRow {
 
   /** Also a quick run's outage is long enough for the voter to be replaced. */
   private static Duration outage(Scale scale) {
-    return scale.seconds(180, 85);
+    return scale.seconds(180, 80);
   }
 
   private static Duration calm(Scale scale) {
-    return scale.seconds(300, 90);
+    return scale.seconds(300, 45);
   }
 
   /** Returns a policy document without effect that differs for each number. */
@@ -56,16 +53,16 @@ final class VoterSiteRow implements WanRow {
 
   @Override
   public Readings run(ThreeSites sites, Scale scale) throws IOException, InterruptedException {
-    ThreeSites.require("a voter in each site", () -> voterSites(sites).containsAll(SITES));
+    sites.awaitVoterInEachSite();
     sites.site("c").cut();
     Thread.sleep(outage(scale).toMillis());
-    note("voters at the end of the outage: " + voterSites(sites));
+    note("voters at the end of the outage: " + sites.voterSites());
     sites.site("c").restore();
     Thread.sleep(calm(scale).toMillis());
-    List<String> voters = voterSites(sites);
+    List<String> voters = sites.voterSites();
     note("voters before the next: " + voters);
 
-    List<String> order = new ArrayList<>(SITES);
+    List<String> order = new ArrayList<>(ThreeSites.NAMES);
     order.sort(Comparator.comparing(site -> -Collections.frequency(voters, site)));
     Readings readings = new Readings().with("voter_sites", Set.copyOf(voters).size());
     boolean writable = true;
@@ -96,20 +93,5 @@ final class VoterSiteRow implements WanRow {
       note("without " + cutSite + ": " + apply.err());
     }
     return apply.exit() == 0;
-  }
-
-  /** Returns the site of each voter, as a1 knows them. */
-  private static List<String> voterSites(ThreeSites sites)
-      throws IOException, InterruptedException {
-    List<String> ids = new ArrayList<>();
-    JsonNode status = sites.node("a1").tryToOperate("policy", "status", "--json").json();
-    status.path("voters").forEach(id -> ids.add(id.asText()));
-    List<String> found = new ArrayList<>();
-    for (WanNode node : sites.mesh().nodes()) {
-      if (ids.contains(node.process().key().id().toString())) {
-        found.add(node.host().site().name());
-      }
-    }
-    return found;
   }
 }
