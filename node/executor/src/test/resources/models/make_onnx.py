@@ -7,6 +7,8 @@ text.onnx      joins two texts
 marks.onnx     compares texts with one emoji and one text with NUL, and appends both to them
 external.onnx  adds weights that lie in external.onnx_data; lists them as an input too, as old exporters do
 sequence.onnx  answers with a sequence, which is not a tensor
+zipmap.onnx    negates rows of three numbers, and makes a map of each, as the classifiers of skl2onnx do
+words.onnx     lowers words in the default locale, marks two of them, and makes a map with emoji as keys of each row
 one_row.onnx   answers one label for each row, and declares one in all, as exporters do that tried one row
 photo.onnx     takes the mean of an image of three channels; its file has names for all dimensions, but no sizes
 decoder.onnx   adds up tokens that a mask of old and new ones keeps; its file names the mask's length as a sum
@@ -122,4 +124,32 @@ save(
         numpy_helper.from_array(np.ones((1, 1, 400), dtype=np.float32), "window"),
         numpy_helper.from_array(np.array(1, dtype=np.float32), "threshold"),
     ],
+)
+
+
+def zip_map(name, nodes, given, key, **labels):
+    """Saves a classifier whose nodes make 'scores', with the ending that skl2onnx gives it."""
+    maps = helper.make_sequence_type_proto(helper.make_map_type_proto(key, helper.make_tensor_type_proto(T.FLOAT, [])))
+    ending = helper.make_node("ZipMap", ["scores"], ["probabilities"], domain="ai.onnx.ml", **labels)
+    graph = helper.make_graph([*nodes, ending], name, [given], [helper.make_value_info("probabilities", maps)])
+    opsets = [helper.make_opsetid("", 20), helper.make_opsetid("ai.onnx.ml", 1)]
+    onnx.save_model(helper.make_model(graph, opset_imports=opsets, ir_version=9), f"{name}.onnx")
+
+
+zip_map(
+    "zipmap",
+    [helper.make_node("Neg", ["x"], ["scores"])],
+    tensor("x", T.FLOAT, ["batch", 3]),
+    T.INT64,
+    classlabels_int64s=[30, -1, 7],
+)
+zip_map(
+    "words",
+    [
+        helper.make_node("StringNormalizer", ["text"], ["lower"], case_change_action="LOWER"),
+        helper.make_node("OneHotEncoder", ["lower"], ["scores"], domain="ai.onnx.ml", cats_strings=["über", "да"]),
+    ],
+    tensor("text", T.STRING, ["batch"]),
+    T.STRING,
+    classlabels_strings=["\U0001F44D", "\U0001F44E"],
 )

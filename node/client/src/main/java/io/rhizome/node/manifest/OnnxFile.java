@@ -41,6 +41,9 @@ public final class OnnxFile {
   private static final int ATTRIBUTE_GRAPHS = 11;
   private static final int TENSOR_NAME = 8;
   private static final int TENSOR_EXTERNAL_DATA = 13;
+  private static final int TYPE_SEQUENCE = 4;
+  private static final int TYPE_MAP = 5;
+  private static final int FLOAT = 1;
   private static final String LOCATION = "location";
 
   /** ONNX Runtime refuses a file long before this depth, and the reader's stack holds it. */
@@ -143,9 +146,8 @@ public final class OnnxFile {
       Datatype datatype = datatype(value.type());
       if (datatype == null) {
         throw new ConfigException(
-            "%s %s is not a tensor of a type that requests can carry; export the model with tensors"
-                    .formatted(what, name)
-                + " only (scikit-learn: options={\"zipmap\": False})");
+            "%s %s is not a tensor of a type that requests can carry; export the model with tensors only"
+                .formatted(what, name));
       }
       if (value.shape() == null) {
         throw new ConfigException(
@@ -167,7 +169,7 @@ public final class OnnxFile {
   /** The protocol's name of a {@code TensorProto.DataType}; null if there is none. */
   private static @Nullable Datatype datatype(int type) {
     return switch (type) {
-      case 1 -> Datatype.FP32;
+      case FLOAT -> Datatype.FP32;
       case 2 -> Datatype.UINT8;
       case 3 -> Datatype.INT8;
       case 5 -> Datatype.INT16;
@@ -204,8 +206,8 @@ public final class OnnxFile {
 
   private void readGraph(int field, CodedInputStream in) throws IOException {
     switch (field) {
-      case GRAPH_INPUT -> graphInputs.add(keep(value(in)));
-      case GRAPH_OUTPUT -> graphOutputs.add(keep(value(in)));
+      case GRAPH_INPUT -> graphInputs.add(keep(value(in, false)));
+      case GRAPH_OUTPUT -> graphOutputs.add(keep(value(in, true)));
       case GRAPH_INITIALIZER -> weights.add(keep(readTensor(in), 0));
       default -> readSubgraph(field, in);
     }
@@ -302,7 +304,7 @@ public final class OnnxFile {
   }
 
   /** A {@code ValueInfoProto}: its name in field 1, its type in field 2. */
-  private static Value value(CodedInputStream in) throws IOException {
+  private static Value value(CodedInputStream in, boolean output) throws IOException {
     TensorType type = new TensorType();
     String[] name = {""};
     fields(
@@ -316,6 +318,8 @@ public final class OnnxFile {
                 (kind, tensor) -> {
                   if (kind == 1) {
                     type.read(tensor);
+                  } else if (kind == TYPE_SEQUENCE && output) {
+                    type.readSequence(tensor);
                   }
                 });
           }
@@ -336,6 +340,24 @@ public final class OnnxFile {
           default -> in.skipField(tag);
         }
       }
+    }
+
+    /**
+     * Reads a sequence, whose element type is in field 1. A sequence of maps comes from ZipMap, and
+     * nodes serve the probabilities that went into it: a row for each map, a column for each class.
+     */
+    void readSequence(CodedInputStream in) throws IOException {
+      fields(
+          in,
+          (field, elements) ->
+              fields(
+                  elements,
+                  (kind, map) -> {
+                    if (field == 1 && kind == TYPE_MAP) {
+                      element = FLOAT;
+                      shape = List.of(ANY, ANY);
+                    }
+                  }));
     }
 
     private static List<Long> shape(CodedInputStream in) throws IOException {

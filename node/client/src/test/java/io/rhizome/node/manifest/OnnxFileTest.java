@@ -57,12 +57,18 @@ class OnnxFileTest {
   }
 
   @Test
+  void describesTheMapsOfAClassifierAsRows() {
+    assertThat(OnnxFile.read(EXAMPLES.resolve("zipmap.onnx")).outputs())
+        .containsExactly(TensorSpec.parse("probabilities:FP32[-1,-1]"));
+  }
+
+  @Test
   void refusesOutputsThatAreNoTensors() throws Exception {
     OnnxFile sequence = OnnxFile.read(EXAMPLES.resolve("sequence.onnx"));
     assertThatThrownBy(sequence::outputs)
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("output 'list' is not a tensor")
-        .hasMessageContaining("zipmap");
+        .hasMessageContaining("tensors only");
   }
 
   @Test

@@ -7,6 +7,7 @@ import ai.onnxruntime.OrtException;
 import ai.onnxruntime.OrtLoggingLevel;
 import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.OrtSession.SessionOptions;
+import ai.onnxruntime.SequenceInfo;
 import ai.onnxruntime.TensorInfo;
 import ai.onnxruntime.providers.OrtCUDAProviderOptions;
 import io.rhizome.node.executor.InferenceException;
@@ -16,6 +17,7 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -82,7 +84,7 @@ public final class OnnxBackend implements Backend {
     try (SessionOptions options = new SessionOptions()) {
       options.setIntraOpNumThreads(threads(manifest));
       configure(options, device);
-      OrtSession session = started.createSession(file.toString(), options);
+      OrtSession session = open(started, file, options, manifest);
       boolean good = false;
       try {
         Map<String, NodeInfo> inputs = session.getInputInfo();
@@ -101,6 +103,43 @@ public final class OnnxBackend implements Backend {
           "ONNX Runtime " + started.getVersion() + " cannot load it: " + OnnxErrors.brief(e),
           e);
     }
+  }
+
+  /** Opens the file, or else the copy from {@link OnnxRewrite} if the model needs that. */
+  private static OrtSession open(
+      OrtEnvironment environment, Path file, SessionOptions options, Manifest manifest)
+      throws OrtException, InferenceException {
+    try {
+      OrtSession session = environment.createSession(file.toString(), options);
+      if (!servesMaps(manifest, session.getOutputInfo())) {
+        return session;
+      }
+      session.close();
+    } catch (OrtException e) {
+      if (!OnnxErrors.lacksLocale(e)) {
+        throw e;
+      }
+    }
+    try {
+      Path copy = Files.createTempFile("rhizome-", SUFFIX);
+      try {
+        OnnxRewrite.copy(file, copy);
+        return environment.createSession(copy.toString(), options);
+      } finally {
+        Files.delete(copy);
+      }
+    } catch (IOException e) {
+      throw new InferenceException(
+          Code.LOCAL_FAULT, "the model needs a copy in the temporary directory: " + e, e);
+    }
+  }
+
+  private static boolean servesMaps(Manifest manifest, Map<String, NodeInfo> outputs) {
+    return manifest.outputs().stream()
+        .map(output -> outputs.get(output.name()))
+        .anyMatch(
+            node ->
+                node != null && node.getInfo() instanceof SequenceInfo list && list.sequenceOfMaps);
   }
 
   /** The cores that one request computes on: the parameter {@code threads}, or 1. */
@@ -156,7 +195,7 @@ public final class OnnxBackend implements Backend {
       if (!(node.getInfo() instanceof TensorInfo tensor)) {
         throw new InferenceException(
             Code.UNLOADABLE,
-            "%s '%s' is not a tensor but %s; export the model with tensors only (scikit-learn: zipmap=False)"
+            "%s '%s' is not a tensor but %s; export the model with tensors only"
                 .formatted(what, spec.name(), node.getInfo()));
       }
       Datatype type = OnnxTensors.datatype(tensor.type);

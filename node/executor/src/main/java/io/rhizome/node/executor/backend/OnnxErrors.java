@@ -12,21 +12,36 @@ final class OnnxErrors {
   private static final Pattern TOO_NEW =
       Pattern.compile(
           "(IR version|Opset):? (\\d+).*(?:max supported IR version:|is till opset) (\\d+)");
+  private static final Pattern NO_LOCALE =
+      Pattern.compile("Failed to construct locale with name: ?([^:]*)");
 
   private OnnxErrors() {}
 
-  /** {@code OUT_OF_MEMORY} if an allocation was refused, else {@code otherwise}. */
+  /** Returns whether a model's StringNormalizer needs a locale that the machine lacks. */
+  static boolean lacksLocale(OrtException e) {
+    return NO_LOCALE.matcher(String.valueOf(e.getMessage())).find();
+  }
+
+  /**
+   * {@code OUT_OF_MEMORY} if an allocation was refused, {@code LOCAL_FAULT} if a locale is missing,
+   * else {@code otherwise}.
+   */
   static Code code(OrtException e, Code otherwise) {
     String message = String.valueOf(e.getMessage());
     boolean memory =
         message.contains("bad_alloc")
             || message.contains("Failed to allocate memory")
             || message.contains("out of memory");
-    return memory ? Code.OUT_OF_MEMORY : otherwise;
+    return memory ? Code.OUT_OF_MEMORY : lacksLocale(e) ? Code.LOCAL_FAULT : otherwise;
   }
 
   /** The message in one line, without error codes and source positions; at most 300 characters. */
   static String brief(OrtException e) {
+    Matcher locale = NO_LOCALE.matcher(String.valueOf(e.getMessage()));
+    if (locale.find()) {
+      return "the file needs the locale '%.64s', which this machine lacks; install it, or export the model without the option 'locale'"
+          .formatted(locale.group(1));
+    }
     String line =
         String.valueOf(e.getMessage())
             .replaceAll("\\s+", " ")

@@ -80,6 +80,27 @@ class OnnxBackendTest {
   }
 
   @Test
+  void returnsTheRowsOfAZipMapInTheOrderOfItsClasses() throws Exception {
+    load("zipmap", "x:FP32[-1,3]", "probabilities:FP32[-1,-1]");
+
+    Tensor rows = ModelFixtures.floats("x", List.of(2L, 3L), 1, 2, 3, 4, 5, 6);
+    Tensor answer = infer(executor, request(id("zipmap"), rows)).outputs().get(0);
+
+    assertThat(answer.shape()).containsExactly(2L, 3L);
+    assertThat(ModelFixtures.floats(answer)).containsExactly(-1, -2, -3, -4, -5, -6);
+  }
+
+  @Test
+  void lowersWordsWhateverLocalesTheMachineHas() throws Exception {
+    load("words", "text:BYTES[-1]", "probabilities:FP32[-1,-1]");
+
+    Tensor words = ByteStrings.ofTexts("text", List.of(2L), List.of("\u0414\u0410", "\u00dcBER"));
+    Tensor answer = infer(executor, request(id("words"), words)).outputs().get(0);
+
+    assertThat(ModelFixtures.floats(answer)).containsExactly(0, 1, 1, 0);
+  }
+
+  @Test
   void answersABatchOfDigitsAsPyTorchDoes() throws Exception {
     JsonNode test =
         new ObjectMapper().readTree(ModelFixtures.DEPLOYED.resolve("digits-test.json").toFile());
