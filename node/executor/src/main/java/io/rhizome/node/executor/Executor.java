@@ -144,6 +144,9 @@ public interface Executor extends AutoCloseable {
     /** Called when a worker starts the request. */
     default void onStarted() {}
 
+    /** Called before the response if the model read only a part of the texts at these indexes. */
+    default void onTruncated(List<Integer> texts) {}
+
     /** Delivers the requested outputs, in manifest order. */
     void onResponse(List<Tensor> outputs);
 

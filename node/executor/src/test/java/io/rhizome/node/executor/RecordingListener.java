@@ -13,6 +13,18 @@ public final class RecordingListener implements Executor.Responses {
   private final List<InferenceException> failures = new CopyOnWriteArrayList<>();
   private final AtomicInteger ends = new AtomicInteger();
   private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile List<Integer> truncated = List.of();
+
+  @Override
+  public void onTruncated(List<Integer> texts) {
+    truncated = texts;
+  }
+
+  /** Waits for completion. Returns the indexes of the texts that were cut. */
+  public List<Integer> truncated() throws InterruptedException {
+    await();
+    return truncated;
+  }
 
   @Override
   public void onResponse(List<Tensor> outputs) {

@@ -26,8 +26,9 @@ public record HubSnapshot(
 
   private static final String ONNX = ".onnx";
 
-  /** Holds an embedding model's token limit. Optimum does not export it. */
-  private static final String SENTENCE_CONFIG = "sentence_bert_config.json";
+  /** The settings of sentence-transformers, such as the token limit. Optimum exports none. */
+  private static final String SENTENCE_SETTINGS =
+      "sentence_[a-z-]+_config\\.json|config_sentence_transformers\\.json|modules\\.json|1_Pooling/config\\.json";
 
   /** Paths at which exporters put the full-precision file. */
   private static final List<String> USUAL = List.of("onnx/model.onnx", "model.onnx");
@@ -107,6 +108,12 @@ public record HubSnapshot(
    * classification.
    */
   private String remedy() {
+    List<String> settings =
+        files.stream()
+            .map(HubFile::path)
+            .filter(path -> path.matches(SENTENCE_SETTINGS))
+            .sorted()
+            .toList();
     return (task.equals("text-generation")
             ? "for chat, pull a repository with GGUF files of it; or "
             : "")
@@ -115,9 +122,10 @@ public record HubSnapshot(
         + repository
         + (task.equals("text-ranking") ? " --task text-classification" : "")
         + " FOLDER"
-        + (has(SENTENCE_CONFIG)
-            ? " && hf download %s %s --local-dir FOLDER".formatted(repository, SENTENCE_CONFIG)
-            : "")
+        + (settings.isEmpty()
+            ? ""
+            : " && hf download %s %s --local-dir FOLDER"
+                .formatted(repository, String.join(" ", settings)))
         + " && rhizome model push FOLDER --name NAME";
   }
 }

@@ -19,33 +19,20 @@ import java.util.SortedMap;
  */
 record RepositoryTask(TaskSpec spec, SortedMap<String, Path> files) {
   /**
-   * Optimum's export leaves the file out. The length in {@code tokenizer.json} is no substitute:
-   * all-MiniLM-L6-v2 has 128 there, and reads 256 tokens.
-   */
-  private static final String NO_LIMIT =
-      "warning: "
-          + TaskFiles.SENTENCE_CONFIG
-          + " is missing, so long texts may be cut at another length than in sentence-transformers,"
-          + " and get other embeddings. Copy that file from the original model into the folder, or"
-          + " write it as {\"max_seq_length\": TOKENS}, and push again";
-
-  /**
    * Detects the task from the files and the model's tensors. Prints the task, or why it is
    * unsupported.
    */
   static Optional<RepositoryTask> find(
       TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs, PrintWriter err)
       throws IOException {
-    Optional<TaskType> type = TaskType.of(files);
-    if (type.isEmpty()) {
-      return Optional.empty();
-    }
     try {
+      Optional<TaskType> type = TaskType.of(files);
+      if (type.isEmpty()) {
+        return Optional.empty();
+      }
       TaskSpec spec = type.get().describe(files, inputs, outputs);
       err.println("task: %s of %s".formatted(spec.name(), spec.inputs()));
-      if (type.get() == TaskType.FEATURE_EXTRACTION && !files.has(TaskFiles.SENTENCE_CONFIG)) {
-        err.println(NO_LIMIT);
-      }
+      type.get().notes(files).forEach(err::println);
       return Optional.of(new RepositoryTask(spec, files.needed(type.get())));
     } catch (IllegalArgumentException e) {
       err.println("task: none, requests must send tensors: " + e.getMessage());

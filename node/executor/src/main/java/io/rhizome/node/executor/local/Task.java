@@ -9,6 +9,7 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.tasks.TruncatedTexts;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -188,7 +189,11 @@ final class Task implements Runnable, Cancellable {
     } else if (failure != null) {
       fail(responses, failure);
     } else if (outputs != null) {
-      List<Tensor> wanted = Tensors.select(outputs, request.outputs());
+      List<Integer> truncated = TruncatedTexts.in(outputs);
+      if (!truncated.isEmpty()) {
+        call(() -> responses.onTruncated(truncated));
+      }
+      List<Tensor> wanted = Tensors.select(TruncatedTexts.without(outputs), request.outputs());
       call(() -> responses.onResponse(wanted));
       call(responses::onCompleted);
     }

@@ -18,6 +18,9 @@ import java.util.List;
 public final class Classifier {
   private static final int MAX_CLASSES = 5;
 
+  /** The classes of one answer take about 100 bytes each while it is built. */
+  private static final int MAX_ANSWER_CLASSES = 1 << 18;
+
   private final Postprocess steps;
 
   /** Creates a classifier with the given postprocessing. */
@@ -25,25 +28,42 @@ public final class Classifier {
     this.steps = steps;
   }
 
-  /** Creates a top-5 classifier with the repository's labels. */
-  static Classifier load(ModelConfig config) {
+  /** Creates the classifier of a task, with the repository's labels. */
+  static Classifier load(ModelConfig config, Manifest manifest) {
     List<String> labels = config.labels();
-    boolean multiLabel =
-        config.json().path("problem_type").asText().equals("multi_label_classification");
-    return new Classifier(
-        new Postprocess(
-            multiLabel ? Scale.SIGMOID : Scale.SOFTMAX,
-            Math.min(MAX_CLASSES, labels.size()),
-            labels));
+    Scale scale =
+        switch (config.problemType()) {
+          case ModelConfig.REGRESSION -> Scale.NONE;
+          case ModelConfig.MULTI_LABEL -> Scale.SIGMOID;
+          default -> labels.size() == 1 ? Scale.SIGMOID : Scale.SOFTMAX;
+        };
+    // A stored model keeps the number of classes that it was pushed with.
+    long declared = manifest.clientOutputs().get(0).shape().get(1);
+    int classes = (int) Math.min(declared < 1 ? MAX_CLASSES : declared, labels.size());
+    return new Classifier(new Postprocess(scale, classes, labels));
   }
 
   /**
-   * Describes the output of the classifier from {@link #load}. Throws {@link
-   * IllegalArgumentException} if the number of labels does not match the model.
+   * Describes the output of the classifier from {@link #load}: the five likeliest classes if they
+   * exclude each other, else all. Throws {@link IllegalArgumentException} if the number of labels
+   * does not match the model.
    */
   static TensorSpec describe(ModelConfig config, TensorSpec scores, long batch) {
-    long classes = Math.min(MAX_CLASSES, config.labels(scores).size());
+    long labels = config.labels(scores).size();
+    boolean exclusive = config.problemType().equals(ModelConfig.SINGLE_LABEL);
+    long classes = exclusive ? Math.min(MAX_CLASSES, labels) : labels;
     return new TensorSpec(Manifest.CLASSIFICATION, Datatype.BYTES, List.of(batch, classes));
+  }
+
+  /** Fails with {@code INVALID_ARGUMENT} if the answer for a task's input would be too large. */
+  void requireAnswerFits(Tensor input) throws InferenceException {
+    long rows = input.shape().get(0);
+    if (rows * steps.k() > MAX_ANSWER_CLASSES) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "input '%s' has %d elements, at most %d are allowed for a model with %d labels: send fewer at once"
+              .formatted(input.name(), rows, MAX_ANSWER_CLASSES / steps.k(), steps.k()));
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.List;
+import java.util.function.DoubleUnaryOperator;
 
 /** Reads and writes FP32 tensors. */
 final class FloatTensors {
@@ -43,6 +44,16 @@ final class FloatTensors {
   /** A tensor of rank 1 with one element for each row. */
   static Tensor ofScores(String name, float[] scores) {
     return of(name, List.of((long) scores.length), List.of(scores));
+  }
+
+  /** The output {@value TaskOutputs#SCORE} for logits of shape [batch, 1]. */
+  static Tensor scores(Tensor logits, DoubleUnaryOperator activation) {
+    FloatBuffer elements = elements(logits);
+    float[] scores = new float[elements.remaining()];
+    for (int i = 0; i < scores.length; i++) {
+      scores[i] = (float) activation.applyAsDouble(elements.get(i));
+    }
+    return ofScores(TaskOutputs.SCORE, scores);
   }
 
   private static Tensor of(String name, List<Long> shape, List<float[]> rows) {

@@ -39,12 +39,13 @@ final class ImageClassification implements ModelTask {
       throws IOException {
     return new ImageClassification(
         ImageSteps.load(files, manifest, memory),
-        Classifier.load(files.config()),
+        Classifier.load(files.config(), manifest),
         FloatTensors.find(manifest.outputs(), LOGITS, 2));
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
+    classifier.requireAnswerFits(inputs.get(0));
     return List.of(classifier.classify(images.run(inputs, model).get(output)));
   }
 

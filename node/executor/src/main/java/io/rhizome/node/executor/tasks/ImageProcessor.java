@@ -1,111 +1,195 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import static io.rhizome.node.executor.tasks.ImageProcessorKind.BICUBIC;
+import static io.rhizome.node.executor.tasks.ImageProcessorKind.BILINEAR;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.store.ProcessingStep;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
+import java.util.stream.IntStream;
 
 /** Translates a repository's image processor configuration into preprocessing steps. */
 final class ImageProcessor {
-  private static final String FILE = "preprocessor_config.json";
-  static final List<String> FILES = List.of(TaskFiles.CONFIG, FILE);
+  static final List<String> FILES =
+      List.of(TaskFiles.CONFIG, TaskFiles.PREPROCESSOR, TaskFiles.PROCESSOR);
 
   /** ConvNeXt processors crop the margins below this size. */
   private static final int SMALL = 384;
 
   private static final double DEFAULT_CROP = 224 / 256.0;
+  private static final double POOLFORMER_CROP = 0.9;
   private static final double BYTE = 1 / 255.0;
-  private static final int BILINEAR = 2;
-  private static final int BICUBIC = 3;
+  private static final int CHANNELS = 3;
+  private static final String SIZE = "size";
+  private static final String CROP_SHARE = "crop_pct";
 
-  private final JsonNode config;
-  private final String kind;
+  private final ImageProcessorKind kind;
+  private final ModelSettings config;
 
-  private ImageProcessor(JsonNode config) {
-    this.config = config;
-    this.kind =
-        config.path("image_processor_type").asText(config.path("feature_extractor_type").asText());
+  private ImageProcessor(TaskFiles files) throws IOException {
+    ModelSettings own = files.preprocessor("image_processor");
+    this.kind = kind(own, files.settings(TaskFiles.CONFIG));
+    this.config = kind.complete(own);
+  }
+
+  private static ImageProcessorKind kind(ModelSettings own, ModelSettings model) {
+    String key =
+        own.has("image_processor_type") ? "image_processor_type" : "feature_extractor_type";
+    Optional<ImageProcessorKind> kind =
+        own.has(key)
+            ? ImageProcessorKind.ofClass(own.text(key, ""))
+            : ImageProcessorKind.ofModelType(model.text("model_type", ""));
+    if (kind.isEmpty()) {
+      own.refuse(key, "this processor is not supported; declare its steps with --preprocess");
+    }
+    return kind.orElse(ImageProcessorKind.UNKNOWN);
   }
 
   /** Returns the steps. Throws {@link IllegalArgumentException} for an unsupported field value. */
   static List<ProcessingStep> steps(TaskFiles files) throws IOException {
-    if (!files.has(FILE)) {
-      throw new IllegalArgumentException("the file '" + FILE + "' is missing");
-    }
-    ImageProcessor processor = new ImageProcessor(files.json(FILE));
+    ImageProcessor processor = new ImageProcessor(files);
+    processor.requireSupported();
     return ProcessingStep.parseAll("decode(rgb) " + processor.sizes() + processor.colours());
   }
 
-  /** Returns the steps for a resize followed by a square centre crop. */
-  private static String cropped(int side, double share, String filter) {
-    return "resize(%d,%s) crop(%d,%d)".formatted((int) (side / share), filter, side, side);
+  /** Names what differs from transformers, for whoever pushes the model. */
+  static List<String> notes(TaskFiles files) throws IOException {
+    ImageProcessor processor = new ImageProcessor(files);
+    return processor.kind == ImageProcessorKind.YOLOS && processor.sizes().startsWith("fit")
+        ? List.of(
+            "warning: transformers rounds the sides of this model's images down to multiples of 16,"
+                + " and a node does not, so scores and boxes differ slightly")
+        : List.of();
+  }
+
+  private void requireSupported() {
+    if (!config.flag("do_resize", true)) {
+      config.refuse("do_resize", "images must be resized; declare the size with --preprocess");
+    }
+    if (config.flag("do_flip_channel_order", kind == ImageProcessorKind.MOBILEVIT)) {
+      config.refuse("do_flip_channel_order", "the channel order BGR is not supported");
+    }
+    if (config.has("pad_size") && config.flag("do_pad", kind != ImageProcessorKind.RT_DETR)) {
+      JsonNode padded = config.get("pad_size");
+      if (!padded.equals(config.get(SIZE))) {
+        config.refuse("pad_size", "padding of images is not supported");
+      }
+    }
   }
 
   private String sizes() {
-    JsonNode size = config.path("size");
-    String filter = filter();
+    JsonNode size = config.get(SIZE);
+    boolean square = size.isNumber() && kind.defaultsToSquare();
+    if (square || size.isArray() || size.has("height")) {
+      int height = side(size, "height", 0);
+      int width = side(size, "width", 1);
+      if (kind != ImageProcessorKind.POOLFORMER) {
+        return resize(height, width) + crop();
+      }
+      double share = config.number(CROP_SHARE, POOLFORMER_CROP);
+      int scaled = (int) (height / share);
+      return (height == width ? resize(scaled) : resize(scaled, (int) (width / share))) + crop();
+    }
     int shortest = size.path("shortest_edge").asInt(size.asInt());
-    int longest = size.path("longest_edge").asInt(config.path("max_size").asInt());
-    JsonNode crop = config.path("crop_size");
-    if (crop.isMissingNode()) {
-      crop = size;
-    }
-    boolean crops = config.path("do_center_crop").asBoolean(false);
-    if (size.has("height")) {
-      String resized =
-          "resize(%d,%d,%s)"
-              .formatted(size.path("height").asInt(), size.path("width").asInt(), filter);
-      return crops ? resized + " " + crop(crop) : resized;
-    }
     if (shortest < 1) {
-      throw new IllegalArgumentException(FILE + ": 'size' is " + size);
+      throw new IllegalArgumentException(
+          "%s: 'size' is %s; expected a number, 'height' and 'width', or 'shortest_edge'"
+              .formatted(config.source(), size));
     }
+    boolean fits = kind == ImageProcessorKind.DETR || kind == ImageProcessorKind.YOLOS;
+    int usual = fits && size.isNumber() ? ImageProcessorKind.LONGEST_EDGE : 0;
+    int longest = size.path("longest_edge").asInt(config.size("max_size", usual));
     if (longest > 0) {
-      return "fit(%d,%d,%s)".formatted(shortest, longest, filter);
+      if (!crop().isEmpty()) {
+        config.refuse("do_center_crop", "a crop after 'longest_edge' is not supported");
+      }
+      return "fit(%d,%d,%s)".formatted(shortest, longest, filter());
     }
-    if (crops) {
-      return "resize(%d,%s) %s".formatted(shortest, filter, crop(crop));
-    }
-    return kind.startsWith("ConvNext") && shortest < SMALL
-        ? cropped(shortest, config.path("crop_pct").asDouble(DEFAULT_CROP), filter)
-        : "resize(%d,%d,%s)".formatted(shortest, shortest, filter);
+    return byShortestEdge(shortest);
   }
 
-  private static String crop(JsonNode size) {
-    int side = size.path("shortest_edge").asInt(size.asInt());
-    return "crop(%d,%d)".formatted(size.path("height").asInt(side), size.path("width").asInt(side));
+  private String byShortestEdge(int shortest) {
+    if (kind == ImageProcessorKind.CONVNEXT) {
+      String crop = crop().isEmpty() ? " crop(%1$d,%1$d)".formatted(shortest) : crop();
+      return shortest < SMALL
+          ? resize((int) (shortest / config.number(CROP_SHARE, DEFAULT_CROP))) + crop
+          : resize(shortest, shortest) + crop();
+    }
+    if (crop().isEmpty()) {
+      config.refuse("do_center_crop", "'shortest_edge' needs a crop or 'longest_edge'");
+      return resize(shortest, shortest);
+    }
+    int scaled =
+        switch (kind) {
+          case POOLFORMER -> (int) (shortest / config.number(CROP_SHARE, POOLFORMER_CROP));
+          case LEVIT -> (int) (256 / 224.0 * shortest);
+          default -> shortest;
+        };
+    return resize(scaled) + crop();
+  }
+
+  private String resize(int shortest) {
+    return "resize(%d,%s)".formatted(shortest, filter());
+  }
+
+  private String resize(int height, int width) {
+    return "resize(%d,%d,%s)".formatted(height, width, filter());
+  }
+
+  /** Returns the step that crops, after a space; empty if there is none. */
+  private String crop() {
+    JsonNode size = config.get(config.has("crop_size") ? "crop_size" : SIZE);
+    return config.flag("do_center_crop", false)
+        ? " crop(%d,%d)".formatted(side(size, "height", 0), side(size, "width", 1))
+        : "";
+  }
+
+  /** Reads one side of a size, which is a number, a list or an object. */
+  private static int side(JsonNode size, String name, int index) {
+    JsonNode side = size.isArray() ? size.path(index) : size.path(name);
+    return side.asInt(size.path("shortest_edge").asInt(size.asInt()));
   }
 
   private String filter() {
-    int usual = kind.matches("(CLIP|Bit|Siglip).*") ? BICUBIC : BILINEAR;
-    int filter = config.path("resample").asInt(usual);
+    int filter = (int) config.number("resample", BILINEAR);
     if (filter != BILINEAR && filter != BICUBIC) {
       throw new IllegalArgumentException(
           "%s: 'resample' is %d, known are %d (bilinear) and %d (bicubic)"
-              .formatted(FILE, filter, BILINEAR, BICUBIC));
+              .formatted(config.source(), filter, BILINEAR, BICUBIC));
     }
     return filter == BICUBIC ? "bicubic" : "bilinear";
   }
 
   private String colours() {
+    boolean efficientNet = kind == ImageProcessorKind.EFFICIENTNET;
     String steps = "";
-    if (config.path("do_rescale").asBoolean(true)) {
-      steps += " scale(%s)".formatted(config.path("rescale_factor").asDouble(BYTE));
+    if (config.flag("do_rescale", true)) {
+      steps += " scale(%s)".formatted(config.number("rescale_factor", BYTE));
+      if (efficientNet && config.flag("rescale_offset", false)) {
+        steps += " normalize(1,1,1,1,1,1)";
+      }
     }
-    if (config.path("do_normalize").asBoolean(true)) {
-      steps +=
-          " normalize(%s,%s)"
-              .formatted(numbers(config.path("image_mean")), numbers(config.path("image_std")));
+    if (config.flag("do_normalize", true)) {
+      steps += " normalize(%s,%s)".formatted(channels("image_mean"), channels("image_std"));
+    }
+    if (efficientNet && config.flag("include_top", true)) {
+      steps += " normalize(0,0,0,%s)".formatted(channels("image_std"));
     }
     return steps;
   }
 
-  private static String numbers(JsonNode list) {
-    return StreamSupport.stream(list.spliterator(), false)
-        .map(JsonNode::asText)
+  /** Reads a number for each channel. One number stands for all. */
+  private String channels(String key) {
+    JsonNode value = config.get(key);
+    if (!value.isNumber() && !(value.isArray() && value.size() == CHANNELS)) {
+      config.refuse(key, "expected a number, or one for each of red, green and blue");
+    }
+    return IntStream.range(0, CHANNELS)
+        .mapToObj(channel -> (value.isArray() ? value.path(channel) : value).asText())
         .collect(Collectors.joining(","));
   }
 }

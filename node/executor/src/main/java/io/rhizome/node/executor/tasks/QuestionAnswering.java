@@ -52,6 +52,12 @@ final class QuestionAnswering implements ModelTask {
     if (text.shape().get(0) != -1) {
       throw new IllegalArgumentException("it takes no batches, which long texts need");
     }
+    TokenizerFile tokenizer = new TokenizerFile(files);
+    if (tokenizer.padsLeft()) {
+      tokenizer
+          .with("padding_side")
+          .refuse("padding_side", "models that take the question last are not supported");
+    }
     FloatTensors.find(outputs, STARTS, 2);
     FloatTensors.find(outputs, ENDS, 2);
     return new TaskSpec(
@@ -71,15 +77,15 @@ final class QuestionAnswering implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    TextTokenizer.Beginning question =
+    TextTokenizer.Portion question =
         tokenizer.beginning(ByteStrings.utf8Elements(inputs.get(0)).get(0), WINDOW_TOKENS);
     List<ByteBuffer> texts = ByteStrings.utf8Elements(inputs.get(1));
     List<Passage> best = new ArrayList<>(Collections.nCopies(texts.size(), Passage.NONE));
     TextParts parts = new TextParts(tokenizer, model, (rows, out) -> keepBest(rows, out, best));
     for (int i = 0; i < texts.size(); i++) {
-      TextTokenizer.Beginning text = tokenizer.beginning(texts.get(i), MAX_TEXT_TOKENS);
+      TextTokenizer.Portion text = tokenizer.beginning(texts.get(i), MAX_TEXT_TOKENS);
       for (Tokens window : windows(question, text, i)) {
-        parts.add(new TextParts.Row(i, text.text(), window));
+        parts.add(new TextParts.Row(i, text, window));
       }
     }
     parts.flush();
@@ -87,7 +93,7 @@ final class QuestionAnswering implements ModelTask {
   }
 
   private List<Tokens> windows(
-      TextTokenizer.Beginning question, TextTokenizer.Beginning text, int element)
+      TextTokenizer.Portion question, TextTokenizer.Portion text, int element)
       throws InferenceException {
     int length = Math.min(WINDOW_TOKENS, tokenizer.limit());
     int overlap = length / 3;
@@ -117,7 +123,7 @@ final class QuestionAnswering implements ModelTask {
       TextParts.Row window = windows.get(row);
       Passage found =
           best(
-              window.text(),
+              window.text().text(),
               window.tokens(),
               FloatTensors.row(startLogits, row, length),
               FloatTensors.row(endLogits, row, length));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
@@ -14,141 +13,167 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Embeds texts as sentence-transformers does: pools the token vectors, then normalises the result
- * if the repository configures it.
+ * Embeds texts as sentence-transformers does: puts the default prompt before each, pools the token
+ * vectors, then normalises and shortens the result if the repository configures it.
  */
 final class SentenceEmbedding implements ModelTask {
-  private static final String MODULES = "modules.json";
-  private static final String POOLING = "1_Pooling/config.json";
-
   static final List<String> FILES =
-      Stream.concat(TextTokenizer.FILES.stream(), Stream.of(MODULES, POOLING)).toList();
+      Stream.concat(TextTokenizer.FILES.stream(), Stream.of(Pooling.FILE)).toList();
 
-  /** An output that some exporters add: the pooled vector. */
+  /** An output that some exporters add: the result of all modules. */
   private static final String POOLED_OUTPUT = "sentence_embedding";
 
-  /** The ways to pool token vectors. */
-  private enum Pooling {
-    MEAN,
-    MAX,
-    FIRST,
-    LAST,
-    /** The model's output is already pooled. */
-    NONE
-  }
+  private static final String NORMALIZE = "Normalize";
+
+  /**
+   * Optimum's export leaves the file out. The length in {@code tokenizer.json} is no substitute:
+   * all-MiniLM-L6-v2 has 128 there, and reads 256 tokens.
+   */
+  private static final String NO_LIMIT =
+      ("warning: %s is missing, so long texts may be cut at another length than in"
+              + " sentence-transformers, and get other embeddings. Copy that file and %s from the"
+              + " original model into the folder, or write it as {\"max_seq_length\": TOKENS}, and"
+              + " push again")
+          .formatted(TaskFiles.SENTENCE_CONFIG, SentenceSettings.MODEL);
 
   private final TextTokenizer tokenizer;
-  private final Pooling pooling;
-  private final boolean normalised;
-  private final int output;
+  private final Recipe recipe;
 
-  private SentenceEmbedding(
-      TextTokenizer tokenizer, Pooling pooling, boolean normalised, int output) {
-    this.tokenizer = tokenizer;
-    this.pooling = pooling;
-    this.normalised = normalised;
-    this.output = output;
+  /** The number of tokens at the beginning of each text that are not pooled. */
+  private final int skippedTokens;
+
+  /**
+   * How the files say that a text becomes a vector.
+   *
+   * @param output the index of the model's output
+   * @param poolings their results are joined; empty if the output is pooled already
+   * @param dimensions the most elements of the vector that are kept
+   */
+  private record Recipe(
+      String prompt,
+      boolean skipsPrompt,
+      int output,
+      List<Pooling> poolings,
+      boolean normalised,
+      int dimensions) {
+    static Recipe of(TaskFiles files, List<TensorSpec> outputs) throws IOException {
+      SentenceSettings sentence = SentenceSettings.of(files);
+      sentence.require("SentenceTransformer", "feature-extraction", "last_hidden_state");
+      ModelSettings pooling = files.settings(Pooling.FILE);
+      String prompt = sentence.prompt();
+      boolean skipsPrompt = !prompt.isEmpty() && !pooling.flag("include_prompt", true);
+      // The pooling inside an exported model does not know where the prompt ends.
+      int pooled = skipsPrompt ? -1 : pooledOutput(outputs);
+      int output = pooled == -1 ? tokenOutput(outputs) : pooled;
+      if (pooled == -1) {
+        requirePooling(files, sentence);
+      }
+      List<String> modules = sentence.modules();
+      return new Recipe(
+          prompt,
+          skipsPrompt,
+          output,
+          pooled == -1 ? Pooling.of(pooling) : List.of(),
+          !modules.isEmpty() && modules.get(modules.size() - 1).endsWith(NORMALIZE),
+          sentence.model().size("truncate_dim", Integer.MAX_VALUE));
+    }
+
+    /** Returns the size of an embedding, given that of the output's vectors; -1 stands for any. */
+    long size(long vector) {
+      return vector == -1 ? -1 : Math.min(dimensions, vector * Math.max(1, poolings.size()));
+    }
+  }
+
+  SentenceEmbedding(TaskFiles files, Manifest manifest) throws IOException {
+    this.recipe = Recipe.of(files, manifest.outputs());
+    this.tokenizer = TextTokenizer.load(files, manifest.inputs());
+    this.skippedTokens = recipe.skipsPrompt() ? promptTokens(tokenizer.encode(recipe.prompt())) : 0;
+  }
+
+  /** Counts a prompt's tokens with the special ones before it, but not one that ends a text. */
+  private static int promptTokens(Tokens prompt) {
+    int count = prompt.count();
+    return count > 0 && prompt.get(count - 1).text() < 0 ? count - 1 : count;
   }
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
-    TensorSpec vectors = outputs.get(output(outputs));
-    if (!vectors.name().equals(POOLED_OUTPUT)) {
-      pooling(files);
-    }
-    long batch = text.shape().get(0);
-    long size = vectors.shape().get(vectors.shape().size() - 1);
+    Recipe recipe = Recipe.of(files, outputs);
+    List<Long> vectors = outputs.get(recipe.output()).shape();
+    List<Long> shape = List.of(text.shape().get(0), recipe.size(vectors.get(vectors.size() - 1)));
     return new TaskSpec(
         TaskType.FEATURE_EXTRACTION.id(),
         List.of(text),
-        List.of(new TensorSpec(TaskOutputs.EMBEDDING, Datatype.FP32, List.of(batch, size))));
+        List.of(new TensorSpec(TaskOutputs.EMBEDDING, Datatype.FP32, shape)));
   }
 
-  static SentenceEmbedding load(TaskFiles files, Manifest manifest) throws IOException {
-    int output = output(manifest.outputs());
-    boolean finished = manifest.outputs().get(output).name().equals(POOLED_OUTPUT);
-    return new SentenceEmbedding(
-        TextTokenizer.load(files, manifest.inputs()),
-        finished ? Pooling.NONE : pooling(files),
-        files.json(MODULES).toString().contains("Normalize"),
-        output);
-  }
-
-  /** Finds the pooled output, or else the first output with a vector per token. */
-  private static int output(List<TensorSpec> outputs) {
-    int found = -1;
-    for (int i = outputs.size() - 1; i >= 0; i--) {
-      TensorSpec output = outputs.get(i);
-      if (output.datatype() == Datatype.FP32) {
-        if (output.name().equals(POOLED_OUTPUT) && output.shape().size() == 2) {
-          return i;
-        }
-        found = output.shape().size() == 3 ? i : found;
-      }
+  /** Returns what whoever pushes the model should know. */
+  static List<String> notes(TaskFiles files) throws IOException {
+    List<String> notes = new ArrayList<>(SentenceSettings.of(files).promptNotes());
+    if (SentenceSettings.TRANSFORMER_FILES.stream().noneMatch(files::has)) {
+      notes.add(NO_LIMIT);
     }
-    if (found == -1) {
-      throw new IllegalArgumentException("no output has vectors of tokens: " + outputs);
-    }
-    return found;
+    return notes;
   }
 
-  private static Pooling pooling(TaskFiles files) throws IOException {
-    if (!files.has(MODULES) || !files.has(POOLING)) {
+  /** Returns the index of the pooled output, or -1. */
+  private static int pooledOutput(List<TensorSpec> outputs) {
+    return IntStream.range(0, outputs.size())
+        .filter(i -> outputs.get(i).name().equals(POOLED_OUTPUT) && hasVectors(outputs.get(i), 2))
+        .findFirst()
+        .orElse(-1);
+  }
+
+  /** Finds the first output with a vector per token. */
+  private static int tokenOutput(List<TensorSpec> outputs) {
+    return IntStream.range(0, outputs.size())
+        .filter(i -> hasVectors(outputs.get(i), 3))
+        .findFirst()
+        .orElseThrow(
+            () -> new IllegalArgumentException("no output has vectors of tokens: " + outputs));
+  }
+
+  private static boolean hasVectors(TensorSpec output, int rank) {
+    return output.datatype() == Datatype.FP32 && output.shape().size() == rank;
+  }
+
+  private static void requirePooling(TaskFiles files, SentenceSettings sentence) {
+    if (!files.has(SentenceSettings.MODULES) || !files.has(Pooling.FILE)) {
       throw new IllegalArgumentException(
           ("pooling needs %s and %s: copy them from the original model, or export it with "
                   + "sentence-transformers installed")
-              .formatted(MODULES, POOLING));
+              .formatted(SentenceSettings.MODULES, Pooling.FILE));
     }
-    for (JsonNode module : files.json(MODULES)) {
-      String type = module.path("type").asText();
-      if (!type.matches(".*\\.(Transformer|Pooling|Normalize)")) {
-        throw new IllegalArgumentException("a module of type '" + type + "' is not supported");
-      }
-    }
-    List<Pooling> chosen = new ArrayList<>();
-    for (var mode : files.json(POOLING).properties()) {
-      if (mode.getKey().startsWith("pooling_mode") && mode.getValue().asBoolean()) {
-        chosen.add(
-            switch (mode.getKey()) {
-              case "pooling_mode_mean_tokens" -> Pooling.MEAN;
-              case "pooling_mode_max_tokens" -> Pooling.MAX;
-              case "pooling_mode_cls_token" -> Pooling.FIRST;
-              case "pooling_mode_lasttoken" -> Pooling.LAST;
-              default ->
-                  throw new IllegalArgumentException(
-                      "the pooling '" + mode.getKey() + "' is not supported");
-            });
-      }
-    }
-    if (chosen.size() != 1) {
-      throw new IllegalArgumentException(POOLING + " must choose one pooling, not " + chosen);
-    }
-    return chosen.get(0);
+    sentence.requireModules("Transformer", "Pooling", NORMALIZE);
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return List.of(
-        tokenizer.run(
-            inputs.get(0), model, (rows, outputs) -> embeddings(outputs.get(output), rows)));
+    return tokenizer.run(
+        recipe.prompt(),
+        inputs.get(0),
+        model,
+        (rows, outputs) -> embeddings(outputs.get(recipe.output()), rows));
   }
 
   private Tensor embeddings(Tensor vectors, List<TextParts.Row> batch) {
     List<Long> shape = vectors.shape();
     int size = Math.toIntExact(shape.get(shape.size() - 1));
-    int rows = pooling == Pooling.NONE ? 1 : Math.toIntExact(shape.get(1));
+    int rows = recipe.poolings().isEmpty() ? 1 : Math.toIntExact(shape.get(1));
     FloatBuffer elements = FloatTensors.elements(vectors);
     List<float[]> embeddings = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
       FloatBuffer tokens = elements.slice(i * rows * size, rows * size);
-      double[] pooled = pool(pooling, tokens, batch.get(i).tokens().count(), size);
-      double length = normalised ? length(pooled) : 1;
-      float[] embedding = new float[size];
-      for (int j = 0; j < size; j++) {
+      double[] pooled = pool(tokens, batch.get(i).tokens().count(), size);
+      // The library normalises before it shortens.
+      double length = recipe.normalised() ? length(pooled) : 1;
+      float[] embedding = new float[(int) recipe.size(size)];
+      for (int j = 0; j < embedding.length; j++) {
         embedding[j] = (float) (pooled[j] / length);
       }
       embeddings.add(embedding);
@@ -157,23 +182,13 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   /** Pools the first {@code count} vectors. The rest are padding. */
-  private static double[] pool(Pooling pooling, FloatBuffer vectors, int count, int size) {
-    int first = pooling == Pooling.LAST ? count - 1 : 0;
-    int last = pooling == Pooling.MEAN || pooling == Pooling.MAX ? count - 1 : first;
-    double[] pooled = new double[size];
-    for (int i = 0; i < size; i++) {
-      pooled[i] = vectors.get(first * size + i);
+  private double[] pool(FloatBuffer vectors, int count, int size) {
+    if (recipe.poolings().isEmpty()) {
+      return Pooling.FIRST.pool(vectors, 0, 1, size);
     }
-    for (int token = first + 1; token <= last; token++) {
-      for (int i = 0; i < size; i++) {
-        float next = vectors.get(token * size + i);
-        pooled[i] = pooling == Pooling.MAX ? Math.max(pooled[i], next) : pooled[i] + next;
-      }
-    }
-    if (pooling == Pooling.MEAN) {
-      Arrays.setAll(pooled, i -> pooled[i] / count);
-    }
-    return pooled;
+    return recipe.poolings().stream()
+        .flatMapToDouble(way -> Arrays.stream(way.pool(vectors, skippedTokens, count, size)))
+        .toArray();
   }
 
   /** Returns the L2 norm, at least 10^-12 as in PyTorch, so that a zero vector stays zero. */

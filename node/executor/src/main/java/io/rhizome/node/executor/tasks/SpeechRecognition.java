@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -19,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import javax.sound.sampled.AudioFileFormat;
 import javax.sound.sampled.AudioFormat;
@@ -31,10 +29,13 @@ import javax.sound.sampled.AudioSystem;
  * of each frame and drops repeats and blanks.
  */
 final class SpeechRecognition implements ModelTask {
-  private static final String PREPROCESSOR = "preprocessor_config.json";
-  private static final String VOCABULARY = "vocab.json";
   static final List<String> FILES =
-      List.of(TaskFiles.CONFIG, PREPROCESSOR, VOCABULARY, TaskFiles.TOKENIZER_CONFIG);
+      List.of(
+          TaskFiles.CONFIG,
+          TaskFiles.PREPROCESSOR,
+          TaskFiles.PROCESSOR,
+          CtcVocabulary.FILE,
+          TaskFiles.TOKENIZER_CONFIG);
 
   private static final String AUDIO = "audio";
   private static final String LOGITS = "logits";
@@ -54,17 +55,28 @@ final class SpeechRecognition implements ModelTask {
   private final int output;
   private final int rate;
   private final boolean normalised;
-  private final List<String> letters;
-  private final int blank;
+  private final CtcVocabulary vocabulary;
+
+  /** The settings of the feature extractor. */
+  private record Sound(int rate, boolean normalised) {
+    static Sound of(TaskFiles files) throws IOException {
+      ModelSettings settings = files.preprocessor("feature_extractor", "audio_processor");
+      settings.oneOf("feature_extractor_type", "Wav2Vec2FeatureExtractor");
+      if (settings.size("feature_size", 1) != 1) {
+        settings.refuse("feature_size", "only models that take plain samples are supported");
+      }
+      return new Sound(
+          settings.size("sampling_rate", DEFAULT_RATE), settings.flag("do_normalize", true));
+    }
+  }
 
   SpeechRecognition(TaskFiles files, Manifest manifest) throws IOException {
-    JsonNode preprocessor = files.json(PREPROCESSOR);
+    Sound sound = Sound.of(files);
     this.input = manifest.inputs().get(0);
     this.output = FloatTensors.find(manifest.outputs(), LOGITS, 3);
-    this.rate = preprocessor.path("sampling_rate").asInt(DEFAULT_RATE);
-    this.normalised = preprocessor.path("do_normalize").asBoolean(true);
-    this.letters = letters(files);
-    this.blank = files.json(TaskFiles.CONFIG).path("pad_token_id").asInt(0);
+    this.rate = sound.rate();
+    this.normalised = sound.normalised();
+    this.vocabulary = new CtcVocabulary(files);
   }
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
@@ -74,9 +86,8 @@ final class SpeechRecognition implements ModelTask {
       throw new IllegalArgumentException("its inputs " + inputs + " are not samples of sound");
     }
     FloatTensors.find(outputs, LOGITS, 3);
-    if (letters(files).isEmpty()) {
-      throw new IllegalArgumentException("the file '" + VOCABULARY + "' is missing or empty");
-    }
+    var unusedVocabulary = new CtcVocabulary(files);
+    var unusedSound = Sound.of(files);
     List<Long> batch = List.of(samples.shape().get(0));
     return new TaskSpec(
         TaskType.SPEECH_RECOGNITION.id(),
@@ -84,26 +95,16 @@ final class SpeechRecognition implements ModelTask {
         List.of(new TensorSpec(TaskOutputs.TEXT, Datatype.BYTES, batch)));
   }
 
-  /**
-   * Returns each class's text: empty for special tokens such as {@code <s>}, a space for the word
-   * delimiter.
-   */
-  private static List<String> letters(TaskFiles files) throws IOException {
-    JsonNode vocabulary = files.json(VOCABULARY);
-    String space = files.json(TaskFiles.TOKENIZER_CONFIG).path("word_delimiter_token").asText("|");
-    String[] letters = new String[vocabulary.size()];
-    Arrays.fill(letters, "");
-    for (var entry : vocabulary.properties()) {
-      int index = entry.getValue().asInt(-1);
-      if (index < 0 || index >= letters.length) {
-        throw new IllegalArgumentException(
-            "%s: '%s' is %s, not a number below %d"
-                .formatted(VOCABULARY, entry.getKey(), entry.getValue(), letters.length));
+  /** Names what differs from transformers, for whoever pushes the model. */
+  static List<String> notes(TaskFiles files) throws IOException {
+    for (String file : List.of(TaskFiles.PROCESSOR, TaskFiles.PREPROCESSOR)) {
+      if (files.settings(file).text("processor_class", "").endsWith("WithLM")) {
+        return List.of(
+            "warning: %s: 'processor_class' asks for a language model, which is not used; transcripts are those of transformers without pyctcdecode"
+                .formatted(file));
       }
-      boolean special = entry.getKey().matches("<.+>|\\[.+]");
-      letters[index] = special ? "" : entry.getKey().equals(space) ? " " : entry.getKey();
     }
-    return List.of(letters);
+    return List.of();
   }
 
   @Override
@@ -179,17 +180,12 @@ final class SpeechRecognition implements ModelTask {
     FloatBuffer scores = FloatTensors.elements(logits);
     List<String> texts = new ArrayList<>();
     for (int recording = 0; recording < recordings; recording++) {
-      StringBuilder text = new StringBuilder();
-      int last = blank;
+      int[] best = new int[frames];
       for (int frame = 0; frame < frames; frame++) {
         float[] row = FloatTensors.row(scores, recording * frames + frame, classes);
-        int letter = FloatTensors.highest(row, classes);
-        if (letter != last && letter != blank && letter < letters.size()) {
-          text.append(letters.get(letter));
-        }
-        last = letter;
+        best[frame] = FloatTensors.highest(row, classes);
       }
-      texts.add(text.toString().strip());
+      texts.add(vocabulary.spell(best));
     }
     return ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) recordings), texts);
   }

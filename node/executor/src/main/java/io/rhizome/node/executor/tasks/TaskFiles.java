@@ -2,8 +2,12 @@
 package io.rhizome.node.executor.tasks;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
@@ -27,6 +31,8 @@ public final class TaskFiles {
 
   static final String TOKENIZER = "tokenizer.json";
   static final String TOKENIZER_CONFIG = "tokenizer_config.json";
+  static final String PREPROCESSOR = "preprocessor_config.json";
+  static final String PROCESSOR = "processor_config.json";
 
   /** Tokenizers for 100 languages have 17 MB. */
   private static final int MAX_TOKENIZER_BYTES = 32 << 20;
@@ -34,17 +40,23 @@ public final class TaskFiles {
   /** A file with names of 21,000 classes has 1 MB. */
   private static final int MAX_CONFIG_BYTES = 4 << 20;
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  /** Python writes Infinity and NaN. */
+  private static final ObjectMapper JSON =
+      JsonMapper.builder().enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS).build();
 
   private final SortedMap<String, Path> files;
 
-  private TaskFiles(SortedMap<String, Path> files) {
+  /** False for a stored model; see {@link ModelSettings#strict}. */
+  private final boolean strict;
+
+  private TaskFiles(SortedMap<String, Path> files, boolean strict) {
     this.files = Collections.unmodifiableSortedMap(files);
+    this.strict = strict;
   }
 
   /** Returns an empty set, for a model without a repository. */
   public static TaskFiles none() {
-    return new TaskFiles(new TreeMap<>());
+    return new TaskFiles(new TreeMap<>(), true);
   }
 
   /** Finds the files that tasks read in a copy of a repository. */
@@ -56,7 +68,7 @@ public final class TaskFiles {
         files.put(path, file);
       }
     }
-    return new TaskFiles(files);
+    return new TaskFiles(files, true);
   }
 
   /** The files of a model. */
@@ -68,7 +80,7 @@ public final class TaskFiles {
         files.put(path, directory.resolve(name));
       }
     }
-    return new TaskFiles(files);
+    return new TaskFiles(files, false);
   }
 
   /** The files that a task needs, by their names in a manifest. */
@@ -88,7 +100,38 @@ public final class TaskFiles {
   }
 
   ModelConfig config() throws IOException {
-    return new ModelConfig(json(CONFIG));
+    return new ModelConfig(settings(CONFIG));
+  }
+
+  /** Returns the settings of a file; they are empty if it is absent. */
+  ModelSettings settings(String path) throws IOException {
+    JsonNode json = json(path);
+    if (strict && has(path) && !json.isObject()) {
+      throw new IllegalArgumentException(
+          "the file '%s' holds no JSON object; copy it from the original model".formatted(path));
+    }
+    return new ModelSettings(path, json, strict);
+  }
+
+  /**
+   * Returns the settings that prepare images or sound. Transformers saves them as a part of the
+   * processor's file, and formerly in a file of their own.
+   *
+   * @param parts the names that the part may have
+   */
+  ModelSettings preprocessor(String... parts) throws IOException {
+    ModelSettings processor = settings(PROCESSOR);
+    for (String part : parts) {
+      if (processor.has(part)) {
+        return processor.in(part);
+      }
+    }
+    if (strict && !has(PREPROCESSOR)) {
+      throw new IllegalArgumentException(
+          "the file '%s' is missing, and no '%s' has '%s'; copy either from the original model"
+              .formatted(PREPROCESSOR, PROCESSOR, parts[0]));
+    }
+    return settings(PREPROCESSOR);
   }
 
   /** Returns whether the repository has a file of that path. */
@@ -119,11 +162,18 @@ public final class TaskFiles {
     if (!has(path)) {
       return MissingNode.getInstance();
     }
+    ObjectReader reader =
+        strict ? JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS) : JSON.reader();
     try {
-      return JSON.readTree(file(path).toFile());
+      return reader.readTree(Files.readAllBytes(file(path)));
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException(
-          "the file '" + path + "' is not valid JSON: " + e.getOriginalMessage(), e);
+      throw malformed(path, e);
     }
+  }
+
+  static IllegalArgumentException malformed(String path, JsonProcessingException e) {
+    String line = e.getLocation() == null ? "" : " in line " + e.getLocation().getLineNr();
+    return new IllegalArgumentException(
+        "the file '%s' is not valid JSON%s: %s".formatted(path, line, e.getOriginalMessage()), e);
   }
 }

@@ -9,7 +9,9 @@ public final class TaskOutputs {
   /** FP32 [batch, size]: the vector of each text. */
   public static final String EMBEDDING = "embedding";
 
-  /** FP32 [batch]: each text's relevance to a query, or the confidence of its answer. */
+  /**
+   * FP32 [batch]: each text's relevance to a query, its rating, or the confidence of its answer.
+   */
   public static final String SCORE = "score";
 
   /** BYTES [batch]: the passage of each text that answers a question; empty if there is none. */

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 
 /**
  * The supported tasks, named as on the Hugging Face hub. A repository is matched against them in
@@ -21,18 +20,28 @@ import java.util.function.Predicate;
  */
 @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable lists, and functions without state.
 public enum TaskType {
+  /** Gives a text one number. The hub counts such models as classifiers. */
+  TEXT_REGRESSION(
+      "text-regression",
+      files -> hasOneScore(files, ModelConfig.REGRESSION) && !TextRanking.isCrossEncoder(files),
+      TextTokenizer.FILES,
+      TextRegression::describe,
+      (files, manifest, memory) -> new TextRegression(files, manifest)),
+
   /** Scores each text's relevance to a query. */
   TEXT_RANKING(
       "text-ranking",
-      config -> config.isFor("SequenceClassification") && config.labels().size() == 1,
+      files ->
+          hasOneScore(files, ModelConfig.SINGLE_LABEL)
+              || (hasOneScore(files) && TextRanking.isCrossEncoder(files)),
       TextTokenizer.FILES,
       TextRanking::describe,
-      (files, manifest, memory) -> TextRanking.load(files, manifest)),
+      (files, manifest, memory) -> new TextRanking(files, manifest)),
 
   /** Classifies a text. */
   TEXT_CLASSIFICATION(
       "text-classification",
-      config -> config.isFor("SequenceClassification"),
+      files -> files.config().isFor("SequenceClassification"),
       TextTokenizer.FILES,
       TextClassification::describe,
       (files, manifest, memory) -> TextClassification.load(files, manifest)),
@@ -40,7 +49,7 @@ public enum TaskType {
   /** Finds named entities in a text. */
   TOKEN_CLASSIFICATION(
       "token-classification",
-      config -> config.isFor("TokenClassification"),
+      files -> files.config().isFor("TokenClassification"),
       TextTokenizer.FILES,
       TokenClassification::describe,
       (files, manifest, memory) -> TokenClassification.load(files, manifest)),
@@ -48,7 +57,7 @@ public enum TaskType {
   /** Classifies an image. */
   IMAGE_CLASSIFICATION(
       "image-classification",
-      config -> config.isFor("ImageClassification"),
+      files -> files.config().isFor("ImageClassification"),
       ImageProcessor.FILES,
       ImageClassification::describe,
       ImageClassification::load),
@@ -56,7 +65,7 @@ public enum TaskType {
   /** Finds objects and their bounding boxes in an image. */
   OBJECT_DETECTION(
       "object-detection",
-      config -> config.isFor("ObjectDetection"),
+      files -> files.config().isFor("ObjectDetection"),
       ImageProcessor.FILES,
       ObjectDetection::describe,
       ObjectDetection::load),
@@ -64,7 +73,7 @@ public enum TaskType {
   /** Transcribes a recording. */
   SPEECH_RECOGNITION(
       "automatic-speech-recognition",
-      config -> config.isFor("CTC"),
+      files -> files.config().isFor("CTC"),
       SpeechRecognition.FILES,
       SpeechRecognition::describe,
       (files, manifest, memory) -> new SpeechRecognition(files, manifest)),
@@ -72,7 +81,7 @@ public enum TaskType {
   /** Extracts the answer to a question from each text. */
   QUESTION_ANSWERING(
       "question-answering",
-      config -> config.isFor("QuestionAnswering"),
+      files -> files.config().isFor("QuestionAnswering"),
       TextTokenizer.FILES,
       QuestionAnswering::describe,
       (files, manifest, memory) -> QuestionAnswering.load(files, manifest)),
@@ -83,16 +92,22 @@ public enum TaskType {
    */
   FEATURE_EXTRACTION(
       "feature-extraction",
-      config -> !config.architecture().isEmpty(),
+      files -> !files.config().architecture().isEmpty(),
       SentenceEmbedding.FILES,
       SentenceEmbedding::describe,
-      (files, manifest, memory) -> SentenceEmbedding.load(files, manifest));
+      (files, manifest, memory) -> new SentenceEmbedding(files, manifest));
 
   private final String id;
-  private final Predicate<ModelConfig> fits;
+  private final Detector fits;
   private final List<String> files;
   private final Describer describer;
   private final Loader loader;
+
+  /** Tells whether a repository's model is one for a task. */
+  @FunctionalInterface
+  private interface Detector {
+    boolean test(TaskFiles files) throws IOException;
+  }
 
   /** Implements {@link TaskType#describe} for one task. */
   @FunctionalInterface
@@ -107,12 +122,7 @@ public enum TaskType {
     ModelTask load(TaskFiles files, Manifest manifest, ImageMemory memory) throws IOException;
   }
 
-  TaskType(
-      String id,
-      Predicate<ModelConfig> fits,
-      List<String> files,
-      Describer describer,
-      Loader loader) {
+  TaskType(String id, Detector fits, List<String> files, Describer describer, Loader loader) {
     this.id = id;
     this.fits = fits;
     this.files = files;
@@ -146,8 +156,21 @@ public enum TaskType {
 
   /** The task to try, by the model's architecture; empty if no {@code config.json} names that. */
   public static Optional<TaskType> of(TaskFiles files) throws IOException {
+    for (TaskType type : values()) {
+      if (type.fits.test(files)) {
+        return Optional.of(type);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean hasOneScore(TaskFiles files) throws IOException {
     ModelConfig config = files.config();
-    return Arrays.stream(values()).filter(type -> type.fits.test(config)).findFirst();
+    return config.isFor("SequenceClassification") && config.labels().size() == 1;
+  }
+
+  private static boolean hasOneScore(TaskFiles files, String problemType) throws IOException {
+    return hasOneScore(files) && files.config().problemType().equals(problemType);
   }
 
   /** Names the task with which Optimum exports a repository's model; {@code TASK} if unknown. */
@@ -158,7 +181,9 @@ public enum TaskType {
     }
     return of(files)
         .filter(type -> type != FEATURE_EXTRACTION || !architecture.contains("For"))
-        .map(type -> type == TEXT_RANKING ? TEXT_CLASSIFICATION.id : type.id)
+        .map(
+            type ->
+                type == TEXT_RANKING || type == TEXT_REGRESSION ? TEXT_CLASSIFICATION.id : type.id)
         .orElse("TASK");
   }
 
@@ -169,6 +194,17 @@ public enum TaskType {
   public TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     return describer.describe(files, inputs, outputs);
+  }
+
+  /** Returns the notes and warnings that a push prints for a model that fits the task. */
+  public List<String> notes(TaskFiles files) throws IOException {
+    return switch (this) {
+      case FEATURE_EXTRACTION -> SentenceEmbedding.notes(files);
+      case TEXT_RANKING -> SentenceSettings.of(files).promptNotes();
+      case OBJECT_DETECTION -> ImageProcessor.notes(files);
+      case SPEECH_RECOGNITION -> SpeechRecognition.notes(files);
+      default -> List.of();
+    };
   }
 
   /**

@@ -37,14 +37,15 @@ final class TextClassification implements ModelTask {
   static TextClassification load(TaskFiles files, Manifest manifest) throws IOException {
     return new TextClassification(
         TextTokenizer.load(files, manifest.inputs()),
-        Classifier.load(files.config()),
+        Classifier.load(files.config(), manifest),
         FloatTensors.find(manifest.outputs(), LOGITS, 2));
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    Tensor logits = tokenizer.run(inputs.get(0), model, (rows, outputs) -> outputs.get(output));
-    return List.of(classifier.classify(logits));
+    classifier.requireAnswerFits(inputs.get(0));
+    return tokenizer.run(
+        "", inputs.get(0), model, (rows, outputs) -> classifier.classify(outputs.get(output)));
   }
 
   @Override

@@ -15,9 +15,9 @@ final class TextParts {
    * One row of a model call.
    *
    * @param element the index of the text in its request
-   * @param text the beginning of the text, to which the tokens' offsets refer
+   * @param text the part of the text that was read, to which the tokens' offsets refer
    */
-  record Row(int element, String text, Tokens tokens) {}
+  record Row(int element, TextTokenizer.Portion text, Tokens tokens) {}
 
   /** Receives the model's outputs for each part. */
   @FunctionalInterface
@@ -40,11 +40,13 @@ final class TextParts {
   /** Adds a row. First runs the earlier rows if it does not fit in their part. */
   void add(Row row) throws InferenceException {
     model.requireWanted();
-    if (rows.size() >= tokenizer.rowsPerCall(Math.max(longest, row.tokens().count()))) {
+    int tokens = row.tokens().count();
+    boolean mismatched = !rows.isEmpty() && tokens != longest && !tokenizer.mayPad();
+    if (mismatched || rows.size() >= tokenizer.rowsPerCall(Math.max(longest, tokens))) {
       flush();
     }
     rows.add(row);
-    longest = Math.max(longest, row.tokens().count());
+    longest = Math.max(longest, tokens);
   }
 
   /** Runs the rows that have not run yet. There must be at least one. */

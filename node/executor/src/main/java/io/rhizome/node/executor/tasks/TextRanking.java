@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
@@ -9,61 +8,81 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
-import java.nio.FloatBuffer;
 import java.util.List;
+import java.util.function.DoubleUnaryOperator;
 
 /** Scores texts against a query. A higher score means more relevant. */
 final class TextRanking implements ModelTask {
   private static final String LOGITS = "logits";
   private static final String QUERY = "query";
 
+  private static final String ACTIVATION = "activation_fn";
+  private static final String OLD_ACTIVATION = "sbert_ce_default_activation_function";
+  private static final String CROSS_ENCODER = "CrossEncoder";
+
   private final TextTokenizer tokenizer;
-  private final boolean rawLogits;
+  private final String prompt;
+  private final DoubleUnaryOperator activation;
   private final int output;
 
-  private TextRanking(TextTokenizer tokenizer, boolean rawLogits, int output) {
-    this.tokenizer = tokenizer;
-    this.rawLogits = rawLogits;
-    this.output = output;
+  TextRanking(TaskFiles files, Manifest manifest) throws IOException {
+    this.prompt = SentenceSettings.of(files).prompt();
+    this.activation = activation(files);
+    this.output = FloatTensors.find(manifest.outputs(), LOGITS, 2);
+    this.tokenizer = TextTokenizer.load(files, manifest.inputs());
+  }
+
+  /** Returns whether sentence-transformers saved the model as one that scores pairs. */
+  static boolean isCrossEncoder(TaskFiles files) throws IOException {
+    ModelSettings config = files.config().settings();
+    return config.has("sentence_transformers")
+        || config.has(OLD_ACTIVATION)
+        || SentenceSettings.of(files).model().text("model_type", "").equals(CROSS_ENCODER);
   }
 
   static TaskSpec describe(TaskFiles files, List<TensorSpec> inputs, List<TensorSpec> outputs)
       throws IOException {
     TensorSpec text = TextTokenizer.text(files, inputs);
-    FloatTensors.find(outputs, LOGITS, 2);
+    var unusedLabels = files.config().labels(outputs.get(FloatTensors.find(outputs, LOGITS, 2)));
+    SentenceSettings sentence = SentenceSettings.of(files);
+    sentence.require(CROSS_ENCODER, "sequence-classification", LOGITS);
+    sentence.requireModules("Transformer");
+    var unusedPrompt = sentence.prompt();
+    var unusedActivation = activation(files);
     return new TaskSpec(
         TaskType.TEXT_RANKING.id(),
         List.of(new TensorSpec(QUERY, Datatype.BYTES, List.of(1L)), text),
         List.of(new TensorSpec(TaskOutputs.SCORE, Datatype.FP32, text.shape())));
   }
 
-  static TextRanking load(TaskFiles files, Manifest manifest) throws IOException {
-    JsonNode config = files.config().json();
-    String activation =
-        config.path("sbert_ce_default_activation_function").asText()
-            + config.path("sentence_transformers").path("activation_fn").asText();
-    return new TextRanking(
-        TextTokenizer.load(files, manifest.inputs()),
-        activation.endsWith("Identity"),
-        FloatTensors.find(manifest.outputs(), LOGITS, 2));
+  /** Reads the function that makes a score of a logit. It has had three places. */
+  private static DoubleUnaryOperator activation(TaskFiles files) throws IOException {
+    ModelSettings config = files.config().settings();
+    ModelSettings settings =
+        SentenceSettings.of(files)
+            .model()
+            .or(config.in("sentence_transformers"), ACTIVATION)
+            .or(config, ACTIVATION);
+    String key = settings.equals(config) ? OLD_ACTIVATION : ACTIVATION;
+    String name = settings.text(key, "Sigmoid").replaceFirst("^torch\\..*\\.", "");
+    if (!List.of("Sigmoid", "Identity", "Tanh").contains(name)) {
+      settings.refuse(key, "supported are PyTorch's Sigmoid, Identity and Tanh");
+    }
+    return switch (name) {
+      case "Identity" -> logit -> logit;
+      case "Tanh" -> Math::tanh;
+      default -> logit -> 1 / (1 + Math.exp(-logit));
+    };
   }
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    Tensor logits =
-        tokenizer.runPairs(
-            inputs.get(0), inputs.get(1), model, (rows, outputs) -> outputs.get(output));
-    return List.of(scores(FloatTensors.elements(logits)));
-  }
-
-  /** Applies a sigmoid, unless the repository asks for raw logits. */
-  private Tensor scores(FloatBuffer logits) {
-    float[] scores = new float[logits.remaining()];
-    for (int i = 0; i < scores.length; i++) {
-      float logit = logits.get(i);
-      scores[i] = rawLogits ? logit : (float) (1 / (1 + Math.exp(-logit)));
-    }
-    return FloatTensors.ofScores(TaskOutputs.SCORE, scores);
+    return tokenizer.runPairs(
+        prompt,
+        inputs.get(0),
+        inputs.get(1),
+        model,
+        (rows, outputs) -> FloatTensors.scores(outputs.get(output), activation));
   }
 
   @Override

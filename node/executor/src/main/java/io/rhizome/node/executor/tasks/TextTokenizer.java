@@ -17,9 +17,11 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * A model's tokenizer, backed by Hugging Face's native library, which the first instance loads.
@@ -28,11 +30,10 @@ import java.util.function.Function;
 final class TextTokenizer implements AutoCloseable {
   /** Paths of the files that tokenizers are read from. */
   static final List<String> FILES =
-      List.of(
-          TaskFiles.CONFIG,
-          TaskFiles.TOKENIZER,
-          TaskFiles.TOKENIZER_CONFIG,
-          TaskFiles.SENTENCE_CONFIG);
+      Stream.concat(
+              Stream.of(TaskFiles.CONFIG, TaskFiles.TOKENIZER, TaskFiles.TOKENIZER_CONFIG),
+              SentenceSettings.FILES.stream())
+          .toList();
 
   /** The name of the text input. */
   static final String TEXT = "text";
@@ -68,17 +69,19 @@ final class TextTokenizer implements AutoCloseable {
 
   private final HuggingFaceTokenizer tokenizer;
   private final List<TensorSpec> inputs;
-  private final long padding;
+  private final Tokens.Layout layout;
+  private final boolean truncatesLeft;
+  private final boolean mayPad;
   private final int limit;
   private final int heads;
 
-  static {
-    // Otherwise DJL asks the cloud's metadata service about this machine, to report its use.
-    System.getProperties().putIfAbsent("OPT_OUT_TRACKING", "true");
-  }
-
-  /** The beginning of a text, and whether that is all of it. */
-  record Beginning(String text, boolean whole) {}
+  /**
+   * The part of a text that is read.
+   *
+   * @param start the number of code points before it
+   * @param whole whether it is all of the text
+   */
+  record Portion(String text, int start, boolean whole) {}
 
   /** Converts the model's outputs for one part to a tensor with one row for each text. */
   @FunctionalInterface
@@ -90,26 +93,41 @@ final class TextTokenizer implements AutoCloseable {
     JsonNode config = files.config().json();
     long declared = inputs.get(0).shape().get(1);
     this.inputs = inputs;
-    this.padding = config.path("pad_token_id").asLong(0);
+    TokenizerFile file = new TokenizerFile(files);
+    this.layout =
+        new Tokens.Layout(
+            config.path("pad_token_id").asLong(0),
+            TokenLimit.firstPosition(files.config()),
+            file.givesTokenTypes());
+    this.truncatesLeft = file.truncatesLeft();
+    this.mayPad =
+        !inputs.get(0).shape().equals(List.of(-1L, -1L))
+            || (Tokens.hasMask(inputs) && !padsLeft(files, file));
     this.limit = (int) Math.min(TokenLimit.of(files), declared == -1 ? Long.MAX_VALUE : declared);
     this.heads =
         config.path("num_attention_heads").asInt(config.path("n_heads").asInt(DEFAULT_HEADS));
-    // The library's truncation keeps all that it cuts off, for a pair in every combination.
-    this.tokenizer =
-        HuggingFaceTokenizer.builder()
-            .optTokenizerPath(files.file(TaskFiles.TOKENIZER))
-            .optTruncation(false)
-            .optPadding(false)
-            .build();
+    this.tokenizer = file.load();
+  }
+
+  private static boolean padsLeft(TaskFiles files, TokenizerFile file) throws IOException {
+    return file.padsLeft() || files.config().json().path("model_type").asText().equals("xlnet");
   }
 
   /**
    * Describes the texts that clients send to a model; {@link IllegalArgumentException} if it takes
-   * anything else, or if there is no tokenizer.
+   * anything else, or if its tokenizer is missing or has an unsupported setting.
    */
   static TensorSpec text(TaskFiles files, List<TensorSpec> inputs) throws IOException {
     Tokens.requireInputs(inputs);
-    files.file(TaskFiles.TOKENIZER);
+    TokenizerFile file = new TokenizerFile(files);
+    // Reading a setting checks it.
+    var unusedLimit = TokenLimit.of(files);
+    var unusedSide = file.truncatesLeft();
+    List<Long> shape = inputs.get(0).shape();
+    if (padsLeft(files, file) && (shape.get(0) > 1 || shape.get(1) != -1)) {
+      file.with("padding_side")
+          .refuse("padding_side", "a model that pads on the left must be exported for any shape");
+    }
     return new TensorSpec(TEXT, Datatype.BYTES, inputs.get(0).shape().subList(0, 1));
   }
 
@@ -119,8 +137,8 @@ final class TextTokenizer implements AutoCloseable {
   }
 
   /**
-   * Loads a tokenizer for the model's inputs. Blocks. Ignores the length and padding settings in
-   * the tokenizer file.
+   * Loads a tokenizer for the model's inputs. Blocks. Ignores the lengths in the tokenizer file, as
+   * transformers does.
    */
   static TextTokenizer load(TaskFiles files, List<TensorSpec> inputs) throws IOException {
     return new TextTokenizer(files, inputs);
@@ -131,23 +149,44 @@ final class TextTokenizer implements AutoCloseable {
     return limit;
   }
 
-  /** Truncates each text, runs the model in parts and joins their answers. */
-  Tensor run(Tensor texts, ModelCalls model, PartAnswer answer) throws InferenceException {
-    return run(texts, limit, text -> tokens(tokenizer.encode(text)), model, answer);
+  /**
+   * Returns whether texts of different lengths may share a call. Padding follows the text, so it
+   * would change the answers of a model that has no mask or expects it on the left.
+   */
+  boolean mayPad() {
+    return mayPad;
   }
 
-  /** As {@link #run}, with each text after the query. Truncates the longer of the two first. */
-  Tensor runPairs(Tensor query, Tensor texts, ModelCalls model, PartAnswer answer)
+  /**
+   * Truncates each text, runs the model in parts and joins their answers. The result has the marks
+   * of {@link TruncatedTexts}.
+   *
+   * @param prompt goes before each text
+   */
+  List<Tensor> run(String prompt, Tensor texts, ModelCalls model, PartAnswer answer)
+      throws InferenceException {
+    return run(texts, limit, true, text -> encode(prompt + text), model, answer);
+  }
+
+  /**
+   * As {@link #run}, with each text after the prompt and the query. Truncates the longer of the two
+   * first.
+   */
+  List<Tensor> runPairs(
+      String prompt, Tensor query, Tensor texts, ModelCalls model, PartAnswer answer)
       throws InferenceException {
     int compared = Math.max(limit, COMPARED_TOKENS);
-    String first = beginning(ByteStrings.utf8Elements(query).get(0), compared).text();
+    Portion asked = kept(ByteStrings.utf8Elements(query).get(0), compared);
+    String first = prompt + asked.text();
     boolean mayCutBoth = encode(first, "").count() > limit / 2;
-    return run(texts, mayCutBoth ? compared : limit, text -> encode(first, text), model, answer);
+    int readTokens = mayCutBoth ? compared : limit;
+    return run(texts, readTokens, asked.whole(), text -> encode(first, text), model, answer);
   }
 
-  private Tensor run(
+  private List<Tensor> run(
       Tensor texts,
       int readTokens,
+      boolean wholeQuery,
       Function<String, Tokens> encoding,
       ModelCalls model,
       PartAnswer answer)
@@ -157,12 +196,15 @@ final class TextTokenizer implements AutoCloseable {
     TextParts parts =
         new TextParts(
             this, model, (rows, outputs) -> joined.add(List.of(answer.of(rows, outputs))));
+    BitSet truncated = new BitSet();
     for (int i = 0; i < elements.size(); i++) {
-      String text = beginning(elements.get(i), readTokens).text();
-      parts.add(new TextParts.Row(i, text, encoding.apply(text).truncate(limit)));
+      Portion text = kept(elements.get(i), readTokens);
+      Tokens tokens = encoding.apply(text.text());
+      truncated.set(i, tokens.count() > limit || !text.whole() || !wholeQuery);
+      parts.add(new TextParts.Row(i, text, tokens.truncate(limit, truncatesLeft)));
     }
     parts.flush();
-    return joined.join().get(0);
+    return TruncatedTexts.mark(joined.join().get(0), truncated, elements.size());
   }
 
   /** Returns how many texts share a model call if the longest has that many tokens. */
@@ -184,6 +226,11 @@ final class TextTokenizer implements AutoCloseable {
         (long) (2.0 * Float.BYTES * heads * tokens * tokens));
   }
 
+  /** Tokenizes a text without truncating it. */
+  Tokens encode(String text) {
+    return tokens(tokenizer.encode(text));
+  }
+
   /** Tokenizes a pair without truncating it. */
   Tokens encode(String first, String second) {
     return tokens(tokenizer.encode(first, second));
@@ -196,7 +243,12 @@ final class TextTokenizer implements AutoCloseable {
 
   /** The model's inputs for a batch. */
   List<Tensor> tensors(List<Tokens> batch) {
-    return Tokens.tensors(batch, inputs, padding);
+    return Tokens.tensors(batch, inputs, layout);
+  }
+
+  /** Reads the side of a text that truncation keeps. */
+  private Portion kept(ByteBuffer utf8, int tokens) {
+    return truncatesLeft ? ending(utf8.slice(), tokens) : beginning(utf8, tokens);
   }
 
   /**
@@ -205,12 +257,12 @@ final class TextTokenizer implements AutoCloseable {
    *
    * @param utf8 valid UTF-8
    */
-  Beginning beginning(ByteBuffer utf8, int tokens) {
+  Portion beginning(ByteBuffer utf8, int tokens) {
     ByteBuffer rest = utf8.duplicate();
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     CharBuffer piece = CharBuffer.allocate(Math.min(PIECE_CHARS, rest.remaining()));
     StringBuilder text = new StringBuilder();
-    long missing = (long) tokens + tokens / 4 + EDGE_TOKENS;
+    long missing = withMargin(tokens);
     while (rest.hasRemaining() && missing > 0 && text.length() < (long) tokens * CHARS_PER_TOKEN) {
       decoder.decode(rest, piece.clear(), true);
       String decoded = piece.flip().toString();
@@ -219,7 +271,41 @@ final class TextTokenizer implements AutoCloseable {
         missing -= tokenizer.encode(decoded, false, false).getIds().length;
       }
     }
-    return new Beginning(text.toString(), !rest.hasRemaining());
+    return new Portion(text.toString(), 0, !rest.hasRemaining());
+  }
+
+  /** As {@link #beginning}, from the end of the text. */
+  private Portion ending(ByteBuffer utf8, int tokens) {
+    int end = utf8.remaining();
+    int from = end;
+    long missing = withMargin(tokens);
+    while (from > 0 && missing > 0 && end - from < (long) tokens * CHARS_PER_TOKEN) {
+      int to = from;
+      from = Math.max(0, to - PIECE_CHARS);
+      while (!beginsCodePoint(utf8.get(from))) {
+        from--;
+      }
+      if (from > 0) {
+        missing -= tokenizer.encode(decode(utf8, from, to), false, false).getIds().length;
+      }
+    }
+    int start = 0;
+    for (int i = 0; i < from; i++) {
+      start += beginsCodePoint(utf8.get(i)) ? 1 : 0;
+    }
+    return new Portion(decode(utf8, from, end), start, from == 0);
+  }
+
+  private static long withMargin(int tokens) {
+    return (long) tokens + tokens / 4 + EDGE_TOKENS;
+  }
+
+  private static boolean beginsCodePoint(byte utf8) {
+    return (utf8 & 0xc0) != 0x80;
+  }
+
+  private static String decode(ByteBuffer utf8, int from, int to) {
+    return StandardCharsets.UTF_8.decode(utf8.slice(from, to - from)).toString();
   }
 
   private static Tokens tokens(Encoding encoding) {

@@ -71,8 +71,8 @@ final class TokenClassification implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return List.of(
-        tokenizer.run(inputs.get(0), model, (rows, outputs) -> answer(rows, outputs.get(output))));
+    return tokenizer.run(
+        "", inputs.get(0), model, (rows, outputs) -> answer(rows, outputs.get(output)));
   }
 
   private Tensor answer(List<TextParts.Row> rows, Tensor logits) {
@@ -120,15 +120,15 @@ final class TokenClassification implements ModelTask {
     return entities;
   }
 
-  private static String json(String text, List<Entity> entities) {
+  private static String json(TextTokenizer.Portion text, List<Entity> entities) {
     ArrayNode list = JSON.createArrayNode();
     for (Entity entity : entities) {
       list.addObject()
           .put("label", entity.label)
           .put("score", Math.round(1e6 * entity.score / entity.words) / 1e6)
-          .put("text", Tokens.cut(text, entity.start, entity.end))
-          .put("start", entity.start)
-          .put("end", entity.end);
+          .put("text", Tokens.cut(text.text(), entity.start, entity.end))
+          .put("start", text.start() + entity.start)
+          .put("end", text.start() + entity.end);
     }
     return list.toString();
   }

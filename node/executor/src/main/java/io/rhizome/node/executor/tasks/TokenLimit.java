@@ -21,23 +21,27 @@ final class TokenLimit {
   static int of(TaskFiles files) throws IOException {
     ModelConfig config = files.config();
     int positions = positions(config);
-    int own = positive(files.json(TaskFiles.SENTENCE_CONFIG).path("max_seq_length"));
+    int own = SentenceSettings.of(files).tokenLimit(NONE);
     if (own != NONE) {
       // Rotary and relative positions work beyond the number that the configuration states.
       return hasPositionTable(config) ? Math.min(own, positions) : own;
     }
-    int tokenizer = positive(files.json(TaskFiles.TOKENIZER_CONFIG).path("model_max_length"));
-    int limit = Math.min(tokenizer, positions);
+    ModelSettings tokenizer = files.settings(TaskFiles.TOKENIZER_CONFIG);
+    int limit =
+        Math.min(tokenizer.size("model_max_length", tokenizer.size("max_len", NONE)), positions);
     return limit == NONE ? DEFAULT : limit;
   }
 
   /** Returns the usable positions. RoBERTa declares 514, of which it uses 512. */
   private static int positions(ModelConfig config) {
-    int declared = positive(config.json().path("max_position_embeddings"));
-    if (declared == NONE || !hasOffsetPositions(config)) {
-      return declared;
-    }
-    return declared - config.json().path("pad_token_id").asInt(1) - 1;
+    ModelSettings settings = config.settings();
+    int declared = settings.size("max_position_embeddings", settings.size("n_positions", NONE));
+    return declared == NONE ? NONE : declared - firstPosition(config);
+  }
+
+  /** Returns the position id of a text's first token. */
+  static int firstPosition(ModelConfig config) {
+    return hasOffsetPositions(config) ? config.json().path("pad_token_id").asInt(1) + 1 : 0;
   }
 
   private static boolean hasOffsetPositions(ModelConfig config) {
@@ -51,10 +55,5 @@ final class TokenLimit {
         ? kind.asText().equals("absolute")
         : hasOffsetPositions(config)
             || config.json().path("model_type").asText().matches("bert|distilbert");
-  }
-
-  /** Reads a limit. Tokenizers without one declare 10^30. */
-  private static int positive(JsonNode number) {
-    return number.canConvertToInt() && number.asInt() > 0 ? number.asInt() : NONE;
   }
 }

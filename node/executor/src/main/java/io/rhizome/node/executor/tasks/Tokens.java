@@ -15,6 +15,16 @@ record Tokens(List<Token> all) {
   private static final String IDS = "input_ids";
   private static final String TYPES = "token_type_ids";
   private static final String MASK = "attention_mask";
+  private static final String POSITIONS = "position_ids";
+
+  /**
+   * What a model expects in its inputs besides the tokens.
+   *
+   * @param padding the id of the token that pads
+   * @param firstPosition the position id of a text's first token
+   * @param typed false if all token types are 0
+   */
+  record Layout(long padding, int firstPosition, boolean typed) {}
 
   Tokens {
     all = List.copyOf(all);
@@ -34,21 +44,24 @@ record Tokens(List<Token> all) {
   }
 
   /**
-   * Drops tokens from the end of the texts, so that {@code limit} remain. Of a pair, the longer
+   * Drops tokens from one end of the texts, so that {@code limit} remain. Of a pair, the longer
    * text is cut first, and keeps the odd token if both are cut.
    */
-  Tokens truncate(int limit) {
+  Tokens truncate(int limit, boolean left) {
     if (count() <= limit) {
       return this;
     }
     int[] keep = {count() - countAround(0), count() - countAround(1)};
+    int[] have = keep.clone();
     int room = Math.max(0, limit - (count() - keep[0] - keep[1]));
     int shorter = keep[0] > keep[1] ? 1 : 0;
     keep[shorter] = Math.min(keep[shorter], room / 2);
     keep[1 - shorter] = room - keep[shorter];
+    int[] skip = {left ? have[0] - keep[0] : 0, left ? have[1] - keep[1] : 0};
     List<Token> kept = new ArrayList<>();
     for (Token token : all) {
-      if (token.text() < 0 || keep[(int) token.text()]-- > 0) {
+      int text = (int) token.text();
+      if (text < 0 || (skip[text]-- <= 0 && keep[text]-- > 0)) {
         kept.add(token);
       }
     }
@@ -100,7 +113,7 @@ record Tokens(List<Token> all) {
   static void requireInputs(List<TensorSpec> inputs) {
     for (TensorSpec input : inputs) {
       boolean whole = input.datatype() == Datatype.INT64 || input.datatype() == Datatype.INT32;
-      if (!List.of(IDS, TYPES, MASK).contains(input.name())
+      if (!List.of(IDS, TYPES, MASK, POSITIONS).contains(input.name())
           || !whole
           || input.shape().size() != 2) {
         throw new IllegalArgumentException("its input " + input + " is not a token tensor");
@@ -108,18 +121,21 @@ record Tokens(List<Token> all) {
     }
   }
 
+  /** Returns whether the model can be told which tokens are padding. */
+  static boolean hasMask(List<TensorSpec> inputs) {
+    return inputs.stream().anyMatch(input -> input.name().equals(MASK));
+  }
+
   /**
    * The model's inputs for a batch: padded to the longest of its texts, or to the length that the
    * model declares.
-   *
-   * @param padding the id of the token that pads
    */
-  static List<Tensor> tensors(List<Tokens> batch, List<TensorSpec> inputs, long padding) {
+  static List<Tensor> tensors(List<Tokens> batch, List<TensorSpec> inputs, Layout layout) {
     int longest = batch.stream().mapToInt(Tokens::count).max().orElse(0);
-    return inputs.stream().map(input -> tensor(batch, input, longest, padding)).toList();
+    return inputs.stream().map(input -> tensor(batch, input, longest, layout)).toList();
   }
 
-  private static Tensor tensor(List<Tokens> batch, TensorSpec input, int longest, long padding) {
+  private static Tensor tensor(List<Tokens> batch, TensorSpec input, int longest, Layout layout) {
     int length = input.shape().get(1) == -1 ? longest : Math.toIntExact(input.shape().get(1));
     int bytes = input.datatype().elementBytes();
     ByteBuffer data =
@@ -127,7 +143,10 @@ record Tokens(List<Token> all) {
             .order(ByteOrder.LITTLE_ENDIAN);
     for (Tokens tokens : batch) {
       for (int i = 0; i < length; i++) {
-        long value = i < tokens.count() ? tokens.value(input.name(), i) : pad(input, padding);
+        long value =
+            i < tokens.count()
+                ? tokens.value(input.name(), i, layout)
+                : pad(input, layout.padding());
         if (bytes == Long.BYTES) {
           data.putLong(value);
         } else {
@@ -139,10 +158,11 @@ record Tokens(List<Token> all) {
     return new Tensor(input.name(), input.datatype(), shape, data.flip());
   }
 
-  private long value(String input, int token) {
+  private long value(String input, int token, Layout layout) {
     return switch (input) {
       case IDS -> get(token).id();
-      case TYPES -> get(token).type();
+      case TYPES -> layout.typed() ? get(token).type() : 0;
+      case POSITIONS -> layout.firstPosition() + token;
       default -> 1;
     };
   }

@@ -127,6 +127,24 @@ class TextTasksTest {
     assertThat(floats(others.outputs().get(0))).containsExactly(1, 0, 0, 0, 0, 1, 0, 0);
   }
 
+  @Test
+  void tellsEachRequestOfABatchWhichOfItsTextsWereCut() throws Exception {
+    load("embedding", TOKENS, HIDDEN);
+    RecordingListener whole = new RecordingListener();
+    RecordingListener cut = new RecordingListener();
+
+    List<Cancellable> unused =
+        executor.inferTogether(
+            List.of(
+                new Call(request(id("embedding"), texts("text", "cat cat cat cat")), whole),
+                new Call(request(id("embedding"), texts("text", "dog", "a ".repeat(5))), cut)));
+
+    assertThat(whole.truncated()).isEmpty();
+    assertThat(cut.truncated()).containsExactly(1);
+    assertThat(whole.outputs()).hasSize(1);
+    assertThat(cut.outputs()).hasSize(1);
+  }
+
   /** The repository's limit is 6 tokens. The tokenizer file sets 5, with padding to 8. */
   @Test
   void cutsTextsAtTheLengthThatTheRepositoryStates() throws Exception {

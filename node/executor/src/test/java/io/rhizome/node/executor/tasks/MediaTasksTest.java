@@ -88,6 +88,7 @@ class MediaTasksTest {
   @Test
   void readsTheWordsOfARecording() throws Exception {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"],\"pad_token_id\":0}");
+    write("preprocessor_config.json", "{}");
     write("vocab.json", "{\"<pad>\":0,\"<s>\":1,\"|\":2,\"A\":3,\"B\":4}");
 
     float[] scores = new float[5 * 8];
@@ -108,6 +109,7 @@ class MediaTasksTest {
   @Test
   void rejectsOverlongRecordingsAndNonAudioInput() throws Exception {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
+    write("preprocessor_config.json", "{}");
     write("vocab.json", "{\"<pad>\":0,\"A\":1}");
     ModelTask task =
         load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,2]");

@@ -42,7 +42,7 @@ class TextTokenizerTest {
           String first = "cat ".repeat(cats);
           String second = "dog ".repeat(dogs);
           assertThat(
-                  ours.encode(first, second).truncate(16).all().stream()
+                  ours.encode(first, second).truncate(16, false).all().stream()
                       .mapToLong(Token::id)
                       .toArray())
               .as("%d and %d tokens", cats, dogs)
@@ -58,7 +58,7 @@ class TextTokenizerTest {
     String text = word.repeat((16 << 20) / 6);
     try (TextTokenizer tokenizer =
         TextTokenizer.load(TaskFiles.in(REPOSITORIES.resolve("ranking")), IDS)) {
-      TextTokenizer.Beginning beginning =
+      TextTokenizer.Portion beginning =
           tokenizer.beginning(StandardCharsets.UTF_8.encode(text), 8_192);
 
       assertThat(beginning.whole()).isFalse();
