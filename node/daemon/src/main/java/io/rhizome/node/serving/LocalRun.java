@@ -51,6 +51,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   private final RunTimer timing;
   private final Listener end;
   private final Ticket<AdmissionDriver.Run> ticket;
+  private List<Integer> truncated = List.of();
   private @Nullable InputStream response;
   private @Nullable Cancellable running;
   private boolean cancelled;
@@ -187,13 +188,18 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   }
 
   @Override
+  public void onTruncated(List<Integer> texts) {
+    truncated = texts;
+  }
+
+  @Override
   public void onResponse(List<Tensor> outputs) {
     timing.ran();
     // ModelInfer is unary, so only the last response is kept.
     response =
         RESPONSES.stream(
             InferenceCodec.encode(
-                model, decoded.id(), outputs, node.view().nameOf(node.self()), path));
+                model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.rhizome.node.api.json.OutputForms;
 import io.rhizome.node.cli.infer.AnswerLines.Scored;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
@@ -26,9 +28,11 @@ public final class InferResponseText {
   private static final OutputForms ALL_JSON = new OutputForms(false, new TreeMap<>());
 
   private final JsonNode response;
+  private final Set<Integer> truncated;
 
   /** Throws {@link IOException} if the response is malformed. */
   public InferResponseText(ModelInferResponse response) throws IOException {
+    this.truncated = Truncation.of(response);
     try {
       this.response = Json.MAPPER.readTree(InferResponseWriter.write(response, ALL_JSON).bytes());
     } catch (MalformedException e) {
@@ -51,6 +55,9 @@ public final class InferResponseText {
       printOutputs(out);
     }
     lines.forEach(out::println);
+    for (int text : truncated) {
+      out.println("text %d is too long for the model, which read a part of it".formatted(text + 1));
+    }
     String by = parameter("rhizome_served_by");
     if (!by.isEmpty()) {
       out.println("served by " + by + " via " + parameter("rhizome_path").replace(",", " -> "));

@@ -61,7 +61,8 @@ final class JobResultsCommand implements Callable<Integer> {
     }
     try (NodeClient client = node.connect()) {
       if (csv) {
-        read(client, new ResultCsv(spec.commandLine().getOut())::write);
+        read(
+            client, new ResultCsv(spec.commandLine().getOut(), spec.commandLine().getErr())::write);
       } else if (to == null) {
         read(client, this::print);
       } else {

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.job;
 
 import io.rhizome.node.cli.infer.AnswerLines;
 import io.rhizome.node.cli.infer.InferResponseText;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.text.Printable;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
@@ -18,9 +19,11 @@ final class ResultCsv {
   private static final Pattern FORMULA = Pattern.compile("[=+@-].*");
 
   private final PrintWriter out;
+  private final PrintWriter err;
 
-  /** Prints the header. */
-  ResultCsv(PrintWriter out) {
+  /** Prints the header. Warnings go to {@code err}. */
+  ResultCsv(PrintWriter out, PrintWriter err) {
+    this.err = err;
     this.out = out;
     row("item", "id", "result", "score", "error");
   }
@@ -34,6 +37,9 @@ final class ResultCsv {
     if (result.hasError()) {
       row(item, result.getId(), "", "", result.getError());
       return;
+    }
+    if (!Truncation.of(result.getAnswer()).isEmpty()) {
+      err.println("warning: item " + item + " is too long for the model, which read a part of it");
     }
     String id = result.getAnswer().getId();
     try {

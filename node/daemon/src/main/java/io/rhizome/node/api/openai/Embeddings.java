@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelInferResponse.InferOutputTensor;
@@ -22,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 
 /**
  * A request of OpenAI's embeddings API as a request of the Open Inference Protocol, and its answer.
@@ -148,7 +150,11 @@ public record Embeddings(String model, boolean base64, long tokens) {
       if (output.getShapeCount() == 2
           && output.getShape(0) * output.getShape(1) * Float.BYTES == vectors.size()) {
         return new Answer(
-            this, vectors, output.getShape(0), (int) output.getShape(1) * Float.BYTES);
+            this,
+            vectors,
+            Truncation.of(response),
+            output.getShape(0),
+            (int) output.getShape(1) * Float.BYTES);
       }
     }
     throw new IOException("it has no vectors");
@@ -158,16 +164,19 @@ public record Embeddings(String model, boolean base64, long tokens) {
   public static final class Answer {
     private final Embeddings request;
     private final ByteString vectors;
+    private final Set<Integer> truncated;
     private final long count;
     private final int vectorBytes;
     private final ByteArrayOutputStream piece = new ByteArrayOutputStream();
     private final JsonGenerator json;
     private int written;
 
-    private Answer(Embeddings request, ByteString vectors, long count, int vectorBytes)
+    private Answer(
+        Embeddings request, ByteString vectors, Set<Integer> truncated, long count, int vectorBytes)
         throws IOException {
       this.request = request;
       this.vectors = vectors;
+      this.truncated = truncated;
       this.count = count;
       this.vectorBytes = vectorBytes;
       this.json = JsonRequestBody.JSON.createGenerator(piece);
@@ -202,6 +211,9 @@ public record Embeddings(String model, boolean base64, long tokens) {
       json.writeStartObject();
       json.writeStringField("object", "embedding");
       json.writeNumberField("index", index);
+      if (truncated.contains(index)) {
+        json.writeBooleanField("truncated", true);
+      }
       json.writeFieldName("embedding");
       if (request.base64()) {
         json.writeBinary(vector.toByteArray());

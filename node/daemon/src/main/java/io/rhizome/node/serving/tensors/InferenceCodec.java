@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
@@ -85,9 +86,17 @@ public final class InferenceCodec {
     }
   }
 
-  /** Builds a response with raw contents. Parameters name the serving node and the path. */
+  /**
+   * Builds a response with raw contents. Parameters name the truncated texts, the serving node and
+   * the path.
+   */
   public static ModelInferResponse encode(
-      Manifest manifest, String id, List<Tensor> outputs, String servedBy, String path) {
+      Manifest manifest,
+      String id,
+      List<Tensor> outputs,
+      List<Integer> truncated,
+      String servedBy,
+      String path) {
     ModelInferResponse.Builder response =
         ModelInferResponse.newBuilder()
             .setModelName(manifest.name())
@@ -102,6 +111,7 @@ public final class InferenceCodec {
       ByteString data = UnsafeByteOperations.unsafeWrap(output.data());
       response.addRawOutputContents(data);
     }
+    Truncation.mark(response, truncated);
     return withOrigin(response, servedBy, path).build();
   }
 
