@@ -297,6 +297,7 @@ class LargeRequestsTest {
   @Test
   void runsRecordingsInParts() throws Exception {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
+    write("preprocessor_config.json", "{}");
     write("vocab.json", "{\"<pad>\":0,\"A\":1}");
     mediaModel = inputs -> List.of(zeros("logits:FP32[-1,1,2]", BatchRows.count(inputs)));
     load("input_values:FP32[-1,-1]", "logits:FP32[-1,-1,2]");
