@@ -88,7 +88,7 @@ final class Eligibility {
   /** True if the location rules and latency bounds allow the node to run the request. */
   boolean isAllowed(NodeView node) {
     return rules.objectionToRun(node.place()) == null
-        && objectionToConnection(node.id()) == null
+        && rules.objectionToRelays(view, node.id()) == null
         && rules.objectionToLatency(node.place(), node.estimate(request.bytes())) == null;
   }
 
@@ -140,7 +140,7 @@ final class Eligibility {
     }
     String forbidden = rules.objectionToRun(node.place());
     if (forbidden == null) {
-      forbidden = objectionToConnection(node.id());
+      forbidden = rules.objectionToRelays(view, node.id());
     }
     if (forbidden != null) {
       return forbidden;
@@ -163,20 +163,6 @@ final class Eligibility {
       noteFull(estimate.queueNanos());
     }
     return slow;
-  }
-
-  /** Returns the rule that forbids all relays of a node that can only dial out, or null. */
-  private @Nullable String objectionToConnection(NodeId id) {
-    String objection = null;
-    for (NodeId relay : view.relays(id)) {
-      Place place = view.node(relay).map(NodeView::place).orElse(Place.UNKNOWN);
-      String forbidden = rules.objectionToPass(place);
-      if (forbidden == null) {
-        return null;
-      }
-      objection = "behind the relay " + view.name(relay) + ": " + forbidden;
-    }
-    return objection;
   }
 
   private @Nullable String objectionToRelay(NodeId id) {

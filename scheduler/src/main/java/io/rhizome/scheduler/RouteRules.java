@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
+import io.rhizome.gossip.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,24 @@ public record RouteRules(
       return "minSecurityLevel " + minSecurityLevel + " is above its " + place.securityLevel();
     }
     return null;
+  }
+
+  /** Returns the rule that forbids passing through a node, or null. */
+  public @Nullable String objectionToPass(ClusterView view, NodeId node) {
+    return objectionToPass(view.node(node).map(NodeView::place).orElse(Place.UNKNOWN));
+  }
+
+  /** Returns the rule that forbids all {@linkplain ClusterView#relays relays} of a node, or null. */
+  public @Nullable String objectionToRelays(ClusterView view, NodeId node) {
+    String objection = null;
+    for (NodeId relay : view.relays(node)) {
+      String forbidden = objectionToPass(view, relay);
+      if (forbidden == null) {
+        return null;
+      }
+      objection = "behind the relay " + view.name(relay) + ": " + forbidden;
+    }
+    return objection;
   }
 
   /** Returns the rule that forbids running at a place, or null. */

@@ -3,6 +3,7 @@ package io.rhizome.node.batch;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.JobSpec;
@@ -72,6 +73,15 @@ final class EligibleSites implements Function<Job, List<Offer>> {
         .flatMap(rules -> now.node(now.self()).map(here -> rules.objectionToPass(here.place())));
   }
 
+  /** Returns the rule for the relays that a job's items and results may pass through. */
+  RelayRule relayRule(JobSpec spec) {
+    return relay -> {
+      ClusterView now = view.get();
+      Target target = target(spec).orElseGet(() -> new Target(spec.model(), spec.version()));
+      return now.rules(request(spec, target)).closedFor("").objectionToPass(now, relay.id());
+    };
+  }
+
   /**
    * Returns the holders that the job's objective excludes: those with a higher price or energy
    * weight than the best eligible node that serves the newest version.
@@ -92,7 +102,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
                 entry ->
                     entry.getValue().stream()
                         .flatMap(id -> now.node(id).stream())
-                        .filter(node -> mayRun(rules, node))
+                        .filter(node -> mayRun(now, rules, node))
                         .mapToDouble(node -> weight(objective, node))
                         .min())
             .flatMapToDouble(OptionalDouble::stream)
@@ -111,9 +121,10 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     return objective.weight(node.place().pricePerGb(), node.place().energyWeight());
   }
 
-  private static boolean mayRun(RouteRules rules, NodeView node) {
+  private static boolean mayRun(ClusterView now, RouteRules rules, NodeView node) {
     return !(node.reachability() instanceof Reachability.None)
-        && rules.objectionToRun(node.place()) == null;
+        && rules.objectionToRun(node.place()) == null
+        && rules.objectionToRelays(now, node.id()) == null;
   }
 
   private Optional<Target> target(JobSpec spec) {
@@ -131,7 +142,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     Set<String> avoided = new HashSet<>();
     for (NodeId id : now.holders(request.model()).all(request.version())) {
       NodeView node = now.node(id).orElse(null);
-      if (node != null && mayRun(rules, node)) {
+      if (node != null && mayRun(now, rules, node)) {
         Place place = node.place();
         boolean own = id.equals(now.self()) || place.site().equals(site);
         if (own || !place.site().isEmpty()) {

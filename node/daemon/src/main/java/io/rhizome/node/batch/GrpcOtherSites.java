@@ -2,7 +2,10 @@
 package io.rhizome.node.batch;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.rhizome.node.jobs.JobSpec;
+import io.rhizome.node.mesh.RelayRule;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -46,14 +49,17 @@ public final class GrpcOtherSites implements OtherSites {
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
   private final Function<Job, List<Offer>> offers;
+  private final Function<JobSpec, RelayRule> relayRules;
 
   public GrpcOtherSites(
       MeshChannels channels,
       Supplier<MembershipView> membership,
-      Function<Job, List<Offer>> offers) {
+      Function<Job, List<Offer>> offers,
+      Function<JobSpec, RelayRule> relayRules) {
     this.channels = channels;
     this.membership = membership;
     this.offers = offers;
+    this.relayRules = relayRules;
   }
 
   @Override
@@ -128,6 +134,11 @@ public final class GrpcOtherSites implements OtherSites {
             ClientCalls.blockingUnaryCall(node, method, PeerCalls.within(CALL_TIME), named(job)));
   }
 
+  private CallOptions transferOf(JobSpec spec) {
+    return PeerCalls.within(TRANSFER_TIME)
+        .withOption(MeshChannels.RELAY_RULE, relayRules.apply(spec));
+  }
+
   private static HandedJob named(JobId job) {
     return HandedJob.newBuilder().setId(job.text()).build();
   }
@@ -147,7 +158,7 @@ public final class GrpcOtherSites implements OtherSites {
                   new BlockingClientStream<>();
               var call =
                   node.newCall(
-                      JobExchangeGrpc.getHandOverMethod(), PeerCalls.within(TRANSFER_TIME));
+                      JobExchangeGrpc.getHandOverMethod(), transferOf(job.spec()));
               var unusedRequests = ClientCalls.asyncClientStreamingCall(call, sending);
               try {
                 return sending.run(
@@ -180,7 +191,7 @@ public final class GrpcOtherSites implements OtherSites {
   }
 
   @Override
-  public List<ItemResult> results(String site, JobId job, int first, int count) throws IOException {
+  public List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count) throws IOException {
     ReadPartsRequest request =
         ReadPartsRequest.newBuilder().setId(job.text()).setFirstItem(first).setItems(count).build();
     return callSite(
@@ -192,7 +203,7 @@ public final class GrpcOtherSites implements OtherSites {
             ClientCalls.blockingServerStreamingCall(
                     node,
                     JobExchangeGrpc.getReadPartsMethod(),
-                    PeerCalls.within(TRANSFER_TIME),
+                    transferOf(spec),
                     request)
                 .forEachRemaining(result -> results.add(result(result)));
           } catch (StatusRuntimeException e) {

@@ -10,8 +10,6 @@ import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;
-import io.rhizome.scheduler.NodeView;
-import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Step;
 import java.util.concurrent.TimeUnit;
@@ -75,8 +73,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   @Override
   public final @Nullable String objectionToRelay(Member relay) {
     ClusterView view = execution.view();
-    Place place = view.node(relay.id()).map(NodeView::place).orElse(Place.UNKNOWN);
-    return view.rules(execution.request()).objectionToPass(place);
+    return view.rules(execution.request()).objectionToPass(view, relay.id());
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.mesh.PeerAuthentication;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.runtime.BlockingCalls;
@@ -143,7 +144,7 @@ class JobExchangeTest {
   }
 
   private OtherSites from(MeshChannels channels) {
-    return new GrpcOtherSites(channels, () -> members, job -> List.of());
+    return new GrpcOtherSites(channels, () -> members, job -> List.of(), spec -> RelayRule.ANY);
   }
 
   private void handOver(OtherSites sites, Job job) throws IOException {
@@ -172,7 +173,7 @@ class JobExchangeTest {
     jobs.answer(PART, 16, ModelInferResponse.getDefaultInstance());
     jobs.failItem(PART, 17, "too dark");
     assertThat(sites.progress("south", JOB.id())).contains(new OtherSites.Progress(2, false));
-    assertThat(sites.results("south", JOB.id(), 16, 16))
+    assertThat(sites.results("south", JOB.id(), JOB.spec(), 16, 16))
         .containsExactly(
             new ItemResult(16, ItemResult.Kind.ANSWER, new byte[0]),
             ItemResult.error(17, "too dark"));
@@ -191,7 +192,7 @@ class JobExchangeTest {
           ModelInferResponse.newBuilder().addRawOutputContents(large).build();
       jobs.answer(PART, i, answer);
     }
-    assertThat(sites.results("south", JOB.id(), 0, JOB.items())).hasSize(JOB.items());
+    assertThat(sites.results("south", JOB.id(), JOB.spec(), 0, JOB.items())).hasSize(JOB.items());
   }
 
   @Test
@@ -199,7 +200,7 @@ class JobExchangeTest {
     handOver(from(northern), JOB);
     OtherSites west = from(western);
     assertThat(west.progress("south", JOB.id())).isEmpty();
-    assertThatThrownBy(() -> west.results("south", JOB.id(), 0, 16))
+    assertThatThrownBy(() -> west.results("south", JOB.id(), JOB.spec(), 0, 16))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("NOT_FOUND");
     west.giveUp("south", JOB.id());
@@ -262,6 +263,6 @@ class JobExchangeTest {
     for (int i = 0; i < JOB.items(); i++) {
       jobs.answer(PART, i, answer);
     }
-    assertThat(sites.results("south", JOB.id(), 0, JOB.items())).hasSizeBetween(9, 10);
+    assertThat(sites.results("south", JOB.id(), JOB.spec(), 0, JOB.items())).hasSizeBetween(9, 10);
   }
 }

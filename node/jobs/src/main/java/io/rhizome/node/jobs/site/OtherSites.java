@@ -4,6 +4,7 @@ package io.rhizome.node.jobs.site;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -67,8 +68,10 @@ public interface OtherSites {
   /**
    * Returns one page of the existing results in the given item range, in order. More may follow the
    * last one. An empty page means that there are no more.
+   *
+   * @param spec the origin job, whose rules say where the results may pass
    */
-  List<ItemResult> results(String site, JobId job, int first, int count) throws IOException;
+  List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count) throws IOException;
 
   /** Asks the site to drop a job, whether or not it is finished. */
   void giveUp(String site, JobId job) throws IOException;

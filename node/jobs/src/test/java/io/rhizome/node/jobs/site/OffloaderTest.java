@@ -108,7 +108,7 @@ final class OffloaderTest {
     }
 
     @Override
-    public List<ItemResult> results(String site, JobId job, int first, int count)
+    public List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count)
         throws IOException {
       if (pages-- == 0) {
         throw new IOException("the link broke");
