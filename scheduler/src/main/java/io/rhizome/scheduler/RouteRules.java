@@ -106,7 +106,9 @@ public record RouteRules(
     return objectionToPass(view.node(node).map(NodeView::place).orElse(Place.UNKNOWN));
   }
 
-  /** Returns the rule that forbids all {@linkplain ClusterView#relays relays} of a node, or null. */
+  /**
+   * Returns the rule that forbids all {@linkplain ClusterView#relays relays} of a node, or null.
+   */
   public @Nullable String objectionToRelays(ClusterView view, NodeId node) {
     String objection = null;
     for (NodeId relay : view.relays(node)) {

@@ -206,6 +206,26 @@ class CandidatesTest {
   }
 
   @Test
+  void aHolderThatCanOnlyDialOutNeedsOneRelayThatTheRouteAllows() {
+    Views views =
+        new Views()
+            .put(with(bare(0), BERLIN))
+            .holder(with(bare(1), BERLIN), 1)
+            .put(with(bare(2), PARIS))
+            .put(with(bare(3), BERLIN))
+            .rules(new RouteRules(List.of("de"), List.of(), 0));
+
+    assertThat(actions(request(0), views.behind(1, node(2), node(3)).from(0)))
+        .containsExactly(new Action.Forward(node(1), null, 1));
+    ClusterView onlyParis = views.behind(1, node(2)).from(0);
+    assertThat(refusal(request(0), onlyParis)).isEqualTo(Refusal.FORBIDDEN);
+    assertThat(verdicts(request(0), onlyParis))
+        .containsExactly(
+            "behind the relay %s: residencyZones [de] exclude zone 'fr'"
+                .formatted(node(2).shortName()));
+  }
+
+  @Test
   void aRelayMayForwardARequestThatItMayNotRun() {
     RouteRules cores = new RouteRules(List.of(), List.of("core"), 0);
     NodeView holder = with(with(bare(1), new Reachability.Via(node(2))), BERLIN);

@@ -22,6 +22,7 @@ public final class Views {
   private final SortedMap<Long, List<NodeId>> cold = new TreeMap<>();
   private RouteRules rules = RouteRules.NONE;
   private final SortedMap<NodeId, Long> full = new TreeMap<>();
+  private final SortedMap<NodeId, List<NodeId>> relays = new TreeMap<>();
   private long nowNanos;
 
   public Views() {
@@ -156,6 +157,12 @@ public final class Views {
     return this;
   }
 
+  /** Marks a node as one that can only dial out. */
+  public Views behind(int number, NodeId... itsRelays) {
+    relays.put(node(number), List.of(itsRelays));
+    return this;
+  }
+
   /** Adds a node that holds no model. */
   public Views put(NodeView node) {
     nodes.put(node.id(), node);
@@ -180,7 +187,8 @@ public final class Views {
         new TreeMap<>(nodes),
         new Holders(holders, evicted, cold),
         rules,
-        new TreeMap<>(full));
+        new TreeMap<>(full),
+        new TreeMap<>(relays));
   }
 
   private record Snapshot(
@@ -189,7 +197,8 @@ public final class Views {
       SortedMap<NodeId, NodeView> nodes,
       Holders held,
       RouteRules rules,
-      SortedMap<NodeId, Long> full)
+      SortedMap<NodeId, Long> full,
+      SortedMap<NodeId, List<NodeId>> behind)
       implements ClusterView {
     @Override
     public Holders holders(String model) {
@@ -199,6 +208,11 @@ public final class Views {
     @Override
     public Optional<NodeView> node(NodeId id) {
       return Optional.ofNullable(nodes.get(id));
+    }
+
+    @Override
+    public List<NodeId> relays(NodeId id) {
+      return behind.getOrDefault(id, List.of());
     }
 
     @Override

@@ -37,7 +37,7 @@ final class RelaySelector {
   private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
 
   /** Below the time for which a relay takes a stream to be open, and far below a NAT's time-out. */
-  private static final long METERED_KEEP_ALIVE_NANOS = 45_000_000_000L;
+  private static final long METERED_KEEP_ALIVE_NANOS = 40_000_000_000L;
 
   /** A reachable node receives about one ping per probe interval. */
   private static final int FEW_PINGS = 3;

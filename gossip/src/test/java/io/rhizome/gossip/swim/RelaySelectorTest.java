@@ -104,8 +104,8 @@ class RelaySelectorTest {
     selector.onTick(0);
     assertThat(selector.takeKeepAlives(0)).containsExactly(id(1), id(2));
     selector.onStreamLost(id(2));
-    assertThat(selector.takeKeepAlives(44 * SECOND)).containsExactly(id(2));
-    assertThat(selector.takeKeepAlives(45 * SECOND)).containsExactly(id(1));
+    assertThat(selector.takeKeepAlives(39 * SECOND)).containsExactly(id(2));
+    assertThat(selector.takeKeepAlives(40 * SECOND)).containsExactly(id(1));
   }
 
   private Peer meet(int node, String site, long rttMillis) {

@@ -3,11 +3,11 @@ package io.rhizome.node.batch;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobPlacement.Objective;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.OtherSites.Offer;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.scheduler.ClusterView;

@@ -4,8 +4,6 @@ package io.rhizome.node.batch;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
-import io.rhizome.node.jobs.JobSpec;
-import io.rhizome.node.mesh.RelayRule;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -22,12 +20,14 @@ import io.rhizome.mesh.v1.ReadPartsRequest;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.BlockingClientStream;
 import io.rhizome.node.mesh.BlockingFlowControl;
 import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.mesh.RelayRule;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -156,9 +156,7 @@ public final class GrpcOtherSites implements OtherSites {
             node -> {
               BlockingClientStream<HandOverPart, HandOverResponse> sending =
                   new BlockingClientStream<>();
-              var call =
-                  node.newCall(
-                      JobExchangeGrpc.getHandOverMethod(), transferOf(job.spec()));
+              var call = node.newCall(JobExchangeGrpc.getHandOverMethod(), transferOf(job.spec()));
               var unusedRequests = ClientCalls.asyncClientStreamingCall(call, sending);
               try {
                 return sending.run(
@@ -191,7 +189,8 @@ public final class GrpcOtherSites implements OtherSites {
   }
 
   @Override
-  public List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count) throws IOException {
+  public List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count)
+      throws IOException {
     ReadPartsRequest request =
         ReadPartsRequest.newBuilder().setId(job.text()).setFirstItem(first).setItems(count).build();
     return callSite(
@@ -201,10 +200,7 @@ public final class GrpcOtherSites implements OtherSites {
           List<ItemResult> results = new ArrayList<>();
           try {
             ClientCalls.blockingServerStreamingCall(
-                    node,
-                    JobExchangeGrpc.getReadPartsMethod(),
-                    transferOf(spec),
-                    request)
+                    node, JobExchangeGrpc.getReadPartsMethod(), transferOf(spec), request)
                 .forEachRemaining(result -> results.add(result(result)));
           } catch (StatusRuntimeException e) {
             // Keep the results that arrived before the link failed.

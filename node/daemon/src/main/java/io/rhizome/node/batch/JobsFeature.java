@@ -122,7 +122,10 @@ public final class JobsFeature implements Feature {
     JobContext context = new JobContext(self, site, journal, peers, clock, copying);
     this.offloader =
         new Offloader(
-            context, name, region, new GrpcOtherSites(node.channels(), node.membership(), offers, offers::relayRule));
+            context,
+            name,
+            region,
+            new GrpcOtherSites(node.channels(), node.membership(), offers, offers::relayRule));
     PlacementConditions conditions =
         new PlacementConditions(
             labels.getOrDefault("name", node.id().shortName()),

@@ -71,7 +71,8 @@ public interface OtherSites {
    *
    * @param spec the origin job, whose rules say where the results may pass
    */
-  List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count) throws IOException;
+  List<ItemResult> results(String site, JobId job, JobSpec spec, int first, int count)
+      throws IOException;
 
   /** Asks the site to drop a job, whether or not it is finished. */
   void giveUp(String site, JobId job) throws IOException;

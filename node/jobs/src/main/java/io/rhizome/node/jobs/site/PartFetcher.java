@@ -64,7 +64,8 @@ final class PartFetcher {
     int end = to.first() + to.count();
     List<ItemResult> slice = new ArrayList<>();
     while (next < end) {
-      List<ItemResult> some = sites.results(there.site(), there.job(), part.job().spec(), next - base, end - next);
+      List<ItemResult> some =
+          sites.results(there.site(), there.job(), part.job().spec(), next - base, end - next);
       if (some.isEmpty()) {
         return;
       }
