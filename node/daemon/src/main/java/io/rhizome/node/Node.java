@@ -90,7 +90,7 @@ public final class Node implements AutoCloseable {
     cluster = new ClusterWiring(config, shutdown);
     policy = new PolicyWiring(cluster);
     // Models open before gossip starts, because gossip advertises them.
-    ServingWiring.LocalModels models = ServingWiring.openModels(cluster, executor);
+    ServingWiring.LocalModels models = ServingWiring.openModels(cluster, policy.routing, executor);
     streams =
         shutdown.add(
             new GossipStreams(

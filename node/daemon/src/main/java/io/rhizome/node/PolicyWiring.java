@@ -30,8 +30,12 @@ import io.rhizome.node.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.resources.ResourceRules;
+import io.rhizome.node.resources.RouterSpec;
+import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.BlockingThreads;
 import java.io.IOException;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.concurrent.ExecutorService;
 import javax.net.ssl.SSLException;
 
@@ -40,6 +44,7 @@ final class PolicyWiring {
   private static final long RECONCILE_MILLIS = 2_000;
 
   final Access access;
+  final PolicyRouting routing;
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final QuorumMember quorum;
@@ -57,6 +62,8 @@ final class PolicyWiring {
         cluster.shutdown.add(
             Access.watching(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
                 .closedWhile(() -> joinedPolicy && store().snapshot().version() == 0));
+    routing =
+        PolicyRouting.watching(store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
   }
 
   PolicyStore store() {

@@ -12,12 +12,12 @@ import io.rhizome.node.feature.Feature;
 import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.mesh.Lane;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
-import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.runtime.ProcessMemory;
@@ -35,10 +35,9 @@ import io.rhizome.scheduler.admission.AdmissionConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,9 +84,7 @@ final class ServingWiring {
             HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
     OtlpTracing tracing = startTracing(cluster);
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
-    routing =
-        PolicyRouting.watching(
-            policy.store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
+    routing = policy.routing;
     engines = openEngines(cluster, local, routing);
 
     serving =
@@ -161,13 +158,16 @@ final class ServingWiring {
         config.executor().llamaServer());
   }
 
-  static LocalModels openModels(ClusterWiring cluster, LocalExecutor executor) throws IOException {
+  static LocalModels openModels(
+      ClusterWiring cluster, PolicyRouting routing, LocalExecutor executor) throws IOException {
     NodeConfig config = cluster.config;
     ExecutorConfig capacity = executorConfig(config);
     AdmissionDriver admission =
         new AdmissionDriver(
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
-    ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking);
+    Function<String, RelayRule> relayRules =
+        model -> relay -> routing.objectionToRelay(model, relay);
+    ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking, relayRules);
     Models models =
         cluster.shutdown.add(
             Models.open(
@@ -177,7 +177,8 @@ final class ServingWiring {
                     .withDevice(config.executor().device()),
                 new Models.Dependencies(
                     executor,
-                    new GrpcModelSource(cluster.channels.calls(Lane.BULK), cluster.blocking),
+                    new GrpcModelSource(
+                        cluster.channels.calls(Lane.BULK), cluster.blocking, relayRules),
                     cluster.signing,
                     cluster.membership,
                     cluster.advertisement::setModels,

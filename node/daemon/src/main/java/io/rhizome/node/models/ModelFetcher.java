@@ -124,7 +124,8 @@ final class ModelFetcher implements AutoCloseable {
         new HolderRequests<>(
             "the manifest of " + name,
             () -> peers.holders(wanted.manifest()),
-            (holder, onBytes) -> ports.source().manifest(holder, wanted.manifest(), onBytes),
+            (holder, onBytes) ->
+                ports.source().about(name).manifest(holder, wanted.manifest(), onBytes),
             config.stallTimeout());
     for (var got = requests.next(); got.isPresent(); got = requests.next()) {
       if (got.get().value().id().equals(wanted.manifest())) {
@@ -243,6 +244,7 @@ final class ModelFetcher implements AutoCloseable {
   private final class FileAttempts {
     private final SignedManifest manifest;
     private final Manifest.File file;
+    private final SwarmCalls source;
     private final PartialFile partial;
     private final FetchProgress progress;
     private final SortedSet<NodeId> earlier;
@@ -258,6 +260,7 @@ final class ModelFetcher implements AutoCloseable {
         SortedSet<NodeId> earlier) {
       this.manifest = manifest;
       this.file = file;
+      this.source = ports.source().about(manifest.manifest().name());
       this.partial = partial;
       this.progress = progress;
       this.earlier = earlier;
@@ -275,7 +278,7 @@ final class ModelFetcher implements AutoCloseable {
           new HolderRequests<>(
               "the chunks of '" + file.name() + "'",
               this::indexGivers,
-              (peer, onBytes) -> ports.source().index(peer, file, onBytes),
+              (peer, onBytes) -> source.index(peer, file, onBytes),
               config.stallTimeout());
       for (var index = indexes.next(); index.isPresent(); index = indexes.next()) {
         if (!tried.contains(index.get().value())) {
@@ -320,7 +323,7 @@ final class ModelFetcher implements AutoCloseable {
               index,
               download,
               new FileFetch.Surroundings(
-                  ports.source(),
+                  source,
                   site,
                   this::contacts,
                   this::describe,

@@ -23,6 +23,11 @@ import java.util.concurrent.CompletableFuture;
  * block.
  */
 public interface SwarmCalls {
+  /** Returns calls that take only the paths that policy allows for a model. */
+  default SwarmCalls about(String model) {
+    return this;
+  }
+
   /** Fetches a manifest by id. */
   CompletableFuture<SignedManifest> manifest(NodeId holder, Digest id, Runnable onBytes);
 

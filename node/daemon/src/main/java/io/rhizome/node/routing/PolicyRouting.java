@@ -30,6 +30,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -248,6 +249,11 @@ public final class PolicyRouting implements Routing {
     place = place.withLink(avoidedLinks.getOrDefault(place.site(), LinkState.OPEN));
     Site site = rules.sites().get(here);
     return site == null ? place : place.withPrice(site.prices().getOrDefault(place.site(), 0.0));
+  }
+
+  /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */
+  public @Nullable String objectionToRelay(String model, Member relay) {
+    return rules(Request.entering(model, 0, 0)).closedFor("").objectionToPass(place(relay));
   }
 
   /** True if every route that lets data be on a member also lets it pass through a relay. */

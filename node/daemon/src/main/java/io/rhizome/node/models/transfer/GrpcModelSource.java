@@ -13,7 +13,9 @@ import io.rhizome.mesh.v1.GetChunkIndexRequest;
 import io.rhizome.mesh.v1.GetManifestRequest;
 import io.rhizome.mesh.v1.LocateChunksRequest;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
+import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.models.ChunkRange;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelException.Code;
@@ -32,6 +34,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /** Gets models from peers' {@code ModelService} over {@link PeerCalls}. */
 public final class GrpcModelSource implements ModelSource, SwarmCalls {
@@ -40,15 +43,31 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
 
   private final PeerCalls calls;
   private final CallOptions options;
+  private final Function<String, RelayRule> relayRules;
 
   /**
    * Creates the source.
    *
    * @param threads processes responses, so that disk writes never block an event loop
+   * @param relayRules returns the rule for the relays that a model's files may pass through
    */
-  public GrpcModelSource(PeerCalls calls, Executor threads) {
+  public GrpcModelSource(
+      PeerCalls calls, Executor threads, Function<String, RelayRule> relayRules) {
+    this(calls, CallOptions.DEFAULT.withExecutor(threads), relayRules);
+  }
+
+  private GrpcModelSource(
+      PeerCalls calls, CallOptions options, Function<String, RelayRule> relayRules) {
     this.calls = calls;
-    this.options = CallOptions.DEFAULT.withExecutor(threads);
+    // Every call only reads.
+    this.options = options.withOption(MeshChannels.REPEATABLE, true);
+    this.relayRules = relayRules;
+  }
+
+  @Override
+  public SwarmCalls about(String model) {
+    return new GrpcModelSource(
+        calls, options.withOption(MeshChannels.RELAY_RULE, relayRules.apply(model)), relayRules);
   }
 
   @Override
