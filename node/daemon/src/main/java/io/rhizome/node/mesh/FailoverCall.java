@@ -36,7 +36,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     void onFailed();
 
     /** Says why there was no path at all. */
-    String whyNone();
+    Status whyNone();
   }
 
   private final MethodDescriptor<Q, R> method;
@@ -62,7 +62,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   public void start(Listener<R> listener, Metadata headers) {
     Channel first = paths.next();
     if (first == null) {
-      listener.onClose(Status.UNAVAILABLE.withDescription(paths.whyNone()), new Metadata());
+      listener.onClose(paths.whyNone(), new Metadata());
     } else {
       serial.execute(() -> new Attempt(listener, headers).start(first));
     }

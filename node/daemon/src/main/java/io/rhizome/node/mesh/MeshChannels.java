@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -253,7 +254,7 @@ public final class MeshChannels implements AutoCloseable {
     private final Lane lane;
     private final RelayRule rule;
     private final List<Path> tried = new ArrayList<>(2);
-    private String whyNone = "no path leads to the node";
+    private Status whyNone = Status.UNAVAILABLE.withDescription("no path leads to the node");
 
     CallPaths(NodeId peer, Lane lane, RelayRule rule) {
       this.peer = peer;
@@ -292,7 +293,8 @@ public final class MeshChannels implements AutoCloseable {
       String objection = view.member(path.firstHop()).map(rule::objectionTo).orElse(null);
       if (objection != null) {
         whyNone =
-            "node %s is behind a relay: %s".formatted(PeerPaths.nameOf(view, peer), objection);
+            Status.FAILED_PRECONDITION.withDescription(
+                "node %s is behind a relay: %s".formatted(PeerPaths.nameOf(view, peer), objection));
       }
       return objection == null;
     }
@@ -303,7 +305,7 @@ public final class MeshChannels implements AutoCloseable {
     }
 
     @Override
-    public String whyNone() {
+    public Status whyNone() {
       return whyNone;
     }
   }
