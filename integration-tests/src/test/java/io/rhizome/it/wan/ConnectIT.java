@@ -79,7 +79,7 @@ final class ConnectIT {
   private static void assertThatTheListFollowsPolicy(WanNode node) throws Exception {
     String policy =
         """
-        {kind: Site, name: a, spec: {residencyZone: eu}}
+        {kind: Site, name: a, spec: {tier: edge, region: a, residencyZone: eu}}
         ---
         {kind: Tenant, name: default, spec: {models: [ledger]}}
         ---
@@ -87,7 +87,8 @@ final class ConnectIT {
         ---
         {kind: Route, name: all, spec: {models: "*", residencyZones: [eu], repeatable: false}}
         """;
-    await().atMost(LIMIT).ignoreExceptions().until(() -> node.tryToApply(policy).orThrow() != null);
+    // The voters may still be finding each other after the outage.
+    await().atMost(LIMIT).ignoreExceptions().untilAsserted(() -> node.tryToApply(policy).orThrow());
     var entries = EntryServiceGrpc.newBlockingStub(node.client().channel());
     var request = ListEntriesRequest.newBuilder().setWantsList(true).build();
 
