@@ -71,7 +71,7 @@ final class ImageProcessor {
       config.refuse("do_resize", "images must be resized; declare the size with --preprocess");
     }
     if (config.flag("do_flip_channel_order", kind == ImageProcessorKind.MOBILEVIT)) {
-      config.refuse("do_flip_channel_order", "the channel order BGR is not supported");
+      config.refuse("do_flip_channel_order", "it must be false, because BGR is not supported");
     }
     if (config.has("pad_size") && config.flag("do_pad", kind != ImageProcessorKind.RT_DETR)) {
       JsonNode padded = config.get("pad_size");
@@ -173,7 +173,8 @@ final class ImageProcessor {
         steps += " normalize(1,1,1,1,1,1)";
       }
     }
-    if (config.flag("do_normalize", true)) {
+    // MobileViT's processor never normalizes, whatever its file says.
+    if (config.flag("do_normalize", true) && kind != ImageProcessorKind.MOBILEVIT) {
       steps += " normalize(%s,%s)".formatted(channels("image_mean"), channels("image_std"));
     }
     if (efficientNet && config.flag("include_top", true)) {

@@ -40,7 +40,7 @@ record ModelSettings(String source, JsonNode json, boolean strict) {
   }
 
   double number(String key, double otherwise) {
-    expect(key, JsonNode::isNumber, "a number");
+    expect(key, value -> value.isNumber() && !Double.isNaN(value.asDouble()), "a number");
     return get(key).asDouble(otherwise);
   }
 

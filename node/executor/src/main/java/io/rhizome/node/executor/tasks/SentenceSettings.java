@@ -33,12 +33,18 @@ record SentenceSettings(ModelSettings model, ModelSettings transformer, List<Str
     String transformer =
         TRANSFORMER_FILES.stream().filter(files::has).findFirst().orElse(TaskFiles.SENTENCE_CONFIG);
     List<String> modules = new ArrayList<>();
-    for (JsonNode module : files.json(MODULES)) {
+    JsonNode list = files.json(MODULES);
+    ModelSettings model = files.settings(MODEL);
+    if (model.strict() && files.has(MODULES) && !(list.isArray() && !list.isEmpty())) {
+      throw new IllegalArgumentException(
+          "the file '" + MODULES + "' lists no modules; copy it from the original model");
+    }
+    for (JsonNode module : list) {
       String type = module.path("type").asText();
       // A class of the model's own may have the name of one of the library's.
       modules.add(type.replaceFirst("^sentence_transformers\\..*\\.", ""));
     }
-    return new SentenceSettings(files.settings(MODEL), files.settings(transformer), modules);
+    return new SentenceSettings(model, files.settings(transformer), modules);
   }
 
   /**

@@ -84,6 +84,18 @@ class MediaSettingsTest {
   }
 
   @Test
+  void neverNormalizesForMobileVit() throws IOException {
+    images()
+        .with(
+            "preprocessor_config.json",
+            "{'image_processor_type':'MobileViTImageProcessor','size':288,'do_flip_channel_order':false}");
+
+    assertThat(ImageProcessor.steps(TaskFiles.in(folder)))
+        .extracting(ProcessingStep::op)
+        .containsExactly("decode", "resize", "crop", "scale");
+  }
+
+  @Test
   void takesTheSamplingRateFromTheProcessorAndAssumesNone() throws Exception {
     TestRepository repository = speech();
     assertThatIllegalArgumentException()

@@ -250,6 +250,8 @@ class TextSettingsTest {
           tokenizer_config.json             | {'split_special_tokens':true}        | 'split_special_tokens' is true
           tokenizer_config.json             | {'truncation_side':'middle'}         | one of [right, left]
           1_Pooling/config.json             | {'pooling_mode':'median'}            | 'pooling_mode' is
+          config_sentence_transformers.json | {'truncate_dim':NaN}                 | expected a number
+          modules.json                      | ""                                   | lists no modules
           modules.json                      | [{'type':'own.Pooling'}]             | 'own.Pooling' is not supported
           """)
   void refusesAtThePushWhatAStoredModelMayKeep(String file, String json, String message)
