@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,25 @@ class PartialFileTest {
     assertThat(blob()).hasBinaryContent(CONTENT);
     assertThat(store.index(file.digest())).isEqualTo(index);
     assertThat(incoming()).isEmptyDirectory();
+  }
+
+  @Test
+  void resumesWithinAChunkAtItsFirstGap() throws IOException {
+    int block = PartialFile.BLOCK_BYTES;
+    Chunk chunk = index.chunks().get(1);
+    try (PartialFile partial = store.resume(file)) {
+      partial.useIndex(index);
+      partial.writeRange(chunk, 0, ByteBuffer.wrap(CONTENT, 300_000, 2 * block));
+      partial.writeRange(chunk, 3 * block, ByteBuffer.wrap(CONTENT, 300_000 + 3 * block, block));
+    }
+
+    try (PartialFile partial = open().resume(file)) {
+      assertThat(partial.useIndex(index).begunBytes()).containsExactly(Map.entry(1, 2 * block));
+      partial.writeRange(
+          chunk, 2 * block, ByteBuffer.wrap(CONTENT, 300_000 + 2 * block, 300_000 - 2 * block));
+      assertThat(partial.verify(chunk)).isTrue();
+      assertThat(partial.verify(index.chunks().get(0))).isFalse();
+    }
   }
 
   @Test

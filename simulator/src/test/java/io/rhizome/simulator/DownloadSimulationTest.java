@@ -242,7 +242,7 @@ class DownloadSimulationTest {
     double seconds = swarm.finish();
 
     assertThat(fetchers).allMatch(node -> node.complete && swarm.copies(node.site.in) < 1.1);
-    assertThat(seconds).isLessThan(1.7 * lineSeconds(swarm, a));
+    assertThat(seconds).isLessThan(1.5 * lineSeconds(swarm, a));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
 import io.rhizome.store.PartialFile;
+import io.rhizome.store.swarm.Arrival;
 import io.rhizome.store.swarm.Audience;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.DownloadConfig;
@@ -320,16 +321,17 @@ final class SimulatedSwarm {
         audience.onSending(describe(asker), ask.chunk());
       }
       servedBytes += ask.length();
-      send(this, asker, ask.length(), () -> asker.receive(this, of, ask));
+      long answeredAt = conduct == Conduct.RELEASE_0_2 ? 0 : time.nowNanos();
+      send(this, asker, ask.length(), () -> asker.receive(this, of, ask, answeredAt));
     }
 
-    private void receive(Node sender, Download of, Ask ask) {
+    private void receive(Node sender, Download of, Ask ask, long answeredAt) {
       receivedBytes += ask.length();
       if (of.equals(download) && open.remove(ask.number())) {
         if (sender.conduct == Conduct.SENDS_WRONG_BYTES) {
           wrong.set(ask.chunk());
         }
-        apply(of, now -> of.onRange(now, now, ask, false));
+        apply(of, now -> of.onRange(now, ask, new Arrival(now, answeredAt, false)));
       }
     }
   }

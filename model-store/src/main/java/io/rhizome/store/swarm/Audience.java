@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -14,8 +15,9 @@ import java.util.random.RandomGenerator;
  * other, so no tracker is needed, and remembers which chunks have left the site, so that they can
  * ask for the others first.
  *
- * <p>A node with the whole file serves at most {@value #MAX_SERVED} nodes of other sites. If
- * hundreds shared its uplink, none would complete a chunk that it could pass on. Not thread-safe.
+ * <p>A node with the whole file serves at most {@value #MAX_SERVED} nodes of other sites, spread
+ * over the sites. If hundreds shared its uplink, none would complete a chunk that it could pass on.
+ * Not thread-safe.
  */
 public final class Audience {
   private static final int MAX_SERVED = 12;
@@ -30,7 +32,7 @@ public final class Audience {
   private final String site;
   private final RandomGenerator random;
   private final SortedMap<NodeId, Asker> known = new TreeMap<>();
-  private final SortedMap<NodeId, Long> servedAt = new TreeMap<>();
+  private final SortedMap<NodeId, Asker> served = new TreeMap<>();
   private final BitSet exported = new BitSet();
 
   private record Asker(SwarmPeer peer, long askedAt) {}
@@ -53,10 +55,9 @@ public final class Audience {
    * @param insists true if the peer gets nothing elsewhere; it is then served in any case
    */
   public Offer answerComplete(long nowNanos, SwarmPeer asker, boolean insists) {
-    servedAt.values().removeIf(at -> nowNanos - at > SERVED_NANOS);
+    served.values().removeIf(other -> nowNanos - other.askedAt() > SERVED_NANOS);
     List<SwarmPeer> others = introduce(nowNanos, asker);
-    boolean hasPlace = servedAt.size() < MAX_SERVED || servedAt.containsKey(asker.id());
-    if (!hasPlace && !insists && !asker.isIn(site)) {
+    if (!asker.isIn(site) && !insists && !makePlaceFor(asker)) {
       return new Offer(Offer.Kind.BUSY, Holdings.NONE, new BitSet(), others);
     }
     markServed(nowNanos, asker);
@@ -76,9 +77,28 @@ public final class Audience {
     return known.isEmpty();
   }
 
+  /** True if a peer can be served, if need be in place of a node whose site has several places. */
+  private boolean makePlaceFor(SwarmPeer asker) {
+    if (served.size() < MAX_SERVED || served.containsKey(asker.id())) {
+      return true;
+    }
+    long own = servedIn(asker.site());
+    Optional<SwarmPeer> crowded =
+        served.values().stream()
+            .map(Asker::peer)
+            .filter(p -> servedIn(p.site()) > own + 1)
+            .findFirst();
+    crowded.ifPresent(peer -> served.remove(peer.id()));
+    return crowded.isPresent();
+  }
+
+  private long servedIn(String other) {
+    return served.values().stream().filter(asker -> asker.peer().isIn(other)).count();
+  }
+
   private void markServed(long nowNanos, SwarmPeer asker) {
-    if (!asker.isIn(site) && (servedAt.size() < MAX_KNOWN || servedAt.containsKey(asker.id()))) {
-      servedAt.put(asker.id(), nowNanos);
+    if (!asker.isIn(site) && (served.size() < MAX_KNOWN || served.containsKey(asker.id()))) {
+      served.put(asker.id(), new Asker(asker, nowNanos));
     }
   }
 

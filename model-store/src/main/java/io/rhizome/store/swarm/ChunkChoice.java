@@ -91,7 +91,7 @@ final class ChunkChoice {
         }
       }
     }
-    return peers.isOrigin(peer) ? sparingOrigin(nowNanos, peer, allowed) : allowed;
+    return peer.atOrigin ? sparingOrigin(nowNanos, peer, allowed) : allowed;
   }
 
   /** Returns the best of the allowed chunks; -1 if all should be left to their owners for now. */
@@ -124,9 +124,19 @@ final class ChunkChoice {
     return false;
   }
 
-  /** The number of nodes that fetch for this site, as of the last choice. */
-  int siteFetchers() {
-    return 1 + owners.size();
+  /** Counts those of the missing chunks that other nodes of this site are fetching from outside. */
+  int enteringChunks(long nowNanos, BitSet missing) {
+    BitSet entering = new BitSet();
+    BitSet inSite = new BitSet();
+    for (Neighbour other : peers.all()) {
+      if (other.inSite && isAdvancing(nowNanos, other)) {
+        entering.or(other.fetching);
+        inSite.or(other.have);
+      }
+    }
+    entering.and(missing);
+    entering.andNot(inSite);
+    return entering.cardinality();
   }
 
   private boolean isAdvancing(long nowNanos, Neighbour peer) {
@@ -147,7 +157,7 @@ final class ChunkChoice {
     }
     BitSet unexported = (BitSet) allowed.clone();
     for (Neighbour other : peers.all()) {
-      if (peers.isOrigin(other)) {
+      if (other.atOrigin) {
         unexported.andNot(other.exported);
       } else if (other.isReliable()) {
         unexported.andNot(other.have);

@@ -10,15 +10,15 @@ import io.rhizome.store.PartialFile;
  *
  * <p>As in LEDBAT (RFC 6817), the shortest round trip is that of the empty path, and the rest of a
  * round trip is time in a queue. The window is what the path delivers in the shortest round trip
- * plus the target: 40 ms and the time of three packets. At 20 Mbit/s and 100 ms that is 355 kB; at
+ * plus the target: 30 ms and the time of three packets. At 20 Mbit/s and 100 ms that is 330 kB; at
  * 64 kbit/s and 800 ms it is 11 kB. Each round uses its best sample, so one lost packet or a pause
  * of the process does not count as a queue. Not thread-safe.
  */
 final class DelayWindow {
   private static final double NANOS_PER_SECOND = 1e9;
-  private static final long TARGET_NANOS = 40_000_000L;
+  private static final long TARGET_NANOS = 30_000_000L;
   private static final int TARGET_BYTES = 3 * 1_500;
-  private static final long RANGE_NANOS = TARGET_NANOS / 2;
+  private static final long RANGE_NANOS = 25_000_000L;
   private static final int MIN_BYTES = 2 * PartialFile.BLOCK_BYTES;
   private static final int FIRST_BYTES = 4 * PartialFile.BLOCK_BYTES;
   private static final int ROUND_SAMPLES = 4;
@@ -26,18 +26,25 @@ final class DelayWindow {
   /** The shortest round trip is forgotten after two such periods, since routes change. */
   private static final long BASE_PERIOD_NANOS = 300_000_000_000L;
 
+  private static final long PEAK_PERIOD_NANOS = 10_000_000_000L;
+  private static final long LEAST_RANGE_NANOS = 40_000_000L;
+  private static final long LEAST_RANGE_MAX_BYTES = 256 << 10;
+
   private final long maxBytes;
+
+  /** The highest recent rate, negated. */
+  private final RecentMinimum peak;
+
   private long window = FIRST_BYTES;
   private long inFlight;
   private long delivered;
   private boolean slowStart = true;
-  private long base = Long.MAX_VALUE;
-  private long earlierBase = Long.MAX_VALUE;
-  private long basePeriodAt;
+  private final RecentMinimum base;
   private long latency;
   private double earlierRate;
   private double roundRate;
   private long roundLatency = Long.MAX_VALUE;
+  private long roundExcused = Long.MAX_VALUE;
   private long roundAt;
   private int roundSamples;
 
@@ -46,8 +53,9 @@ final class DelayWindow {
 
   DelayWindow(long maxBytes, long nowNanos) {
     this.maxBytes = maxBytes;
-    this.basePeriodAt = nowNanos;
+    this.base = new RecentMinimum(BASE_PERIOD_NANOS, nowNanos);
     this.roundAt = nowNanos;
+    this.peak = new RecentMinimum(PEAK_PERIOD_NANOS, nowNanos);
   }
 
   /** The bytes that may still be requested; the last request may exceed them. */
@@ -77,7 +85,17 @@ final class DelayWindow {
   /** The size of a request that is short beside the target. */
   long rangeBytes() {
     long byRate = (long) (rate() * RANGE_NANOS / NANOS_PER_SECOND);
-    return Math.min(Chunker.MAX_BYTES, Math.min(byRate, window / 2));
+    return Math.min(Chunker.MAX_BYTES, Math.min(Math.max(byRate, leastRangeBytes()), window / 2));
+  }
+
+  /**
+   * The range that the path has lately carried in little time. A busy processor delays answers as a
+   * queue does, and smaller ranges would only give it more work.
+   */
+  private long leastRangeBytes() {
+    double peakRate = Math.max(0, -peak.get());
+    return Math.min(
+        LEAST_RANGE_MAX_BYTES, (long) (peakRate * LEAST_RANGE_NANOS / NANOS_PER_SECOND));
   }
 
   Flight send(long nowNanos, int bytes) {
@@ -97,49 +115,53 @@ final class DelayWindow {
 
   /** Takes the round trip of any message on the path into account. */
   void onRoundTrip(long nowNanos, long nanos) {
-    if (nowNanos - basePeriodAt > BASE_PERIOD_NANOS) {
-      earlierBase = base;
-      base = Long.MAX_VALUE;
-      basePeriodAt = nowNanos;
-    }
     latency = Math.max(1, nanos);
-    base = Math.min(base, latency);
+    base.add(nowNanos, latency);
   }
 
-  void onAnswer(long nowNanos, Flight flight) {
+  /**
+   * Handles an answer.
+   *
+   * @param requestDelay the time that the request waited on its way. Fewer answers would not
+   *     shorten that queue, so it counts as part of the empty path.
+   */
+  void onAnswer(long nowNanos, Flight flight, long requestDelay) {
     boolean limiting = 2 * inFlight >= window;
     inFlight -= flight.bytes();
     delivered += flight.bytes();
     onRoundTrip(nowNanos, nowNanos - flight.sentAt());
     double sample = (delivered - flight.deliveredBefore()) * NANOS_PER_SECOND / latency;
     roundRate = Math.max(roundRate, sample);
-    roundLatency = Math.min(roundLatency, latency);
-    if (slowStart && limiting && latency <= allowedNanos()) {
+    peak.add(nowNanos, (long) -sample);
+    long excused = Math.min(requestDelay, latency - base.get());
+    roundLatency = Math.min(roundLatency, latency - excused);
+    roundExcused = Math.min(roundExcused, excused);
+    if (slowStart && limiting && latency - excused <= allowedNanos()) {
       window = Math.min(maxBytes, window + flight.bytes());
     }
     roundSamples++;
-    if (roundSamples >= ROUND_SAMPLES
-        && nowNanos - roundAt >= Math.min(base, earlierBase) + TARGET_NANOS) {
+    if (roundSamples >= ROUND_SAMPLES && nowNanos - roundAt >= base.get() + TARGET_NANOS) {
       endRound(nowNanos);
     }
   }
 
   /** The round trip with a queue of the target's length. */
   private long allowedNanos() {
-    return Math.min(base, earlierBase) + TARGET_NANOS + nanosFor(TARGET_BYTES);
+    return base.get() + TARGET_NANOS + nanosFor(TARGET_BYTES);
   }
 
   private void endRound(long nowNanos) {
-    long fitting = (long) (roundRate * allowedNanos() / NANOS_PER_SECOND);
+    long fitting = (long) (roundRate * (allowedNanos() + roundExcused) / NANOS_PER_SECOND);
     if (roundLatency > allowedNanos()) {
       slowStart = false;
       window = Math.max(window / 2, Math.min(window, fitting));
     } else {
       window = Math.max(window, Math.min(2 * window, fitting));
     }
-    window = Math.max(MIN_BYTES, Math.min(maxBytes, window));
+    window = Math.min(maxBytes, Math.max(window, Math.max(MIN_BYTES, 2 * leastRangeBytes())));
     earlierRate = roundRate;
     roundRate = 0;
+    roundExcused = Long.MAX_VALUE;
     roundLatency = Long.MAX_VALUE;
     roundSamples = 0;
     roundAt = nowNanos;

@@ -47,10 +47,9 @@ import org.jspecify.annotations.Nullable;
 public final class Download {
   private static final long TICK_NANOS = 100_000_000L;
 
-  /** The paths from other sites that a site uses at once. More would delay each chunk. */
-  private static final int SITE_PATHS = 8;
+  /** The chunks that a site fetches from outside at once. More would delay each of them. */
+  private static final int SITE_CHUNKS = 6;
 
-  private static final int MIN_NODE_PATHS = 2;
   private static final int MAX_PEER_ASKS = 64;
 
   /** A peer that others can replace has stalled after so many of its usual answer times. */
@@ -63,13 +62,13 @@ public final class Download {
   private final Neighbourhood peers;
   private final ChunkChoice choice;
   private final BitSet present;
+  private final BitSet missing = new BitSet();
   private final SortedMap<Integer, ChunkAssembly> begun = new TreeMap<>();
   private final SortedMap<Long, OpenAsk> asks = new TreeMap<>();
-  private final SortedMap<NodeId, Tell> tells = new TreeMap<>();
   private final List<DownloadStep> steps = new ArrayList<>();
   private String lastFailure = "no known peer has the file";
   private long presentBytes;
-  private long receivedBytes;
+  private long progress;
   private long bytesInFlight;
   private long progressAt;
 
@@ -111,6 +110,8 @@ public final class Download {
     this.choice = new ChunkChoice(self, index, peers, config.stallNanos(), random, nowNanos);
     this.present = (BitSet) onDisk.chunks().clone();
     this.presentBytes = present.stream().mapToLong(this::length).sum();
+    missing.set(0, index.chunks().size());
+    missing.andNot(present);
     this.progressAt = nowNanos;
     this.wakeNanos = nowNanos;
     onDisk
@@ -142,13 +143,16 @@ public final class Download {
   /** What this node has and fetches now. */
   public Holdings holdings() {
     BitSet fetching = new BitSet();
-    asks.values().forEach(open -> fetching.set(open.ask().chunk()));
+    for (ChunkAssembly assembly : begun.values()) {
+      // A chunk without any missing range is about to be verified.
+      fetching.set(assembly.chunk, assembly.hasAsked() || !assembly.hasUnasked());
+    }
     for (Neighbour peer : peers.all()) {
       if (peer.path.turn != null) {
         fetching.set(peer.path.turn.assembly().chunk);
       }
     }
-    return new Holdings((BitSet) present.clone(), fetching, receivedBytes);
+    return new Holdings((BitSet) present.clone(), fetching, progress);
   }
 
   /** Sets whether inference requests are queued on this node. */
@@ -170,8 +174,10 @@ public final class Download {
 
   /** Handles the holdings of a peer that called this node. {@link Audience} answers the call. */
   public List<DownloadStep> onHoldings(long nowNanos, SwarmPeer sender, Holdings holdings) {
+    Neighbour peer = peers.get(sender.id());
+    boolean known = peer != null && peer.state == State.FETCHING;
     peers.onHoldings(nowNanos, sender, holdings);
-    return onTick(nowNanos);
+    return peer != null && known ? advance(nowNanos, peer) : onTick(nowNanos);
   }
 
   /** Handles a peer's answer to this node's holdings. */
@@ -182,9 +188,10 @@ public final class Download {
     }
     peer.path.window.onRoundTrip(nowNanos, nowNanos - peer.toldAt);
     List<SwarmPeer> others = offer.others().stream().filter(p -> !p.id().equals(self)).toList();
+    State before = peer.state;
     peers.onOffer(
         nowNanos, peer, new Offer(offer.kind(), offer.holdings(), offer.exported(), others));
-    return onTick(nowNanos);
+    return peer.state == before ? advance(nowNanos, peer) : onTick(nowNanos);
   }
 
   /** Records that a part of an answer has arrived, so its peer has not stalled. */
@@ -192,35 +199,29 @@ public final class Download {
     OpenAsk open = asks.get(ask.number());
     if (open != null) {
       open.peer().heardAt = nowNanos;
+      progress++;
       progressAt = nowNanos;
     }
   }
 
-  /**
-   * Handles a range that has been written.
-   *
-   * @param arrivedAt the time before it waited for the disk, which says nothing about the path
-   * @param requestsWait true if the peer reported queued inference requests
-   */
-  public List<DownloadStep> onRange(long nowNanos, long arrivedAt, Ask ask, boolean requestsWait) {
+  /** Handles a range that has been written. */
+  public List<DownloadStep> onRange(long nowNanos, Ask ask, Arrival arrival) {
     onProgress(nowNanos, ask);
     OpenAsk open = close(ask);
     if (open == null) {
       return List.of();
     }
     Neighbour peer = open.peer();
-    peer.path.window.onAnswer(arrivedAt, open.flight());
+    peer.path.window.onAnswer(
+        arrival.arrivedAt(), open.flight(), peer.requestDelay(open.flight().sentAt(), arrival));
     peer.failures = 0;
-    peer.requestsWait = requestsWait;
-    receivedBytes += ask.length();
+    peer.requestsWait = arrival.requestsWait();
     open.assembly().onArrived(ask);
     if (!open.assembly().hasAsked() && !open.assembly().hasUnasked()) {
       steps.add(new DownloadStep.Verify(ask.chunk()));
     }
-    if (!fill(nowNanos, peer.path)) {
-      return onTick(nowNanos);
-    }
-    return takeSteps();
+    // Most ranges only make room for the next one of their chunk.
+    return fill(nowNanos, peer.path) ? takeSteps() : advance(nowNanos, peer);
   }
 
   /** Handles the result of a {@link DownloadStep.Verify}. */
@@ -237,6 +238,7 @@ public final class Download {
       }
       begun.remove(chunk);
       present.set(chunk);
+      missing.clear(chunk);
       presentBytes += length(chunk);
       return onTick(nowNanos);
     }
@@ -280,7 +282,7 @@ public final class Download {
     if (ended) {
       return List.of();
     }
-    if (present.cardinality() == index.chunks().size()) {
+    if (missing.isEmpty()) {
       complete();
       return takeSteps();
     }
@@ -292,16 +294,27 @@ public final class Download {
       end(new DownloadStep.Failed(lastFailure));
     } else {
       wakeNanos = nowNanos + TICK_NANOS;
-      request(nowNanos);
-      tell(nowNanos, idleNanos >= config.stallNanos());
+      request(nowNanos, peers.all());
+      tell(nowNanos, peers.all());
     }
+    return takeSteps();
+  }
+
+  /** Does what news from one peer makes possible. That is much less work than a tick. */
+  private List<DownloadStep> advance(long nowNanos, Neighbour peer) {
+    if (ended) {
+      return List.of();
+    }
+    long before = change;
+    request(nowNanos, peer.path.peers);
+    tell(nowNanos, change == before ? List.of(peer) : peers.all());
     return takeSteps();
   }
 
   /** The last progress of this node or its site, whose chunks this node may be waiting for. */
   private long lastProgress() {
     for (Neighbour peer : peers.all()) {
-      if (peer.inSite && peer.receivedBytes > 0 && peer.advancedAt - progressAt > 0) {
+      if (peer.inSite && peer.progress > 0 && peer.advancedAt - progressAt > 0) {
         progressAt = peer.advancedAt;
       }
     }
@@ -310,16 +323,13 @@ public final class Download {
 
   private boolean isHopeless() {
     return !awaitsReturn
-        && peers.all().stream().allMatch(peer -> peer.state == State.IDLE && !offersMissing(peer));
+        && peers.all().stream()
+            .allMatch(peer -> peer.state == State.IDLE && !peer.have.intersects(missing));
   }
 
-  private boolean offersMissing(Neighbour peer) {
-    return peer.have.stream().anyMatch(chunk -> !present.get(chunk));
-  }
-
-  private void request(long nowNanos) {
+  private void request(long nowNanos, Collection<Neighbour> from) {
     List<Neighbour> serving = new ArrayList<>();
-    for (Neighbour peer : peers.all()) {
+    for (Neighbour peer : from) {
       SwarmPath.Turn turn = peer.path.turn;
       if (turn != null
           && turn.peer().equals(peer)
@@ -327,7 +337,7 @@ public final class Download {
               || (!peer.inSite && choice.isLeftToSite(nowNanos, turn.assembly().chunk)))) {
         peer.path.turn = null;
       }
-      if (peer.serves() && nowNanos - peer.restUntil >= 0) {
+      if (peer.serves() && nowNanos - peer.restUntil >= 0 && peer.have.intersects(missing)) {
         serving.add(peer);
       }
     }
@@ -402,11 +412,15 @@ public final class Download {
   /** Gives a peer's path its next chunk. False if there is none for it. */
   private boolean beginTurn(long nowNanos, Neighbour peer) {
     BitSet wanted = (BitSet) peer.have.clone();
-    wanted.andNot(present);
+    wanted.and(missing);
+    for (ChunkAssembly assembly : begun.values()) {
+      if (!assembly.canPassTo(peer)) {
+        wanted.clear(assembly.chunk);
+      }
+    }
     if (wanted.isEmpty()) {
       return false;
     }
-    begun.values().stream().filter(a -> !a.canPassTo(peer)).forEach(a -> wanted.clear(a.chunk));
     SwarmPath slower = null;
     int outsidePaths = 0;
     for (Neighbour other : peers.all()) {
@@ -419,8 +433,7 @@ public final class Download {
         wanted.clear(turn.assembly().chunk);
       }
     }
-    if (!peer.inSite
-        && outsidePaths >= Math.max(MIN_NODE_PATHS, SITE_PATHS / choice.siteFetchers())) {
+    if (!peer.inSite && outsidePaths + choice.enteringChunks(nowNanos, missing) >= SITE_CHUNKS) {
       return false;
     }
     BitSet allowed = choice.allowed(nowNanos, peer, wanted);
@@ -460,12 +473,13 @@ public final class Download {
     return chunk;
   }
 
-  private void tell(long nowNanos, boolean starving) {
-    boolean sharesOrigin = peers.hasRelayingSite();
+  private void tell(long nowNanos, Collection<Neighbour> whom) {
+    boolean starving = nowNanos - progressAt >= config.stallNanos();
     Holdings holdings = null;
-    for (Neighbour peer : peers.all()) {
-      long interval = peers.tellIntervalNanos(peer, change, sharesOrigin);
-      if (interval == Long.MAX_VALUE || tells.containsKey(peer.id())) {
+    for (Neighbour peer : whom) {
+      long interval =
+          peer.openTell == null ? peers.tellIntervalNanos(peer, change) : Long.MAX_VALUE;
+      if (interval == Long.MAX_VALUE) {
         continue;
       }
       if (nowNanos - peer.toldAt < interval) {
@@ -474,7 +488,7 @@ public final class Download {
       }
       holdings = holdings == null ? holdings() : holdings;
       Tell tell = new Tell(nextNumber++, peer.id(), holdings, starving);
-      tells.put(peer.id(), tell);
+      peer.openTell = tell;
       peer.toldAt = nowNanos;
       peer.toldChange = change;
       steps.add(tell);
@@ -487,7 +501,7 @@ public final class Download {
         lastFailure = peer.id().shortName() + ": stalled";
         penalise(nowNanos, peer);
       }
-      if (nowNanos - peer.toldAt >= config.stallNanos() && tells.containsKey(peer.id())) {
+      if (nowNanos - peer.toldAt >= config.stallNanos() && peer.openTell != null) {
         lastFailure = peer.id().shortName() + ": no answer";
         cancelTell(peer);
         peers.onNoOffer(peer);
@@ -550,9 +564,9 @@ public final class Download {
   }
 
   private void cancelTell(Neighbour peer) {
-    Tell tell = tells.remove(peer.id());
-    if (tell != null) {
-      steps.add(new DownloadStep.Cancel(tell));
+    if (peer.openTell != null) {
+      steps.add(new DownloadStep.Cancel(peer.openTell));
+      peer.openTell = null;
     }
   }
 
@@ -591,8 +605,12 @@ public final class Download {
   }
 
   private boolean close(Tell tell) {
-    Tell open = tells.get(tell.peer());
-    return open != null && open.number() == tell.number() && tells.remove(tell.peer()) != null;
+    Neighbour peer = peers.get(tell.peer());
+    if (peer == null || peer.openTell == null || peer.openTell.number() != tell.number()) {
+      return false;
+    }
+    peer.openTell = null;
+    return true;
   }
 
   private int length(int chunk) {

@@ -8,9 +8,9 @@ import java.util.BitSet;
  *
  * @param have the positions of its verified chunks
  * @param fetching the positions of the chunks that are on their way to it
- * @param receivedBytes grows while its download makes progress
+ * @param progress grows whenever bytes arrive at it
  */
-public record Holdings(BitSet have, BitSet fetching, long receivedBytes) {
+public record Holdings(BitSet have, BitSet fetching, long progress) {
   /** The holdings of a node without any chunk. */
   public static final Holdings NONE = new Holdings(new BitSet(), new BitSet(), 0);
 }

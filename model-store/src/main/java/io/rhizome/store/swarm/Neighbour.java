@@ -3,6 +3,7 @@ package io.rhizome.store.swarm;
 
 import io.rhizome.gossip.NodeId;
 import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a download knows of one peer.
@@ -32,8 +33,18 @@ final class Neighbour {
   /** One failure may be an accident. After this many, others stop counting on the peer. */
   private static final int UNRELIABLE_FAILURES = 2;
 
+  /** Short enough that the drift between two clocks stays far below the target delay. */
+  private static final long CLOCK_PERIOD_NANOS = 60_000_000_000L;
+
+  /** The least difference between its clock at an answer and this node's at the request. */
+  private final RecentMinimum clockOffset;
+
   final boolean inSite;
   final SwarmPath path;
+
+  /** True if it is in another site, from which the file spreads. */
+  final boolean atOrigin;
+
   SwarmPeer peer;
   State state = State.KNOWN;
 
@@ -44,7 +55,7 @@ final class Neighbour {
   BitSet have = new BitSet();
   BitSet fetching = new BitSet();
   BitSet exported = new BitSet();
-  long receivedBytes;
+  long progress;
 
   /** The time at which its own download last made progress. */
   long advancedAt;
@@ -62,12 +73,15 @@ final class Neighbour {
   long toldAt;
 
   long toldChange;
+  DownloadStep.@Nullable Tell openTell;
   int unansweredTells;
 
-  Neighbour(SwarmPeer peer, boolean inSite, SwarmPath path, long nowNanos) {
+  Neighbour(SwarmPeer peer, boolean inSite, boolean atOrigin, SwarmPath path, long nowNanos) {
     this.peer = peer;
     this.inSite = inSite;
+    this.atOrigin = atOrigin;
     this.path = path;
+    this.clockOffset = new RecentMinimum(CLOCK_PERIOD_NANOS, nowNanos);
     this.advancedAt = nowNanos;
     this.restUntil = nowNanos;
     this.toldAt = nowNanos;
@@ -75,6 +89,16 @@ final class Neighbour {
 
   NodeId id() {
     return peer.id();
+  }
+
+  /** Returns how much longer than usual a request took until the peer answered it. */
+  long requestDelay(long sentAt, Arrival arrival) {
+    if (arrival.peerNanos() == 0) {
+      return 0;
+    }
+    long offset = arrival.peerNanos() - sentAt;
+    clockOffset.add(arrival.arrivedAt(), offset);
+    return Math.max(0, offset - clockOffset.get());
   }
 
   boolean sendsWholeChunks() {

@@ -47,6 +47,8 @@ final class Neighbourhood {
   /** The uplinks of the holders with which the download began. */
   private final SortedSet<String> origins = new TreeSet<>();
 
+  private int outside;
+
   Neighbourhood(String site, int chunks, DownloadConfig config) {
     this.site = site;
     this.chunks = chunks;
@@ -61,14 +63,9 @@ final class Neighbourhood {
     return peers.get(id);
   }
 
-  /** True if a peer is in another site, from which the file spreads. */
-  boolean isOrigin(Neighbour peer) {
-    return !peer.inSite && origins.contains(peer.peer.uplink());
-  }
-
   /** True if a third site takes part, which can pass on the chunks that it gets. */
   boolean hasRelayingSite() {
-    return all().stream().anyMatch(peer -> !peer.inSite && peer.isEngaged() && !isOrigin(peer));
+    return all().stream().anyMatch(peer -> !peer.inSite && peer.isEngaged() && !peer.atOrigin);
   }
 
   /** Takes the holders and the site's nodes from the membership. Returns those that are gone. */
@@ -98,7 +95,9 @@ final class Neighbourhood {
 
   void remove(Neighbour peer) {
     peers.remove(peer.id());
-    if (all().stream().noneMatch(other -> other.path.equals(peer.path))) {
+    outside -= peer.inSite ? 0 : 1;
+    peer.path.peers.remove(peer);
+    if (peer.path.peers.isEmpty()) {
       paths.values().remove(peer.path);
     }
   }
@@ -114,16 +113,18 @@ final class Neighbourhood {
       return known;
     }
     boolean inSite = peer.isIn(site);
-    long count = all().stream().filter(other -> other.inSite == inSite).count();
-    if (count >= (inSite ? MAX_IN_SITE : MAX_OUTSIDE)) {
+    if (inSite ? peers.size() - outside >= MAX_IN_SITE : outside >= MAX_OUTSIDE) {
       return null;
     }
     SwarmPath path =
         paths.computeIfAbsent(
             inSite ? peer.id().toString() : peer.uplink(),
             name -> new SwarmPath(new DelayWindow(config.maxBytesInFlight(), nowNanos)));
-    Neighbour added = new Neighbour(peer, inSite, path, nowNanos);
+    Neighbour added =
+        new Neighbour(peer, inSite, !inSite && origins.contains(peer.uplink()), path, nowNanos);
+    path.peers.add(added);
     peers.put(peer.id(), added);
+    outside += inSite ? 0 : 1;
     return added;
   }
 
@@ -168,14 +169,19 @@ final class Neighbourhood {
       peer.have = offer.holdings().have().get(0, chunks);
       peer.fetching = new BitSet();
     }
-    offer.others().forEach(other -> addActive(nowNanos, other));
+    for (SwarmPeer other : offer.others()) {
+      // The last places are kept for peers that call.
+      if (other.isIn(site) || outside < MAX_OUTSIDE / 2) {
+        addActive(nowNanos, other);
+      }
+    }
   }
 
   private void setFetching(long nowNanos, Neighbour peer, Holdings holdings) {
-    if (peer.state != State.FETCHING || holdings.receivedBytes() != peer.receivedBytes) {
+    if (peer.state != State.FETCHING || holdings.progress() != peer.progress) {
       peer.advancedAt = nowNanos;
     }
-    peer.receivedBytes = holdings.receivedBytes();
+    peer.progress = holdings.progress();
     // A call and an answer may overtake each other, so chunks are only added.
     peer.have.or(holdings.have().get(0, chunks));
     peer.fetching = holdings.fetching();
@@ -232,9 +238,8 @@ final class Neighbourhood {
    * for never.
    *
    * @param change counts the changes of this node's holdings
-   * @param sharesOrigin true if other sites compete for the chunks that have not left the origin
    */
-  long tellIntervalNanos(Neighbour peer, long change, boolean sharesOrigin) {
+  long tellIntervalNanos(Neighbour peer, long change) {
     long heartbeat = peer.inSite ? IN_SITE_HEARTBEAT_NANOS : HEARTBEAT_NANOS;
     return switch (peer.state) {
       case KNOWN, IDLE -> Long.MAX_VALUE;
@@ -245,7 +250,7 @@ final class Neighbourhood {
       case COMPLETE ->
           peer.wholeChunks
               ? Long.MAX_VALUE
-              : sharesOrigin && isOrigin(peer) && peer.openAsks > 0
+              : peer.atOrigin && peer.openAsks > 0 && hasRelayingSite()
                   ? pauseNanos(peer)
                   : HEARTBEAT_NANOS;
     };

@@ -36,6 +36,6 @@ public record Offer(Kind kind, Holdings holdings, BitSet exported, List<SwarmPee
     BitSet have = (BitSet) holdings.have().clone();
     have.or(stored);
     return new Offer(
-        kind, new Holdings(have, holdings.fetching(), holdings.receivedBytes()), exported, others);
+        kind, new Holdings(have, holdings.fetching(), holdings.progress()), exported, others);
   }
 }

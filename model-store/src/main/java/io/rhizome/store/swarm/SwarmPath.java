@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store.swarm;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SwarmPath {
   final DelayWindow window;
+  final List<Neighbour> peers = new ArrayList<>();
 
   /** The chunk whose ranges are being requested, and the peer that they are requested from. */
   record Turn(Neighbour peer, ChunkAssembly assembly) {}

@@ -133,13 +133,13 @@ class DownloadTest {
   @Test
   void givesTheRestOfAStalledChunkToAnotherPeerAndIgnoresLateAnswers() {
     start(1, 2 * BLOCK, one, two);
-    act(download.onRange(now, now, open.remove(0), false));
+    act(download.onRange(now, open.remove(0), new Arrival(now, 0, false)));
     Ask late = open.get(0);
 
     pass(CONFIG.stallNanos() / 10);
 
     assertThat(open).singleElement().returns(two.id(), Ask::peer).returns(BLOCK, Ask::offset);
-    assertThat(download.onRange(now, now, late, false)).isEmpty();
+    assertThat(download.onRange(now, late, new Arrival(now, 0, false))).isEmpty();
   }
 
   @Test
@@ -202,7 +202,7 @@ class DownloadTest {
     now += MILLISECOND;
     for (Ask ask : List.copyOf(open)) {
       open.remove(ask);
-      act(download.onRange(now, now, ask, requestsWait));
+      act(download.onRange(now, ask, new Arrival(now, 0, requestsWait)));
     }
   }
 

@@ -8,6 +8,7 @@ import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.PartialFile;
 import io.rhizome.store.StoredChunk;
+import io.rhizome.store.swarm.Arrival;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.DownloadStep;
 import io.rhizome.store.swarm.DownloadStep.Ask;
@@ -36,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -217,9 +219,7 @@ final class FileFetch {
         end = step;
       }
     }
-    if (!first.isEmpty()) {
-      holdings = download.holdings();
-    }
+    holdings = download.holdings();
   }
 
   private List<DownloadStep> verify(int chunk) throws IOException {
@@ -293,10 +293,17 @@ final class FileFetch {
         stored == null
             ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length())
             : new ChunkRange(stored.file(), stored.copyOf(chunk), -1, ask.offset(), ask.length());
+    // The time of the last bytes tells of the path. The answer may then wait for a thread.
+    AtomicLong bytesAt = new AtomicLong(System.nanoTime());
+    Runnable onBytes =
+        () -> {
+          bytesAt.set(System.nanoTime());
+          moving.put(ask.number(), ask);
+        };
     follow(
         ask,
-        around.peers().range(ask.peer(), range, () -> moving.put(ask.number(), ask)),
-        fetched -> receive(ask, chunk, fetched));
+        around.peers().range(ask.peer(), range, onBytes),
+        fetched -> receive(ask, chunk, fetched, bytesAt.get()));
   }
 
   private Map<Integer, StoredChunk> storedAt(NodeId peer) {
@@ -304,8 +311,7 @@ final class FileFetch {
   }
 
   /** Runs on a receiving thread. Unverified bytes are written only if their call is still open. */
-  private Event receive(Ask ask, Chunk chunk, SwarmCalls.Fetched fetched) {
-    long arrivedAt = System.nanoTime();
+  private Event receive(Ask ask, Chunk chunk, SwarmCalls.Fetched fetched, long arrivedAt) {
     if (ask.length() < chunk.length()) {
       return now -> {
         partial.writeRange(chunk, ask.offset(), fetched.bytes());
@@ -328,7 +334,10 @@ final class FileFetch {
   private List<DownloadStep> onRange(long arrivedAt, Ask ask, SwarmCalls.Fetched fetched) {
     senders.add(ask.peer());
     around.progress().received(ask.length());
-    return download.onRange(System.nanoTime(), arrivedAt, ask, fetched.requestsWait());
+    return download.onRange(
+        System.nanoTime(),
+        ask,
+        new Arrival(arrivedAt, fetched.peerNanos(), fetched.requestsWait()));
   }
 
   private List<DownloadStep> fail(long nowNanos, Call call, Throwable failure) {

@@ -52,7 +52,8 @@ public interface SwarmCalls {
    * A peer's response to a request for a range.
    *
    * @param bytes the unverified range
+   * @param peerNanos the peer's monotonic clock when it answered; 0 if it did not say
    * @param requestsWait true if inference requests are queued at the peer
    */
-  record Fetched(ByteBuffer bytes, boolean requestsWait) {}
+  record Fetched(ByteBuffer bytes, long peerNanos, boolean requestsWait) {}
 }

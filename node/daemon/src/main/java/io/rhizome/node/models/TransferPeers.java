@@ -85,15 +85,17 @@ final class TransferPeers {
   /**
    * The reason why a node must not get the files of a model.
    *
-   * @throws ModelException {@code UNAVAILABLE} if gossip has not told this node where it is
+   * @throws ModelException {@code UNAVAILABLE} if that depends on its place, of which gossip has
+   *     not told yet
    */
   Optional<String> objection(NodeId node, String model) throws ModelException {
     Optional<Member> peer = member(node);
-    if (peer.isEmpty()) {
+    Optional<String> objection = rules.objection(peer.orElse(null), model);
+    if (peer.isEmpty() && objection.isPresent()) {
       throw new ModelException(
           ModelException.Code.UNAVAILABLE, "node " + node.shortName() + " is not known here yet");
     }
-    return rules.objection(peer.get(), model);
+    return objection;
   }
 
   private Optional<Member> member(NodeId node) {

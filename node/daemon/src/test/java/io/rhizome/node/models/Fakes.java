@@ -269,7 +269,7 @@ final class Fakes {
       if (flipping.contains(holder)) {
         bytes[0] ^= 1;
       }
-      return CompletableFuture.supplyAsync(() -> new Fetched(ByteBuffer.wrap(bytes), false));
+      return CompletableFuture.supplyAsync(() -> new Fetched(ByteBuffer.wrap(bytes), 0, false));
     }
   }
 

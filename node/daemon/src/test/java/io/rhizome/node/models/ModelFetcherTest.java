@@ -9,8 +9,6 @@ import static io.rhizome.node.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.rhizome.gossip.Member;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
@@ -219,7 +217,9 @@ class ModelFetcherTest {
     membership.holder(1, second).holder(2);
     source.holder(1, second, "better");
     done(models.load("digits", 2, step -> {}));
-    models.setTransferRules(new KeptFrom(node(2)));
+    models.setTransferRules(
+        (peer, model) ->
+            Optional.of("it is abroad").filter(why -> peer == null || peer.id().equals(node(2))));
     ModelExports exports = models.exports();
     Digest file = Digest.sha256(bytes("better"));
     ChunkIndex index = exports.index(node(1), file);
@@ -236,18 +236,6 @@ class ModelFetcherTest {
           .isThrownBy(call)
           .withMessageContaining("a Route keeps 'digits' from node " + node(2).shortName())
           .returns(Code.FORBIDDEN, ModelException::code);
-    }
-  }
-
-  private record KeptFrom(NodeId node) implements TransferRules {
-    @Override
-    public Optional<String> objection(Member peer, String model) {
-      return peer.id().equals(node) ? Optional.of("it is abroad") : Optional.empty();
-    }
-
-    @Override
-    public double price(String site, long bytes) {
-      return 0;
     }
   }
 

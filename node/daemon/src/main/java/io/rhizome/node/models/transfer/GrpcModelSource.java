@@ -153,7 +153,10 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
             throw new IllegalArgumentException(
                 "sent %d bytes, not %d".formatted(response.getData().size(), range.length()));
           }
-          return new Fetched(response.getData().asReadOnlyByteBuffer(), response.getRequestsWait());
+          return new Fetched(
+              response.getData().asReadOnlyByteBuffer(),
+              response.getClockNanos(),
+              response.getRequestsWait());
         });
   }
 

@@ -112,6 +112,7 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
                 .setData(
                     UnsafeByteOperations.unsafeWrap(
                         models.range(caller, SwarmMessages.range(request))))
+                .setClockNanos(System.nanoTime())
                 .setRequestsWait(models.requestsWait())
                 .build());
   }

@@ -4,10 +4,12 @@ package io.rhizome.node.models.transfer;
 import io.rhizome.gossip.Member;
 import io.rhizome.node.models.TransferRules;
 import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.SiteFacts;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies Routes and Sites to transfers. Files go where the Routes for all tenants let the model
@@ -18,12 +20,12 @@ import java.util.function.Supplier;
 record PolicyTransferRules(PolicyRouting routing, Supplier<SiteFacts> ownSite)
     implements TransferRules {
   @Override
-  public Optional<String> objection(Member peer, String model) {
+  public Optional<String> objection(@Nullable Member peer, String model) {
     return Optional.ofNullable(
         routing
             .rules(Request.entering(model, 0, 0))
             .closedFor("")
-            .objectionToRun(routing.place(peer, peer)));
+            .objectionToRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
   }
 
   @Override

@@ -45,7 +45,7 @@ final class SwarmMessages {
     return ChunkHoldings.newBuilder()
         .setHave(encode(holdings.have()))
         .setFetching(encode(holdings.fetching()))
-        .setReceivedBytes(holdings.receivedBytes())
+        .setProgress(holdings.progress())
         .build();
   }
 
@@ -53,7 +53,7 @@ final class SwarmMessages {
     return new Holdings(
         bitmap("have", message.getHave()),
         bitmap("fetching", message.getFetching()),
-        message.getReceivedBytes());
+        message.getProgress());
   }
 
   static ExchangeHoldingsResponse encode(Offer offer) {
