@@ -11,13 +11,32 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
-/**
- * Creates a runnable TorchScript model of any size by adding a file of random bytes to its archive.
- */
+/** Creates runnable models of any size. */
 public final class PaddedModel {
+  /** Field 100 of a protobuf message, with a length before its bytes. */
+  private static final int UNKNOWN_FIELD_TAG = (100 << 3) | 2;
+
   private PaddedModel() {}
 
-  /** Copies a model and adds padding drawn from {@code random}. */
+  /** Copies an ONNX model, and appends the padding as a field that ONNX does not know. */
+  public static void writeOnnx(Path model, Path target, byte[] padding) throws IOException {
+    try (OutputStream file = Files.newOutputStream(target)) {
+      Files.copy(model, file);
+      writeVarint(file, UNKNOWN_FIELD_TAG);
+      writeVarint(file, padding.length);
+      file.write(padding);
+    }
+  }
+
+  private static void writeVarint(OutputStream out, int value) throws IOException {
+    int rest = value;
+    for (; rest >= 0x80; rest >>>= 7) {
+      out.write(rest | 0x80);
+    }
+    out.write(rest);
+  }
+
+  /** Copies a TorchScript model, and adds a file of random bytes to its archive. */
   public static void write(Path model, Path target, int paddingBytes, Random random)
       throws IOException {
     byte[] padding = new byte[paddingBytes];
