@@ -9,6 +9,7 @@ external.onnx  adds weights that lie in external.onnx_data; lists them as an inp
 sequence.onnx  answers with a sequence, which is not a tensor
 zipmap.onnx    negates rows of three numbers, and makes a map of each, as the classifiers of skl2onnx do
 words.onnx     lowers words in the default locale, marks two of them, and makes a map with emoji as keys of each row
+categories.onnx  marks one of two words, and fails for others, as the default OneHotEncoder of scikit-learn does
 one_row.onnx   answers one label for each row, and declares one in all, as exporters do that tried one row
 photo.onnx     takes the mean of an image of three channels; its file has names for all dimensions, but no sizes
 decoder.onnx   adds up tokens that a mask of old and new ones keeps; its file names the mask's length as a sum
@@ -152,4 +153,11 @@ zip_map(
     tensor("text", T.STRING, ["batch"]),
     T.STRING,
     classlabels_strings=["\U0001F44D", "\U0001F44E"],
+)
+zip_map(
+    "categories",
+    [helper.make_node("OneHotEncoder", ["mood"], ["scores"], domain="ai.onnx.ml", cats_strings=["bad", "ok"], zeros=0)],
+    tensor("mood", T.STRING, ["batch"]),
+    T.INT64,
+    classlabels_int64s=[0, 1],
 )

@@ -8,6 +8,9 @@ public final class InferenceException extends Exception {
   /** The start of errors for an input whose working memory is lacking. */
   public static final String LONG_INPUT = "an input of this length takes about ";
 
+  /** The start of errors for a value that a model's encoder of categories does not know. */
+  public static final String UNKNOWN_CATEGORY = "an input has an unknown category";
+
   private static final long serialVersionUID = 1L;
 
   /** The kind of failure. The node maps each to a gRPC and an HTTP status. */

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.backend;
 
 import ai.onnxruntime.OrtException;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,6 +17,18 @@ final class OnnxErrors {
       Pattern.compile("Failed to construct locale with name: ?([^:]*)");
 
   private OnnxErrors() {}
+
+  /** Converts the failure of a call. An unknown category is the client's error. */
+  static InferenceException ofCall(OrtException e) {
+    if (String.valueOf(e.getMessage()).contains("Unknown Category and zeros = 0")) {
+      return new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "%s: send only values that the model was trained with, or train it with OneHotEncoder(handle_unknown=\"ignore\"). %s"
+              .formatted(InferenceException.UNKNOWN_CATEGORY, brief(e)),
+          e);
+    }
+    return new InferenceException(code(e, Code.MODEL_FAILED), brief(e), e);
+  }
 
   /** Returns whether a model's StringNormalizer needs a locale that the machine lacks. */
   static boolean lacksLocale(OrtException e) {

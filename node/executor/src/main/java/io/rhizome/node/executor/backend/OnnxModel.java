@@ -81,7 +81,7 @@ final class OnnxModel implements LoadedModel {
         return tensors;
       }
     } catch (OrtException e) {
-      throw new InferenceException(OnnxErrors.code(e, Code.MODEL_FAILED), OnnxErrors.brief(e), e);
+      throw OnnxErrors.ofCall(e);
     } finally {
       arguments.values().forEach(OnnxTensor::close);
     }

@@ -158,7 +158,11 @@ final class WarmUp {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;
       }
-      throw unloadable(resident.manifest(), sizes, String.valueOf(e.getMessage()), e);
+      String why = String.valueOf(e.getMessage());
+      // A model with categories is right to refuse zeros and empty texts.
+      if (!why.startsWith(InferenceException.UNKNOWN_CATEGORY)) {
+        throw unloadable(resident.manifest(), sizes, why, e);
+      }
     }
   }
 

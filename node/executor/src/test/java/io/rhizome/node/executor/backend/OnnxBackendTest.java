@@ -91,6 +91,20 @@ class OnnxBackendTest {
   }
 
   @Test
+  void loadsAModelThatRefusesUnknownCategories() throws Exception {
+    load("categories", "mood:BYTES[-1]", "probabilities:FP32[-1,-1]");
+    Tensor known = ByteStrings.ofTexts("mood", List.of(1L), List.of("ok"));
+    Tensor unknown = ByteStrings.ofTexts("mood", List.of(1L), List.of("fine"));
+
+    Tensor answer = infer(executor, request(id("categories"), known)).outputs().get(0);
+    InferenceException failure = infer(executor, request(id("categories"), unknown)).failure();
+
+    assertThat(ModelFixtures.floats(answer)).containsExactly(0, 1);
+    assertThat(failure.code()).isEqualTo(Code.INVALID_ARGUMENT);
+    assertThat(failure).hasMessageContaining("an input has an unknown category");
+  }
+
+  @Test
   void lowersWordsWhateverLocalesTheMachineHas() throws Exception {
     load("words", "text:BYTES[-1]", "probabilities:FP32[-1,-1]");
 
