@@ -48,6 +48,15 @@ class DownloadSimulationTest {
   }
 
   @Test
+  void doesNotMistakeBusyProcessorsForAThinLink() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a).nanosPerMessage = SECOND / 50;
+    fetch(swarm, a, b, b, c, c).forEach(node -> node.nanosPerMessage = SECOND / 50);
+
+    assertThat(swarm.finish()).isLessThan(3 * lineSeconds(swarm, a));
+  }
+
+  @Test
   void fillsAThinLinkWithoutFillingItsQueue() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 1);
     Site thin = new Site("thin", 64_000, 390);

@@ -137,7 +137,7 @@ final class SimulatedSwarm {
 
   /** Delivers a message, unless a link or its receiver is down. Both uplinks send at once. */
   private void send(Node from, Node to, int payloadBytes, Runnable arrive) {
-    Runnable ifAlive = () -> runIf(to.alive, arrive);
+    Runnable ifAlive = () -> to.process(arrive);
     long now = time.nowNanos();
     if (from.site.equals(to.site)) {
       events.at(now + LAN_NANOS + payloadBytes * 8L, ifAlive);
@@ -174,6 +174,10 @@ final class SimulatedSwarm {
     final BitSet have = new BitSet();
     Conduct conduct = Conduct.HONEST;
     long maxRate;
+
+    /** The mean time that a message takes on a busy processor. */
+    long nanosPerMessage;
+
     boolean complete;
     String failure = "";
     long receivedBytes;
@@ -184,6 +188,8 @@ final class SimulatedSwarm {
     private @Nullable Download download;
     private boolean alive = true;
     private long diedAt;
+    private long freeAt;
+    private long messageArrivedAt;
     private long tickAt;
 
     private Node(NodeId id, Site site) {
@@ -210,6 +216,18 @@ final class SimulatedSwarm {
       tickAt = Long.MAX_VALUE;
       events.at(time.nowNanos(), () -> listPeers(started));
       return this;
+    }
+
+    /** Handles a message once the processor is free for it. */
+    private void process(Runnable message) {
+      long arrivedAt = time.nowNanos();
+      freeAt = Math.max(freeAt, arrivedAt) + random.nextLong(2 * nanosPerMessage + 1);
+      events.at(
+          freeAt,
+          () -> {
+            messageArrivedAt = arrivedAt;
+            runIf(alive, message);
+          });
     }
 
     void kill() {
@@ -331,7 +349,7 @@ final class SimulatedSwarm {
         if (sender.conduct == Conduct.SENDS_WRONG_BYTES) {
           wrong.set(ask.chunk());
         }
-        apply(of, now -> of.onRange(now, ask, new Arrival(now, answeredAt, false)));
+        apply(of, now -> of.onRange(now, ask, new Arrival(messageArrivedAt, answeredAt, false)));
       }
     }
   }

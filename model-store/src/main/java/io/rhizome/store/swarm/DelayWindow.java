@@ -45,6 +45,7 @@ final class DelayWindow {
   private double roundRate;
   private long roundLatency = Long.MAX_VALUE;
   private long roundExcused = Long.MAX_VALUE;
+  private long earlierExcused;
   private long roundAt;
   private int roundSamples;
 
@@ -82,9 +83,9 @@ final class DelayWindow {
     return rate() == 0 ? 0 : (long) (bytes / rate() * NANOS_PER_SECOND);
   }
 
-  /** The size of a request that is short beside the target. */
+  /** The size of a request that is short beside the target. Busy nodes get fewer, larger ones. */
   long rangeBytes() {
-    long byRate = (long) (rate() * RANGE_NANOS / NANOS_PER_SECOND);
+    long byRate = (long) (rate() * (RANGE_NANOS + earlierExcused) / NANOS_PER_SECOND);
     return Math.min(Chunker.MAX_BYTES, Math.min(Math.max(byRate, leastRangeBytes()), window / 2));
   }
 
@@ -122,10 +123,11 @@ final class DelayWindow {
   /**
    * Handles an answer.
    *
-   * @param requestDelay the time that the request waited on its way. Fewer answers would not
-   *     shorten that queue, so it counts as part of the empty path.
+   * @param elsewhere the time that the request waited on its way, or that it or its answer waited
+   *     for a processor. Fewer bytes would not shorten those queues, so it counts as part of the
+   *     empty path.
    */
-  void onAnswer(long nowNanos, Flight flight, long requestDelay) {
+  void onAnswer(long nowNanos, Flight flight, long elsewhere) {
     boolean limiting = 2 * inFlight >= window;
     inFlight -= flight.bytes();
     delivered += flight.bytes();
@@ -133,7 +135,7 @@ final class DelayWindow {
     double sample = (delivered - flight.deliveredBefore()) * NANOS_PER_SECOND / latency;
     roundRate = Math.max(roundRate, sample);
     peak.add(nowNanos, (long) -sample);
-    long excused = Math.min(requestDelay, latency - base.get());
+    long excused = Math.min(elsewhere, latency - base.get());
     roundLatency = Math.min(roundLatency, latency - excused);
     roundExcused = Math.min(roundExcused, excused);
     if (slowStart && limiting && latency - excused <= allowedNanos()) {
@@ -160,6 +162,7 @@ final class DelayWindow {
     }
     window = Math.min(maxBytes, Math.max(window, Math.max(MIN_BYTES, 2 * leastRangeBytes())));
     earlierRate = roundRate;
+    earlierExcused = roundExcused;
     roundRate = 0;
     roundExcused = Long.MAX_VALUE;
     roundLatency = Long.MAX_VALUE;

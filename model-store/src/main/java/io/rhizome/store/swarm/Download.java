@@ -212,8 +212,9 @@ public final class Download {
       return List.of();
     }
     Neighbour peer = open.peer();
+    long waited = nowNanos - arrival.arrivedAt();
     peer.path.window.onAnswer(
-        arrival.arrivedAt(), open.flight(), peer.requestDelay(open.flight().sentAt(), arrival));
+        nowNanos, open.flight(), waited + peer.requestDelay(open.flight().sentAt(), arrival));
     peer.failures = 0;
     peer.requestsWait = arrival.requestsWait();
     open.assembly().onArrived(ask);
