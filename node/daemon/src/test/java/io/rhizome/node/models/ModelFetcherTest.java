@@ -147,7 +147,7 @@ class ModelFetcherTest {
     source.silent((peer, chunk) -> peer.equals(node(1)));
     models.close();
     Duration limit = Duration.ofSeconds(30);
-    Duration stall = Duration.ofSeconds(1);
+    Duration stall = Duration.ofSeconds(10);
     models =
         open(new ModelsConfig(8, 100, 8, limit, limit, stall, limit, 0, DeviceChoice.AUTO), source);
 
