@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,7 @@ final class EngineAttempts implements StreamHandle {
           (thread, error) -> log.error("unexpected error in an engine attempt", error));
 
   private StreamHandle current = StreamHandle.NONE;
+  private @Nullable EngineFailure failed;
   private int allowed;
   private boolean answering;
   private boolean cancelled;
@@ -70,7 +72,7 @@ final class EngineAttempts implements StreamHandle {
   /** Gives the request the engine's own name for the model. Runs on any thread. */
   private void rename(Offer offer) {
     try {
-      EngineRequest named = request.withModel(offer.model().ownName());
+      EngineRequest named = request.withModel(offer.model().requestName());
       context.execute(() -> send(offer, named));
     } catch (MalformedException e) {
       EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
@@ -132,10 +134,13 @@ final class EngineAttempts implements StreamHandle {
     public void onFailed(EngineFailure failure) {
       context.execute(
           () -> {
-            if (answering || cancelled || !offers.hasNext()) {
+            failed = failed == null ? failure : failed.or(failure);
+            if (answering || cancelled) {
               reply.onFailed(failure);
-            } else {
+            } else if (offers.hasNext()) {
               next();
+            } else {
+              reply.onFailed(failed);
             }
           });
     }

@@ -88,6 +88,7 @@ final class EngineHttp implements AutoCloseable {
         RequestHeaders.builder(
             HttpMethod.valueOf(request.method()), engine.path() + request.path());
     request.headers().forEach(headers::set);
+    headers.remove(EngineRequest.INSIST);
     HttpResponse response = execute(engine, key, headers, request.body(), Duration.ZERO, 0);
     EngineResponseReader stream = new EngineResponseReader(engine.toString(), response, reply);
     response.subscribe(stream);

@@ -326,7 +326,10 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   @Override
   public List<String> ownNames(String model) {
-    return offers(model).stream().map(offer -> offer.model().ownName()).distinct().toList();
+    return offers(model).stream()
+        .flatMap(offer -> Stream.of(offer.model().ownName(), offer.model().requestName()))
+        .distinct()
+        .toList();
   }
 
   @Override
@@ -413,18 +416,21 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
               .formatted(Excerpt.of(request.method() + " " + request.path()));
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
     }
-    RequestNeeds needs = RequestNeeds.of(request.body());
-    List<Offer> able =
-        open.stream().filter(offer -> needs.objection(offer.model()).isEmpty()).toList();
-    if (able.isEmpty()) {
-      Offer first = open.get(0);
-      String why =
-          "%s cannot answer this with '%s': %s"
-              .formatted(first.engine().settings.address(), model, needs.objection(first.model()));
-      reply.onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0));
-      return StreamHandle.NONE;
+    RequestNeeds needs =
+        EnginePaths.runsModel(request) ? RequestNeeds.of(request.body()) : RequestNeeds.NONE;
+    // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
+    List<Offer> ordered =
+        open.stream()
+            .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
+            .toList();
+    Offer first = ordered.get(0);
+    String objection = needs.objection(first.model());
+    if (!objection.isEmpty() && !request.insists() && isServedByPeer(model)) {
+      return EngineFailure.declined(first.engine().settings.address().toString(), model, objection)
+          .report(reply);
     }
-    EngineAttempts attempts = new EngineAttempts(able, request, requester, ports.threads(), reply);
+    EngineAttempts attempts =
+        new EngineAttempts(ordered, request, requester, ports.threads(), reply);
     attempts.start();
     return attempts;
   }
@@ -437,12 +443,16 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   /** Returns whether an engine other than that, here or at another node, answers for a model. */
   private boolean isServedBesides(AttachedEngine silent, String model) {
-    MembershipView members = ports.membership().get();
     return offers(model).stream().anyMatch(offer -> offer.engine() != silent)
-        || members.members().values().stream()
-            .filter(member -> member.status().usable() && !member.id().equals(members.self()))
-            .flatMap(member -> member.state().models().stream())
-            .anyMatch(held -> held.model().equals(model) && held.state().isServed());
+        || isServedByPeer(model);
+  }
+
+  private boolean isServedByPeer(String model) {
+    MembershipView members = ports.membership().get();
+    return members.members().values().stream()
+        .filter(member -> member.status().usable() && !member.id().equals(members.self()))
+        .flatMap(member -> member.state().models().stream())
+        .anyMatch(held -> held.model().equals(model) && held.state().isServed());
   }
 
   /** The engines that serve a model, the one that answers soonest first. */

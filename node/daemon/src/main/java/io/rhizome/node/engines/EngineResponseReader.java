@@ -11,11 +11,11 @@ import io.netty.channel.ConnectTimeoutException;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineFailure.Kind;
 import io.rhizome.node.engines.call.EngineListener;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The response of an engine to one request. The head is held back until the first body bytes
- * arrive: some engines send it before they start to work, and until then the request can still be
- * retried. An error response is read completely, to decide whether to retry.
+ * The response of an engine to one request. The head is held back until the answer {@linkplain
+ * StreamStart begins}: some engines send it before they start to work, and until then the request
+ * can still be retried. An error response is read completely, to decide whether to retry.
  *
  * <p>The state changes in the {@link SynchronizationContext} only.
  */
@@ -38,8 +38,11 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
   private static final Logger log = LoggerFactory.getLogger(EngineResponseReader.class);
   private static final int FIRST_ERROR_STATUS = 400;
 
-  /** Longer error responses are forwarded without inspection. */
-  private static final int MAX_ERROR_BYTES = 64 << 10;
+  /** Longer errors and openings are forwarded without inspection. */
+  private static final int MAX_HELD_BYTES = 64 << 10;
+
+  /** Bounds the work for an opening that arrives in tiny pieces. */
+  private static final int MAX_INSPECTIONS = 64;
 
   private final String engine;
   private final HttpResponse response;
@@ -48,7 +51,12 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
       new SynchronizationContext((thread, error) -> onDefect(error));
 
   private final Queue<byte[]> chunks = new ArrayDeque<>();
-  private final ByteArrayOutputStream errorBody = new ByteArrayOutputStream();
+
+  /** The start of the body, until the head is passed on. */
+  private ByteArrayOutputStream held = new ByteArrayOutputStream(0);
+
+  private StreamStart start = StreamStart.UNDECIDED;
+  private int inspections;
   private @Nullable Subscription source;
   private @Nullable ResponseHeaders head;
   private boolean headPassed;
@@ -115,37 +123,58 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
         () -> {
           complete = true;
           ResponseHeaders found = head;
-          if (!headPassed && found != null && isError(found)) {
-            onWholeError(found);
+          if (!headPassed && found != null && !ended) {
+            onWholeResponse(found);
           }
           forwardChunks();
         });
   }
 
-  private static boolean isError(ResponseHeaders found) {
-    return found.status().code() >= FIRST_ERROR_STATUS;
+  private boolean isError(ResponseHeaders found) {
+    return found.status().code() >= FIRST_ERROR_STATUS || start == StreamStart.ERROR;
   }
 
   private void onBytes(byte[] bytes) {
-    if (headPassed || head == null || !isError(head)) {
+    ResponseHeaders found = head;
+    if (headPassed || found == null) {
       chunks.add(bytes);
       return;
     }
-    errorBody.writeBytes(bytes);
-    if (errorBody.size() > MAX_ERROR_BYTES) {
-      chunks.add(errorBody.toByteArray());
+    if (held.size() + bytes.length > MAX_HELD_BYTES) {
+      releaseHeld();
+      chunks.add(bytes);
+      return;
+    }
+    held.writeBytes(bytes);
+    if (!isError(found)) {
+      start =
+          ++inspections > MAX_INSPECTIONS ? StreamStart.ANSWER : StreamStart.of(held.toByteArray());
+    }
+    if (start == StreamStart.ANSWER) {
+      releaseHeld();
     }
   }
 
-  private void onWholeError(ResponseHeaders found) {
-    byte[] body = errorBody.toByteArray();
+  private void releaseHeld() {
+    if (held.size() > 0) {
+      chunks.add(held.toByteArray());
+      held = new ByteArrayOutputStream(0);
+    }
+  }
+
+  /** Handles a response that ended before its head was passed on. */
+  private void onWholeResponse(ResponseHeaders found) {
     Optional<EngineFailure> failure =
-        EngineErrors.failure(engine, found, new String(body, StandardCharsets.UTF_8));
+        isError(found)
+            ? EngineErrors.failure(
+                engine,
+                new ErrorResponse(found.status().code(), headers(found), held.toByteArray()))
+            : Optional.empty();
     if (failure.isPresent()) {
       end();
       reply.onFailed(failure.get());
-    } else if (body.length > 0) {
-      chunks.add(body);
+    } else {
+      releaseHeld();
     }
   }
 

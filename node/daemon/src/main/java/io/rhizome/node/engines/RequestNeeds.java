@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
  * @param tools whether the model may call tools
  */
 record RequestNeeds(long tokens, boolean images, boolean tools) {
+  /** The needs of a request that runs no model, such as a count of tokens. */
+  static final RequestNeeds NONE = new RequestNeeds(0, false, false);
+
   /** Words of English have about four and a half characters a token, other texts fewer. */
   private static final int MAX_CHARACTERS_PER_TOKEN = 6;
 

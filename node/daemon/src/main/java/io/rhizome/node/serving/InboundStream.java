@@ -21,4 +21,8 @@ public record InboundStream(
     Request request,
     long deadlineNanos,
     Timers timers,
-    @Nullable TraceContext caller) {}
+    @Nullable TraceContext caller) {
+  InboundStream with(EngineRequest other) {
+    return new InboundStream(other, request, deadlineNanos, timers, caller);
+  }
+}

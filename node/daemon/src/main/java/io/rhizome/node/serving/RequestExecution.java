@@ -107,6 +107,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
   final void restart(Request next, Dispatch dispatch) {
     request = next;
     finalError = null;
+    rejections = 0;
+    unsuitableCount = 0;
+    unsuitable = null;
     driver = new DispatchDriver(this, domain.peers(), next, dispatch);
     driver.start();
   }
@@ -234,7 +237,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   /** Handles a failed attempt. {@code report} is null unless a peer sent one. */
-  final void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
+  void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
     if (driver.isPending(attempt)) {
       if (error.code().failure() == Failure.Kind.FINAL) {
         finalError = error;

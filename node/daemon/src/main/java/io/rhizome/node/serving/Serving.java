@@ -265,16 +265,14 @@ public final class Serving {
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),
             inbound.caller());
-    Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
     activeRequests.incrementAndGet();
-
     StreamExecution execution =
         new StreamExecution(
             context,
             limited,
             () -> release(hold),
             () -> waitingStreams.leave(request, bytes),
-            dispatch,
+            () -> dispatch(limited.request(), limited.deadlineNanos(), limits),
             new PolicyRequester(
                 limited.request(), limited.deadlineNanos(), hold, access, routing, membership),
             reply);

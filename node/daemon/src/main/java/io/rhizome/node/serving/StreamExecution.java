@@ -15,14 +15,18 @@ import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.node.serving.stats.ModelCounters;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
+import io.rhizome.scheduler.DispatchError;
 import io.rhizome.scheduler.Step;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Executes a request for an engine's model and streams the response. */
 final class StreamExecution extends RequestExecution implements StreamHandle {
-  private final InboundStream inbound;
+  private InboundStream inbound;
+  private final Supplier<Dispatch> dispatches;
+  private EngineRefusals refusals = new EngineRefusals();
   private final StreamReply reply;
 
   /** Runs once, when an engine starts to respond or the request ends before that. */
@@ -49,10 +53,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
       InboundStream inbound,
       Runnable release,
       Runnable onWaitEnded,
-      Dispatch dispatch,
+      Supplier<Dispatch> dispatches,
       Requester requester,
       StreamReply reply) {
-    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
+    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatches.get());
+    this.dispatches = dispatches;
     this.inbound = inbound;
     this.reply = reply;
     this.onWaitEnded = onWaitEnded;
@@ -106,6 +111,27 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   @Override
   RemoteAttempt newAttempt(Step.Forward step) {
     return new Remote(step);
+  }
+
+  @Override
+  void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
+    if (driver().isPending(attempt)) {
+      refusals.add(error);
+    }
+    super.onFailure(attempt, error, report);
+  }
+
+  @Override
+  public void onFailed(DispatchError error) {
+    if (request().isEntering()
+        && !inbound.message().insists()
+        && refusals.callsForInsisting(error)) {
+      inbound = inbound.with(inbound.message().insisting());
+      refusals = new EngineRefusals();
+      restart(request(), dispatches.get());
+    } else {
+      end(errorOf(error).with(refusals.response(error)));
+    }
   }
 
   @Override
@@ -219,9 +245,12 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
     @Override
     public void onFailed(EngineFailure failure) {
-
       ServingError error =
-          new ServingError(errorCode(failure.kind()), failure.message(), failure.retryNanos());
+          new ServingError(
+              errorCode(failure.kind()),
+              failure.message(),
+              failure.retryNanos(),
+              failure.response());
       context.execute(() -> onFailure(this, error, null));
     }
   }

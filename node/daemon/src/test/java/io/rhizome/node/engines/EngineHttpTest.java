@@ -12,6 +12,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -117,6 +118,28 @@ class EngineHttpTest {
       send(server).request(10);
 
       assertThat(reply.next()).startsWith("BROKEN " + server.address());
+    }
+  }
+
+  @Test
+  void holdsTheOpeningOfAStreamUntilTheAnswerBegins() throws Exception {
+    String opening = "event: response.created\ndata: {\"error\":null}\n\n: ping\n\n";
+    String start = STREAM_HEAD + chunk(opening.substring(0, 9)) + chunk(opening.substring(9));
+    String error = "event: error\ndata: {\"message\":\"the engine died\"}\n\n";
+    String token = "event: response.output_text.delta\ndata: {}\n\n";
+    for (String rest : List.of("", chunk(error) + chunk(""))) {
+      try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, start + rest))) {
+        send(server).request(10);
+
+        assertThat(reply.next()).startsWith("BROKEN " + server.address());
+      }
+    }
+    try (ScriptedServer server =
+        new ScriptedServer((out, self) -> write(out, start + chunk(token) + chunk("")))) {
+      send(server).request(10);
+
+      assertThat(reply.next()).startsWith("head 200");
+      assertThat(reply.next()).isEqualTo("chunk " + opening + token);
     }
   }
 

@@ -14,7 +14,9 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.call.EngineModel;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
@@ -303,13 +305,20 @@ class EngineRegistryTest {
   }
 
   @Test
-  void refusesAPromptThatDoesNotFit() throws Exception {
+  void letsTheEngineDecideOnALongPromptUnlessAPeerMayDoBetter() throws Exception {
     EngineRegistry engines = engines();
     engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    String prompt = "word ".repeat(200);
+    assertThat(ask(engines, prompt)).isEqualTo("chunk one");
 
-    assertThat(ask(engines, "word ".repeat(200)))
+    members =
+        membersWith(List.of(EngineResidency.of("llama3.2-3b", "", "far", EngineModel.named("m"))));
+
+    assertThat(ask(engines, prompt))
         .startsWith("UNSUITABLE")
         .endsWith("its context has 100 tokens, and the prompt about 168");
+    assertThat(ask(engines, "/v1/messages/count_tokens", FakeRequester.ANONYMOUS, prompt))
+        .isEqualTo("chunk one");
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.EngineFailure;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
@@ -190,6 +191,35 @@ class StreamingTest {
     mesh.streamed.get(1).result.onBroken("connection reset", false);
 
     assertThat(other.error().code()).isEqualTo(ErrorCode.UNAVAILABLE);
+  }
+
+  @Test
+  void insistsIfAllNodesDeclineAndThenPassesOnTheEnginesError() {
+    mesh.holds(A, Status.ALIVE, 1);
+    EngineFailure declined = EngineFailure.declined("e", "m", "too long");
+    ErrorResponse tooLong = new ErrorResponse(400, Map.of(), text("too long"));
+    ErrorResponse noPath = new ErrorResponse(404, Map.of(), text("no such path"));
+    StreamClient client = streamWithUnansweredProbes(mesh);
+    mesh.engines.calls.get(0).reply.onFailed(declined);
+    mesh.streamed
+        .get(0)
+        .result
+        .onFailure(
+            new ServingError(ErrorCode.UNSUITABLE, declined.message()), report(Outcome.REFUSED));
+
+    assertThat(mesh.engines.calls.get(1).request.insists()).isTrue();
+    mesh.engines
+        .calls
+        .get(1)
+        .reply
+        .onFailed(new EngineFailure(EngineFailure.Kind.UNSUITABLE, "e", 0, tooLong));
+    mesh.streamed
+        .get(1)
+        .result
+        .onFailure(
+            new ServingError(ErrorCode.UNAVAILABLE, "e", 0, noPath), report(Outcome.REFUSED));
+
+    assertThat(client.error().response()).isSameAs(tooLong);
   }
 
   @Test

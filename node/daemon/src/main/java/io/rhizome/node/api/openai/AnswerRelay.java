@@ -3,6 +3,7 @@ package io.rhizome.node.api.openai;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
 import java.io.ByteArrayOutputStream;
@@ -155,20 +156,38 @@ public final class AnswerRelay {
           fail(new ServingError(ErrorCode.MAY_HAVE_RUN, "the engine ended its answer too early"));
         }
       }
-      case REFUSED -> fail(new ServingError(refusalCode, refusalText()));
+      case REFUSED -> endRefusal();
       default -> finish();
     }
   }
 
-  /** The message of an engine's error, or all of it if its form is unknown. */
-  private String refusalText() {
+  /**
+   * Sends the engine's error as an event: unchanged if it has the API's form, else as a message.
+   */
+  private void endRefusal() {
     String text = refusal.toString(StandardCharsets.UTF_8);
-    try {
-      JsonNode error = JSON.readTree(text).path("error");
+    JsonNode body = parse(text);
+    JsonNode error = body.path("error");
+    boolean fits =
+        switch (route.style()) {
+          case OPENAI -> error.isObject();
+          case ANTHROPIC -> error.isObject() && body.has("type");
+          case OLLAMA -> error.isTextual();
+        };
+    if (fits && body instanceof ObjectNode event) {
+      client.send(route.style().event(event).getBytes(StandardCharsets.UTF_8));
+      finish();
+    } else {
       String message = error.path("message").asText(error.asText());
-      return message.isEmpty() ? text : message;
+      fail(new ServingError(refusalCode, message.isEmpty() ? text : message));
+    }
+  }
+
+  private static JsonNode parse(String text) {
+    try {
+      return JSON.readTree(text);
     } catch (IOException e) {
-      return text;
+      return JSON.missingNode();
     }
   }
 

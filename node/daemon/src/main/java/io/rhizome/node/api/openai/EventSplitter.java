@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.node.engines.call.JsonRequestBody;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Splits a stream into whole events, so that a client gets no partial event if the engine dies. A
@@ -20,9 +17,7 @@ final class EventSplitter {
   /** Enough bytes to recognise the end of an event whose other bytes have passed. */
   private static final int END_BYTES = 4;
 
-  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
   private static final byte[] NOTHING = {};
-  private static final String DATA = "data:";
   private static final String USAGE = "\"usage\"";
 
   private final boolean eventPerLine;
@@ -112,31 +107,14 @@ final class EventSplitter {
     if (!new String(events, StandardCharsets.ISO_8859_1).contains(USAGE)) {
       return events;
     }
-    ByteArrayOutputStream others = new ByteArrayOutputStream(events.length);
+    List<String> split = new ArrayList<>();
     int start = 0;
     for (int end = 1; end <= events.length; end++) {
       if (isEnd(events, end)) {
-        if (!isUsage(new String(events, start, end - start, StandardCharsets.UTF_8))) {
-          others.write(events, start, end - start);
-        }
+        split.add(new String(events, start, end - start, StandardCharsets.ISO_8859_1));
         start = end;
       }
     }
-    return others.toByteArray();
-  }
-
-  /** Returns whether an event of a chat or completion contains only usage. */
-  private static boolean isUsage(String event) {
-    if (!event.startsWith(DATA) || !event.contains(USAGE)) {
-      return false;
-    }
-    try {
-      JsonNode chunk = JSON.readTree(event.substring(DATA.length()));
-      return chunk.path("usage").isObject()
-          && chunk.path("choices").isArray()
-          && chunk.path("choices").isEmpty();
-    } catch (IOException e) {
-      return false;
-    }
+    return AddedUsage.remove(split).getBytes(StandardCharsets.ISO_8859_1);
   }
 }

@@ -16,8 +16,10 @@ import io.rhizome.node.api.openai.AnswerRelay;
 import io.rhizome.node.api.openai.ApiRoute;
 import io.rhizome.node.engines.call.EnginePaths;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.node.engines.call.RequestBody;
+import io.rhizome.node.engines.call.ShowRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.ingress.StreamBody;
@@ -122,9 +124,11 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     private final BodyReader.Body body;
     private final Map<String, String> passed = passed(headers);
     private @Nullable RequestBody fields;
+    private byte[] bytes;
 
     LanguageBody(BodyReader.Body body) {
       this.body = body;
+      this.bytes = body.bytes();
     }
 
     @Override
@@ -137,7 +141,14 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
       if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
         throw new MalformedException("engines get no requests for " + Excerpt.of(path));
       }
-      fields = RequestBody.read(passed, body.bytes());
+      if (path.equals("/api/show")) {
+        bytes = ShowRequest.withModel(bytes);
+      }
+      fields = RequestBody.read(passed, bytes);
+      // curl -d announces a form. vLLM and SGLang refuse that, and any other type but JSON's.
+      if (fields instanceof JsonRequestBody) {
+        passed.put("content-type", "application/json");
+      }
       String asked =
           fields
               .model()
@@ -152,7 +163,6 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     @Override
     public EngineRequest message() throws RefusedException {
       boolean streamed = Objects.requireNonNull(fields).isStreamed(route.streamedByDefault());
-      byte[] bytes = body.bytes();
       boolean usageAdded = false;
       if (streamed
           && route.offersUsage()
@@ -173,6 +183,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     @Override
     public void release() {
       fields = null;
+      bytes = new byte[0];
       body.release();
     }
   }
@@ -236,7 +247,14 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void fail(ServingError error) {
-    context.execute(() -> relay.fail(error));
+    ErrorResponse response = error.response();
+    if (response == null) {
+      context.execute(() -> relay.fail(error));
+    } else {
+      onHead(response.status(), response.headers());
+      onChunk(response.body());
+      onCompleted();
+    }
   }
 
   @Override

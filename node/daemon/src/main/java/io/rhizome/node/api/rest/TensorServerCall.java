@@ -12,13 +12,16 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.api.json.InferRequestReader;
 import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.ingress.StreamBody;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.reply.StreamReply;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -148,6 +151,15 @@ final class TensorServerCall implements StreamReply {
   public void fail(ServingError error) {
     // An abort ends the stream even if nobody reads it yet; a close would not.
     out.abort();
-    answer.complete(RestErrors.respond(ctx, error));
+    ErrorResponse response = error.response();
+    answer.complete(response == null ? RestErrors.respond(ctx, error) : asHttp(response));
+  }
+
+  private static HttpResponse asHttp(ErrorResponse response) {
+    ResponseHeadersBuilder head = ResponseHeaders.builder(response.status());
+    for (String name : List.of("content-type", "retry-after")) {
+      Optional.ofNullable(response.headers().get(name)).ifPresent(value -> head.set(name, value));
+    }
+    return HttpResponse.of(head.build(), HttpData.wrap(response.body()));
   }
 }

@@ -1,13 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.call;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The reason why an engine gave no complete response.
  *
  * @param message a readable description that names the engine
  * @param retryNanos the suggested retry delay of an overloaded engine, or 0
+ * @param response what the engine answered, if that is for the client to see
  */
-public record EngineFailure(Kind kind, String message, long retryNanos) {
+public record EngineFailure(
+    Kind kind, String message, long retryNanos, @Nullable ErrorResponse response) {
+  /**
+   * Part of the message of a {@linkplain #declined declined} request. Errors cross nodes as text.
+   */
+  public static final String DECLINED = " cannot answer this with ";
+
   /** The stage that a request had reached. */
   public enum Kind {
     /** The engine is at capacity. */
@@ -22,12 +31,36 @@ public record EngineFailure(Kind kind, String message, long retryNanos) {
     CANCELLED
   }
 
+  /** Creates a failure that the node found, without a response of the engine. */
+  public EngineFailure(Kind kind, String message, long retryNanos) {
+    this(kind, message, retryNanos, null);
+  }
+
+  /**
+   * Leaves a request to other nodes, whose engines may suit it better. If none takes it, the entry
+   * node {@linkplain EngineRequest#insisting insists}.
+   */
+  public static EngineFailure declined(String engine, String model, String why) {
+    return new EngineFailure(Kind.UNSUITABLE, engine + DECLINED + "'" + model + "': " + why, 0);
+  }
+
   public static EngineFailure noEngine(String model) {
     return new EngineFailure(Kind.REFUSED, "this node has no engine for model '" + model + "'", 0);
   }
 
   public static EngineFailure noMemory() {
     return new EngineFailure(Kind.OVERLOADED, "too many large requests wait at this node", 0);
+  }
+
+  /**
+   * Returns the failure to report after two engines failed a request. An engine that gave no
+   * response counts most, because it may take the request later.
+   */
+  public EngineFailure or(EngineFailure later) {
+    if (later.response == null) {
+      return later;
+    }
+    return response != null && response.or(later.response).equals(later.response) ? later : this;
   }
 
   /** Ends a request that no engine has received, and returns its call. */

@@ -5,6 +5,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.ParserThreads;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -21,6 +22,9 @@ import java.util.regex.Pattern;
  */
 @SuppressWarnings("ArrayRecordComponent") // Passed along once; never compared or hashed.
 public record EngineRequest(String method, String path, Map<String, String> headers, byte[] body) {
+  /** The header that makes a node give the request to its engines, whatever it expects of them. */
+  public static final String INSIST = "rhizome-insist";
+
   private static final Pattern MODEL_IN_PATH = Pattern.compile("(/v2/models/)[^/?]+(.*)");
 
   /** OpenAI's first API, which LocalAI still has, names the model in the path and in the body. */
@@ -50,6 +54,17 @@ public record EngineRequest(String method, String path, Map<String, String> head
   private byte[] bodyWithModel(String name) throws MalformedException {
     RequestBody fields = RequestBody.read(headers, body);
     return fields.model().equals(Optional.of(name)) ? body : fields.withModel(name);
+  }
+
+  /** Returns this request in a form that no node {@linkplain EngineFailure#declined declines}. */
+  public EngineRequest insisting() {
+    Map<String, String> more = new HashMap<>(headers);
+    more.put(INSIST, "true");
+    return new EngineRequest(method, path, more, body);
+  }
+
+  public boolean insists() {
+    return headers.containsKey(INSIST);
   }
 
   /** Returns whether the body is too large to be parsed on an event loop. */

@@ -144,7 +144,10 @@ public final class ForwardService {
     Request request = request(hop, message.body().length);
     return serving.stream(
         new InboundStream(message, request, deadline, loops.timers(), serving.caller(headers)),
-        new GrpcStreamReply(call, error -> trailers(serving.report(request, error, arrived))));
+        new GrpcStreamReply(
+            call,
+            headers.containsKey(GrpcStreamReply.TAKES_ERRORS),
+            error -> trailers(serving.report(request, error, arrived))));
   }
 
   private void refuse(ServerCall<?, ?> call, MalformedException why, long arrivedNanos) {

@@ -4,6 +4,7 @@ package io.rhizome.node.serving.forward;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.MalformedException;
@@ -22,6 +23,7 @@ class PeerFailures extends ClientStreamTracer.Factory {
   private static final Logger log = LoggerFactory.getLogger(PeerFailures.class);
 
   private volatile boolean sent;
+  private volatile @Nullable ErrorResponse response;
 
   @Override
   public ClientStreamTracer newClientStreamTracer(
@@ -37,12 +39,17 @@ class PeerFailures extends ClientStreamTracer.Factory {
     }
   }
 
+  /** Keeps the response of the peer's engine for the failure that follows it. */
+  void onEngineError(ErrorResponse engineResponse) {
+    response = engineResponse;
+  }
+
   void reportFailure(Status status, Metadata trailers, Failures result) {
     HopReport report = report(trailers);
     String description = status.getDescription() == null ? "" : status.getDescription();
     if (report != null) {
       ErrorCode code = ErrorCode.ofPeer(report.outcome(), status.getCode());
-      result.onFailure(new ServingError(code, description, report.retryNanos()), report);
+      result.onFailure(new ServingError(code, description, report.retryNanos(), response), report);
     } else if (InFlightBytes.isRefusal(description)) {
       result.onFailure(new ServingError(ErrorCode.OVERLOADED, description), null);
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {

@@ -10,6 +10,7 @@ import io.rhizome.mesh.v1.HttpRequest;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.serving.Forwarder.StreamResult;
 
@@ -40,6 +41,7 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
   }
 
   void start(Metadata headers, EngineRequest request) {
+    headers.put(GrpcStreamReply.TAKES_ERRORS, "1");
     call.start(this, headers);
     call.request(Integer.MAX_VALUE);
     call.sendMessage(
@@ -90,6 +92,10 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
     if (message.hasHead()) {
       HttpHead head = message.getHead();
       result.onHead(head.getStatus(), head.getHeadersMap());
+    } else if (message.hasError()) {
+      HttpHead head = message.getError().getHead();
+      byte[] body = message.getError().getBody().toByteArray();
+      failures.onEngineError(new ErrorResponse(head.getStatus(), head.getHeadersMap(), body));
     } else if (consumeCredit()) {
       result.onChunk(message.getChunk().toByteArray());
     } else {

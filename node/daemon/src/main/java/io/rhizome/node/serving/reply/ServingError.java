@@ -2,7 +2,9 @@
 package io.rhizome.node.serving.reply;
 
 import io.rhizome.node.access.AccessException;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.jobs.JobException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The failure of a request.
@@ -10,13 +12,25 @@ import io.rhizome.node.jobs.JobException;
  * @param message the cause, the nodes tried and the remedy; truncated to {@value #MAX_MESSAGE}
  *     characters because it is sent in headers
  * @param retryNanos the delay after which a retry may succeed; 0 if unknown
+ * @param response the engine's own error, which HTTP clients get in place of the code and message
  */
-public record ServingError(ErrorCode code, String message, long retryNanos) {
+public record ServingError(
+    ErrorCode code, String message, long retryNanos, @Nullable ErrorResponse response) {
   private static final int MAX_MESSAGE = 1_000;
+
+  /** Creates an error without an engine's response. */
+  public ServingError(ErrorCode code, String message, long retryNanos) {
+    this(code, message, retryNanos, null);
+  }
 
   /** Creates an error without a retry delay. */
   public ServingError(ErrorCode code, String message) {
     this(code, message, 0);
+  }
+
+  /** Returns this error with an engine's response. */
+  public ServingError with(@Nullable ErrorResponse engineResponse) {
+    return new ServingError(code, message, retryNanos, engineResponse);
   }
 
   /** Converts an access denial. */

@@ -97,7 +97,7 @@ class PeerStreamTest {
         new StreamHandler(
             (request, headers, call) -> {
               requests.add(request);
-              reply = new GrpcStreamReply(call, error -> trailers());
+              reply = new GrpcStreamReply(call, true, error -> trailers());
               return new StreamHandle() {
                 @Override
                 public void request(int chunks) {
