@@ -253,6 +253,25 @@ final class EnginesIT {
   }
 
   @Test
+  void aSleepingVllmLosesItsRequestToAnotherEngine() throws IOException, InterruptedException {
+    engines.get(1).fail(Fault.SLEEP);
+    // A prompt of this length goes to the second engine first.
+    String body = chat(1, false).replace("Count.", "Count. ".repeat(10_000));
+
+    assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
+        .contains("\"system_fingerprint\":\"first\"");
+
+    repair();
+    Awaitility.await("the second engine to answer again")
+        .atMost(LIMIT)
+        .until(
+            () ->
+                send("/v1/chat/completions", body, BodyHandlers.ofString())
+                    .body()
+                    .contains("\"system_fingerprint\":\"second\""));
+  }
+
+  @Test
   void aStreamThatBreaksEndsWithAnErrorEvent() throws IOException, InterruptedException {
     try (BufferedReader lines = endless(MODEL)) {
       busy().disconnect();

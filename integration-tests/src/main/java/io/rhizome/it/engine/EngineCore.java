@@ -88,11 +88,15 @@ final class EngineCore {
       return null;
     }
     String info = EngineInfo.answer(profile, models, batch, path);
-    if (info != null) {
+    if (info != null && fault == Fault.SLEEP && path.equals("/health_generate")) {
+      Replies.send(channel, 503, "{\"status\":\"not_ready\",\"reason\":\"sleeping\"}");
+    } else if (info != null) {
       boolean healthy = fault != Fault.REFUSE || !path.equals("/health");
       Replies.send(channel, healthy ? 200 : 503, info);
     } else if (!request.method().equals(HttpMethod.POST) || !hasRoute(path)) {
       Replies.error(channel, 404, "no route " + request.method() + " " + path);
+    } else if (profile.kind() == EngineProfile.Kind.VLLM && isForm(request)) {
+      Replies.error(channel, 400, "Unsupported Media Type: Only 'application/json' is allowed");
     } else if (fault == Fault.REFUSE) {
       Replies.error(channel, 503, "the engine has no room");
     } else if (fault == Fault.FAIL) {
@@ -101,6 +105,11 @@ final class EngineCore {
       return answer(channel, path, keep(request));
     }
     return null;
+  }
+
+  /** Returns whether a request has the type that {@code curl -d} gives it. */
+  private static boolean isForm(FullHttpRequest request) {
+    return request.headers().get("content-type", "").contains("x-www-form-urlencoded");
   }
 
   private boolean hasRoute(String path) {
@@ -183,7 +192,7 @@ final class EngineCore {
    * or the batch is empty.
    */
   private void beginStep(long nanos) {
-    if (!stepping && fault != Fault.STALL && !batch.isEmpty()) {
+    if (!stepping && !isStalled() && !batch.isEmpty()) {
       stepping = true;
       long end = nanos + batch.beginStepNanos();
       long delay = end - System.nanoTime();
@@ -191,9 +200,13 @@ final class EngineCore {
     }
   }
 
+  private boolean isStalled() {
+    return fault == Fault.STALL || fault == Fault.SLEEP;
+  }
+
   private void endStep(long nanos) {
     stepping = false;
-    if (fault != Fault.STALL) {
+    if (!isStalled()) {
       for (Generation generation : batch.running()) {
         if (generation.isReady()) {
           tokens++;

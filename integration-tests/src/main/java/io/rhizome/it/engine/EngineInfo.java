@@ -58,7 +58,7 @@ final class EngineInfo {
   private static @Nullable String ollama(EngineProfile profile, List<String> models, String path) {
     return switch (path) {
       case "/" -> "Ollama is running";
-      case "/api/version" -> "{\"version\":\"0.13.5\"}";
+      case "/api/version" -> "{\"version\":\"0.24.0\"}";
       case "/api/show" -> ollamaModel(profile).toString();
       case "/api/tags" -> ollamaModels(profile, models, false).toString();
       case "/api/ps" -> ollamaModels(profile, models, true).toString();
@@ -119,8 +119,8 @@ final class EngineInfo {
 
   private static @Nullable String vllm(List<String> models, EngineBatch batch, String path) {
     return switch (path) {
-      case "/health" -> "";
-      case "/version" -> "{\"version\":\"0.12.0\"}";
+      case "/health", "/health_generate" -> "";
+      case "/version" -> "{\"version\":\"0.35.0\"}";
       case "/metrics" ->
           "vllm:num_requests_running{engine=\"0\",model_name=\"%1$s\"} %2$d.0%n"
               .formatted(models.get(0), batch.running().size())

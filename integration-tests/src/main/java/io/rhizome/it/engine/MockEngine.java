@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * cache and failures. The generated text is {@code "0 1 2 ..."}. An inference request for a route
  * that the mock does not implement gets its own body back.
  *
+ * <p>Its answers follow those recorded from Ollama 0.24.0 and llama.cpp build 9222, and the source
+ * of vLLM 0.35.0.
+ *
  * <p>{@code GET /mock} returns the {@link Counters}. {@code POST /mock?fault=hang} sets a {@link
  * Fault}, {@code POST /mock?models=a,b} replaces the models, and {@code POST /mock?disconnect}
  * closes all connections. Tests in the same JVM call the methods instead.
@@ -48,6 +51,8 @@ public final class MockEngine implements AutoCloseable {
     HANG,
     /** The engine generates no tokens but otherwise works, as if it were loading a model. */
     STALL,
+    /** Like {@link #STALL}, and vLLM's {@code /health_generate} says that the engine sleeps. */
+    SLEEP,
     /** Every request for a model gets 503 with {@code Retry-After}, as does {@code /health}. */
     REFUSE,
     /** Every request for a model gets 500. */

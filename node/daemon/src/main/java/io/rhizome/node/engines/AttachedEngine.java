@@ -43,8 +43,16 @@ final class AttachedEngine {
   /** The number of this node's requests at the engine. */
   private int running;
 
-  /** The latest report on the engine, with its models by their names in the mesh. */
-  record Known(EngineReport report, SortedMap<String, EngineModel> models) {}
+  /**
+   * The latest report on the engine.
+   *
+   * @param models the models that it serves, by their names in the mesh
+   * @param listed the same, or during an outage those that it served last
+   */
+  record Known(
+      EngineReport report,
+      SortedMap<String, EngineModel> models,
+      SortedMap<String, EngineModel> listed) {}
 
   private volatile Known known;
 
@@ -54,7 +62,7 @@ final class AttachedEngine {
     this.clock = clock;
     this.inspector = new EngineInspector(http.pages(settings.address(), settings.key()));
     this.health = new EngineHealth(clock.getAsLong());
-    this.known = new Known(health.report(), Collections.emptySortedMap());
+    this.known = new Known(health.report(), Collections.emptySortedMap(), Collections.emptySortedMap());
   }
 
   /**
@@ -66,14 +74,16 @@ final class AttachedEngine {
    */
   void tick(Runnable onChange, Predicate<String> servedElsewhere) {
     tickQueues();
+    boolean thorough;
     synchronized (this) {
       if (!health.startProbe(clock.getAsLong())) {
         return;
       }
+      thorough = health.isInDoubt(clock.getAsLong(), running);
     }
     var unused =
         inspector
-            .inspect()
+            .inspect(thorough)
             .thenAccept(
                 found -> {
                   if (applyReport(found)) {
@@ -87,7 +97,7 @@ final class AttachedEngine {
 
   /** Probes the engine now. Blocks for a few seconds at most. */
   void probe() {
-    applyReport(inspector.inspect().join());
+    applyReport(inspector.inspect(false).join());
   }
 
   private synchronized boolean applyReport(EngineReport found) {
@@ -98,7 +108,8 @@ final class AttachedEngine {
     }
     SortedMap<String, EngineModel> models = new TreeMap<>();
     report.models().forEach(model -> models.putIfAbsent(settings.meshName(model.ownName()), model));
-    known = new Known(report, Collections.unmodifiableSortedMap(models));
+    SortedMap<String, EngineModel> now = Collections.unmodifiableSortedMap(models);
+    known = new Known(report, now, report.state() == EngineState.READY ? now : known.listed());
     // An engine that comes back may have other settings, so its slots are learned again.
     Set<String> served =
         report.models().stream().map(EngineModel::ownName).collect(Collectors.toSet());
@@ -159,6 +170,9 @@ final class AttachedEngine {
   private StreamHandle sendNow(EngineRequest request, EngineListener reply) {
     boolean full;
     synchronized (this) {
+      if (running == 0) {
+        health.onFirstRequest(clock.getAsLong());
+      }
       full = running >= MAX_RUNNING;
       running += full ? 0 : 1;
     }

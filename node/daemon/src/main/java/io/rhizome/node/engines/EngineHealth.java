@@ -12,6 +12,7 @@ package io.rhizome.node.engines;
  * <tr><td>timeouts for {@code MAX_BUSY_NANOS}, or while no request runs</td><td>SILENT</td></tr>
  * <tr><td>earlier timeouts while requests run</td>
  * <td>BUSY: some engines answer no probes while they compute</td></tr>
+ * <tr><td>the engine says that it sleeps</td><td>SILENT</td></tr>
  * </table>
  */
 final class EngineHealth {
@@ -21,18 +22,38 @@ final class EngineHealth {
   /** The probe interval in the first minute of an outage, when the engine may be restarting. */
   static final long RESTART_PERIOD_NANOS = 250_000_000L;
 
+  /** Probes are thorough once requests have got no byte for this long. */
+  static final long QUIET_NANOS = 3_000_000_000L;
+
   private static final long RESTART_NANOS = 60_000_000_000L;
 
   private EngineReport report = EngineReport.notReady(EngineState.UNKNOWN, "not probed yet");
   private long nextProbeNanos;
   private long aliveNanos;
   private long servedNanos;
+
+  /** The time of the last byte of an answer, or of the first request after a pause. */
+  private long progressNanos;
+
   private boolean served;
   private boolean probing;
 
   EngineHealth(long nowNanos) {
     nextProbeNanos = nowNanos;
     aliveNanos = nowNanos;
+    progressNanos = nowNanos;
+  }
+
+  /** Returns whether a probe must ask if the engine still computes. */
+  boolean isInDoubt(long nowNanos, int running) {
+    return report.state() == EngineState.SILENT
+        || report.state() == EngineState.BUSY
+        || (running > 0 && nowNanos - progressNanos >= QUIET_NANOS);
+  }
+
+  /** An idle engine got a request. */
+  void onFirstRequest(long nowNanos) {
+    progressNanos = nowNanos;
   }
 
   /** Returns whether to start a probe now. The caller passes its result to {@link #onReport}. */
@@ -56,7 +77,8 @@ final class EngineHealth {
       aliveNanos = nowNanos;
     }
     boolean busy = isServing() && running > 0 && nowNanos - aliveNanos < MAX_BUSY_NANOS;
-    report = found.state() == EngineState.SILENT && busy ? report.busy() : found.after(report);
+    boolean timedOut = found.state() == EngineState.SILENT && !found.equals(EngineReport.ASLEEP);
+    report = timedOut && busy ? report.busy() : found.after(report);
     if (isServing()) {
       served = true;
       servedNanos = nowNanos;
@@ -71,6 +93,7 @@ final class EngineHealth {
 
   /** The engine sent a part of an answer. */
   void onBytes(long nowNanos) {
+    progressNanos = nowNanos;
     aliveNanos = nowNanos;
   }
 

@@ -9,6 +9,10 @@ import io.rhizome.scheduler.Load;
  * <p>The engine is assumed to prefill one request at a time, and to have as many slots as it was
  * ever seen to use. A new request waits for the prefills ahead of it, and for a slot if none is
  * free.
+ *
+ * <p>Without streaming, the first byte comes at the end, so the whole answer looks like a prefill.
+ * For such requests the delay that each one ahead has caused is measured: a whole service time at
+ * an engine with one slot, and nearly none at one that batches.
  */
 final class EnginePace {
   /** The estimate of an idle engine decays, so that one long prompt does not exclude it forever. */
@@ -19,6 +23,12 @@ final class EnginePace {
 
   /** The time from the first token to the last. */
   private final Mean answer = new Mean();
+
+  /** The time that answers without streaming took beyond the service time. */
+  private final Mean delay = new Mean();
+
+  /** The delay that those answers would have had if the engine ran one request at a time. */
+  private final Mean serialDelay = new Mean();
 
   private int answering;
   private int slots = 1;
@@ -51,6 +61,15 @@ final class EnginePace {
     }
   }
 
+  /** Records the first byte of an answer, after {@link #onBegin} and with the same values. */
+  void onDelayed(int prefillsAhead, long waitedNanos, boolean streamed) {
+    if (prefillsAhead > 0 && firstToken.value > 0) {
+      double serial = prefillsAhead * firstToken.value;
+      serialDelay.add(serial);
+      delay.add(streamed ? serial : waitedNanos - firstToken.value);
+    }
+  }
+
   /**
    * Records the end of a response, complete or not, whose first token came at {@code begunNanos}.
    */
@@ -68,6 +87,8 @@ final class EnginePace {
     double idleNanos = running == 0 ? Math.max(0, nowNanos - endedNanos) : 0;
     double service = firstToken.value * Math.pow(0.5, idleNanos / HALF_LIFE_NANOS);
     double slotWait = Math.max(0, running - slots + 1) * answer.value / slots;
-    return new Load(running, slots, (long) (prefills * service + slotWait), (long) service);
+    double share =
+        serialDelay.value == 0 ? 1 : Math.max(0, Math.min(1, delay.value / serialDelay.value));
+    return new Load(running, slots, (long) (prefills * share * service + slotWait), (long) service);
   }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.core.JsonProcessingException;
+
 /**
  * The response of an engine's status endpoint.
  *
@@ -10,6 +14,7 @@ package io.rhizome.node.engines;
  */
 record EnginePage(EngineState state, int status, String body) {
   private static final int OK = 200;
+  private static final ObjectMapper JSON = new ObjectMapper();
 
   static EnginePage answered(int status, String body) {
     return new EnginePage(EngineState.READY, status, body);
@@ -17,5 +22,14 @@ record EnginePage(EngineState state, int status, String body) {
 
   boolean isOk() {
     return status == OK;
+  }
+
+  /** The body of a successful response; a missing node if there is none, or if it is not JSON. */
+  JsonNode json() {
+    try {
+      return isOk() ? JSON.readTree(body) : JSON.missingNode();
+    } catch (JsonProcessingException e) {
+      return JSON.missingNode();
+    }
   }
 }

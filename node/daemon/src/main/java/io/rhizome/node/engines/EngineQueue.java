@@ -251,6 +251,8 @@ final class EngineQueue {
         timed &= status < FIRST_ERROR_STATUS;
         if (timed && sent != null) {
           pace.onBegin(position, prefillsAhead, begunNanos - sentNanos);
+          boolean whole = headers.getOrDefault("content-type", "").startsWith("application/json");
+          pace.onDelayed(prefillsAhead, begunNanos - sentNanos, !whole);
           slots.onFirstByte(begunNanos, sent);
           schedule(admission.onLimitChanged(begunNanos));
         }

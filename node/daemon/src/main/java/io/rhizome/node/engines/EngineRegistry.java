@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -326,10 +327,27 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   @Override
   public List<String> ownNames(String model) {
-    return offers(model).stream()
-        .flatMap(offer -> Stream.of(offer.model().ownName(), offer.model().requestName()))
+    return engines.stream()
+        .filter(engine -> engine.settings.offers(model))
+        .flatMap(engine -> Stream.ofNullable(engine.known().listed().get(model)))
+        .flatMap(listed -> Stream.of(listed.ownName(), listed.requestName()))
         .distinct()
         .toList();
+  }
+
+  @Override
+  public List<EngineModelInfo> details() {
+    List<EngineModelInfo> all = new ArrayList<>();
+    for (Residency held : advertised) {
+      offers(held.model()).stream()
+          .flatMap(
+              offer ->
+                  Stream.ofNullable(
+                      offer.engine().known().report().details().get(offer.model().ownName())))
+          .min(Comparator.comparing(info -> !info.getLoaded()))
+          .ifPresent(info -> all.add(info.toBuilder().setModel(held.model()).build()));
+    }
+    return all;
   }
 
   @Override
@@ -473,18 +491,22 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     seenVersion = members.version();
     SortedMap<String, Residency> offered = new TreeMap<>();
     for (AttachedEngine engine : engines) {
-      engine
-          .known()
-          .models()
+      AttachedEngine.Known known = engine.known();
+      known
+          .listed()
           .forEach(
-              (name, model) -> {
-                Residency held = residency(engine, name, model, members);
+              (name, listed) -> {
+                EngineModel served = yields(engine) ? null : known.models().get(name);
+                Residency held =
+                    served == null
+                        ? EngineResidency.asAway(residency(engine, name, listed, members))
+                        : residency(engine, name, served, members);
                 if (hidden(engine, held, members).isEmpty()) {
-                  offered.merge(name, held, EngineRegistry::loadedOne);
+                  offered.merge(name, held, EngineRegistry::readierOne);
                 }
               });
     }
-    List<Residency> now = offered.values().stream().limit(EngineInspector.MAX_MODELS).toList();
+    List<Residency> now = offered.values().stream().sorted(Comparator.comparing(EngineResidency::isAway)).limit(EngineInspector.MAX_MODELS).toList();
     if (!now.equals(advertised)) {
       advertised = now;
       ports.advertise().accept(now);
@@ -512,7 +534,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     if (!engine.settings.offers(model.model())) {
       return "not named by --only";
     }
-    if (yields(engine)) {
+    if (yields(engine) && model.state().isServed()) {
       return GPU_BUSY;
     }
     for (Member member : members.members().values()) {
@@ -537,8 +559,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     return yielding && engine.settings.address().isOfThisMachine();
   }
 
-  private static Residency loadedOne(Residency some, Residency other) {
-    return some.state() == Residency.State.READY ? some : other;
+  private static Residency readierOne(Residency some, Residency other) {
+    return some.state() == Residency.State.READY || !other.state().isServed() ? some : other;
   }
 
   @Override

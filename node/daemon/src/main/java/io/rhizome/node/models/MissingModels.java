@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import io.rhizome.node.engines.call.EngineResidency;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -83,12 +84,15 @@ public final class MissingModels {
                     Code.NOT_FOUND, "no %s: %s".formatted(describe(model, version), reason)));
   }
 
-  /** Returns a message if absent nodes served the model, or if policy names it. */
+  /** Returns a message if absent nodes or engines served the model, or if policy names it. */
   public Optional<String> whyAway(String model, long version) {
     List<String> sites = absentSites(model, version).toList();
     String what = describe(model, version) + " is unavailable: ";
     if (!sites.isEmpty()) {
       return Optional.of(what + "its holders" + at(sites.stream()) + " are away; try again later");
+    }
+    if (membership.get().models().anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
+      return Optional.of(what + "its engine is down or busy with other work; try again later");
     }
     return named.contains(new Named(model, version))
         ? Optional.of(what + "policy names it, but no node that is up serves it")

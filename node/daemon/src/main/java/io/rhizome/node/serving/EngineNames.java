@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import java.util.function.Predicate;
+import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -64,10 +66,19 @@ public final class EngineNames {
         .toList();
   }
 
-  /** Returns the mesh name of the model that an engine calls {@code ownName}. Usable nodes win. */
+  /**
+   * Returns the mesh name of the model that an engine calls {@code ownName}, or else of one whose
+   * name differs only in case, which Ollama ignores. Usable nodes win.
+   */
   public Optional<String> meshName(String ownName) {
+    String plain = ModelNaming.meshName(ownName);
+    return meshName(ownName::equals)
+        .or(() -> meshName(own -> ModelNaming.meshName(own).equalsIgnoreCase(plain)));
+  }
+
+  private Optional<String> meshName(Predicate<String> isOwnName) {
     return known.entrySet().stream()
-        .filter(entry -> entry.getValue().contains(ownName))
+        .filter(entry -> entry.getValue().stream().anyMatch(isOwnName))
         .map(Map.Entry::getKey)
         .min(
             Comparator.comparing((Advertisement each) -> !present.contains(each))
@@ -86,7 +97,7 @@ public final class EngineNames {
               .all()
               .map(
                   each ->
-                      new Advertisement(each.node(), each.model().model(), each.model().manifest()))
+                      new Advertisement(each.node(), each.model().model(), EngineResidency.identity(each.model())))
               .collect(Collectors.toSet());
       // An absent node that has not answered yet is asked when it returns.
       known
@@ -114,7 +125,7 @@ public final class EngineNames {
     for (Member member : members.members().values()) {
       for (Residency held : member.state().models()) {
         if (member.status().usable() && EngineResidency.isEngineModel(held)) {
-          advertised.add(new Advertisement(member.id(), held.model(), held.manifest()));
+          advertised.add(new Advertisement(member.id(), held.model(), EngineResidency.identity(held)));
         }
       }
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
+import java.util.concurrent.CompletableFuture;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.engines.call.EngineRequest;
@@ -92,6 +95,12 @@ public interface Forwarder {
    * @param router the name of the router that requests the probe; empty for none
    */
   void probeLoad(NodeId peer, String model, String router, LoadAnswer answer);
+
+  /** Asks a peer about the models of its engines. Fails within seconds if it does not answer. */
+  default CompletableFuture<ListEngineModelsResponse> listEngineModels(
+      NodeId peer, ListEngineModelsRequest request) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException());
+  }
 
   /** Receives the result of a load probe. */
   interface LoadAnswer {

@@ -73,6 +73,7 @@ public final class Serving {
   private final LoadDomains domains;
   private final MissingModels missing;
   private final EngineNames engineNames;
+  private final EngineDetails engineDetails;
   private final AdmissionDriver admission;
   private final ReadyModels models;
   private final Executor executor;
@@ -159,6 +160,8 @@ public final class Serving {
     this.missing = new MissingModels(membership, new AbsentHolders(membership));
     this.engineNames =
         new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
+    this.engineDetails =
+        new EngineDetails(dependencies.engines(), dependencies.forwarder(), membership, clock);
     this.domains =
         new LoadDomains(
             domain("", peers, admission::load, dependencies.onUnreachable()),
@@ -386,6 +389,11 @@ public final class Serving {
   /** The names that engines use for their models. */
   public EngineNames engineNames() {
     return engineNames;
+  }
+
+  /** What the engines of the mesh say about their models. */
+  public EngineDetails engineDetails() {
+    return engineDetails;
   }
 
   /** Reads the caller's trace context. Returns null if there is none or tracing is off. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.engines.call.EngineModel;
@@ -13,22 +14,23 @@ import org.junit.jupiter.api.Test;
 class EngineInspectorTest {
   private final Map<String, EnginePage> pages = new HashMap<>();
 
-  private EngineReport inspect() {
-    return new EngineInspector(
-            new EngineInspector.Pages() {
-              @Override
-              public CompletableFuture<EnginePage> get(String path) {
-                return CompletableFuture.completedFuture(
-                    pages.getOrDefault(path, EnginePage.answered(404, "not found")));
-              }
+  private final EngineInspector inspector =
+      new EngineInspector(
+          new EngineInspector.Pages() {
+            @Override
+            public CompletableFuture<EnginePage> get(String path) {
+              return CompletableFuture.completedFuture(
+                  pages.getOrDefault(path, EnginePage.answered(404, "not found")));
+            }
 
-              @Override
-              public CompletableFuture<EnginePage> post(String path, String json) {
-                return get(path + " " + json);
-              }
-            })
-        .inspect()
-        .join();
+            @Override
+            public CompletableFuture<EnginePage> post(String path, String json) {
+              return get(path + " " + json);
+            }
+          });
+
+  private EngineReport inspect() {
+    return inspector.inspect(false).join();
   }
 
   private void page(String path, String body) {
@@ -69,11 +71,73 @@ class EngineInspectorTest {
         {"default_generation_settings":{"n_ctx":8192},"total_slots":4,"modalities":{"vision":false}}
         """);
 
-    assertThat(inspect())
-        .isEqualTo(
-            EngineReport.ready(
-                EngineKind.LLAMA_CPP,
-                List.of(new EngineModel("tiny.gguf", true, 8192, false, true, 4))));
+    assertThat(inspect().kind()).isEqualTo(EngineKind.LLAMA_CPP);
+    assertThat(inspect().models())
+        .containsExactly(new EngineModel("tiny.gguf", true, 8192, false, true, 4));
+  }
+
+  @Test
+  void tellsLoadedModelsOfLlamaCppsRouterFromOthersAndHidesTheirCommandLines() {
+    page(
+        "/v1/models",
+        """
+        {"data":[{"id":"a","owned_by":"llamacpp","created":7,"status":{"value":"loaded","args":["x"]}},
+          {"id":"b","owned_by":"llamacpp","status":{"value":"unloaded"}}]}
+        """);
+
+    assertThat(inspect().models()).extracting(EngineModel::loaded).containsExactly(true, false);
+    assertThat(requireNonNull(inspect().details().get("a")).getListed())
+        .isEqualTo("{\"created\":7}");
+  }
+
+  @Test
+  void followsAnOllamaFromNoModelToOneThatIsCreatedAgain() {
+    page("/v1/models", "{\"object\":\"list\",\"data\":null}");
+    page("/api/ps", "{\"models\":[]}");
+    assertThat(inspect()).isEqualTo(EngineReport.ready(EngineKind.OLLAMA, List.of()));
+
+    for (String ability : List.of("completion", "tools")) {
+      page("/v1/models", "{\"data\":[{\"id\":\"m\",\"created\":%d}]}".formatted(ability.length()));
+      page("/api/show {\"model\":\"m\"}", "{\"capabilities\":[\"%s\"]}".formatted(ability));
+      page("/api/tags", "{\"models\":[{\"model\":\"m\",\"digest\":\"%s\"}]}".formatted(ability));
+
+      assertThat(inspect().models().get(0).tools()).isEqualTo(ability.equals("tools"));
+      assertThat(requireNonNull(inspect().details().get("m")).getTag()).contains(ability);
+    }
+  }
+
+  /** The list follows the source of SGLang 1.0.1. */
+  @Test
+  void selectsAnAdapterOfSglangTogetherWithItsBase() {
+    page(
+        "/v1/models",
+        """
+        {"data":[{"id":"base","owned_by":"sglang","parent":null},
+          {"id":"sql","owned_by":"sglang","parent":"base"}]}
+        """);
+
+    assertThat(inspect().models())
+        .extracting(EngineModel::requestName)
+        .containsExactly("base", "base:sql");
+  }
+
+  /** The answers follow the source of vLLM 0.35.0. */
+  @Test
+  void findsThatVllmStandsStillAlthoughItListsItsModels() {
+    page("/v1/models", "{\"data\":[{\"id\":\"m\",\"owned_by\":\"vllm\"}]}");
+    assertThat(inspector.inspect(true).join().state()).isEqualTo(EngineState.READY);
+
+    page("/is_sleeping", "{\"is_sleeping\":true}");
+    assertThat(inspector.inspect(true).join()).isEqualTo(EngineReport.ASLEEP);
+
+    pages.put("/health_generate", EnginePage.answered(503, "{\"reason\":\"sleeping\"}"));
+    assertThat(inspector.inspect(true).join()).isEqualTo(EngineReport.ASLEEP);
+
+    pages.put("/health_generate", new EnginePage(EngineState.SILENT, 0, "it does not answer"));
+    assertThat(inspector.inspect(true).join().state()).isEqualTo(EngineState.SILENT);
+
+    page("/health_generate", "");
+    assertThat(inspector.inspect(true).join().state()).isEqualTo(EngineState.READY);
   }
 
   @Test

@@ -74,6 +74,20 @@ class EnginePaceTest {
   }
 
   @Test
+  void learnsFromLatenciesWhetherAnswersWithoutStreamingRunTogether() {
+    answer(1);
+    for (int ahead = 1; ahead < 16; ahead++) {
+      pace.onDelayed(ahead, SECOND, false);
+    }
+    assertThat(pace.load(0, 0, 10).queueNanos()).isZero();
+
+    for (int i = 0; i < 100; i++) {
+      pace.onDelayed(9, 10 * SECOND, false);
+    }
+    assertThat(pace.load(0, 0, 10).queueNanos()).isCloseTo(10 * SECOND, ROUGHLY);
+  }
+
+  @Test
   void halvesTheEstimateOfAnEngineThatIsIdleForFiveMinutes() {
     answer(1);
     assertThat(pace.load(304 * SECOND, 0, 0).serviceNanos()).isEqualTo(SECOND / 2);

@@ -322,6 +322,21 @@ class EngineRegistryTest {
   }
 
   @Test
+  void advertisesTheModelsOfAnEngineThatIsDownAsAway() throws Exception {
+    EngineRegistry engines = engines();
+    ScriptedServer server = engine("one");
+    engines.attach(server.address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    server.close();
+    engines.tick();
+
+    await().until(() -> EngineResidency.isAway(engines.models().get(0)));
+    assertThat(engines.ownNames("llama3.2-3b")).containsExactly("llama3.2:3b");
+    engines.detach(server.address().toString());
+    assertThat(engines.models()).isEmpty();
+  }
+
+  @Test
   void leavesAnEngineToTheNodeWithTheLowerId() throws Exception {
     EngineRegistry engines = engines();
     String url = engine("one").address().toString();

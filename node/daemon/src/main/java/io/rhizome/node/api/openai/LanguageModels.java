@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.serving.EngineDetails;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.AccessException;
@@ -23,15 +30,25 @@ import java.util.concurrent.CompletableFuture;
  * embedding models that nodes run. Thread-safe and non-blocking.
  */
 public final class LanguageModels {
+  /** The release of Ollama whose API nodes offer for other engines. */
+  private static final String OLLAMA_VERSION = "0.13.0";
+
+  /** Anyone may ask for the version, so that must cause little traffic between nodes. */
+  private static final long VERSION_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
+
   private final ServedModels served;
   private final Access access;
   private final EngineNames engineNames;
+  private final EngineDetails engineDetails;
 
   /** Lists the served models; {@code access} says which of them a tenant may use. */
-  public LanguageModels(ServedModels served, Access access, EngineNames engineNames) {
+  public LanguageModels(ServedModels served, Access access, EngineNames engineNames, EngineDetails engineDetails) {
     this.served = served;
     this.access = access;
     this.engineNames = engineNames;
+    this.engineDetails = engineDetails;
   }
 
   /** Returns the mesh name for the name that a client sent. Mesh names win over engines' own. */
@@ -43,7 +60,7 @@ public final class LanguageModels {
   }
 
   /** Returns the engines' own names for a model, as far as they differ from its mesh name. */
-  public List<String> aliases(String model) {
+  private List<String> aliases(String model) {
     return engineNames.ownNames(model).stream().filter(name -> !name.equals(model)).toList();
   }
 
@@ -53,7 +70,39 @@ public final class LanguageModels {
   }
 
   /** Lists the models that a caller may use, under their names and aliases. */
-  public CompletableFuture<SortedMap<String, Residency>> list(Caller caller) {
+  public CompletableFuture<List<ModelEntry>> list(Caller caller) {
+    return usable(caller)
+        .thenCombine(
+            engineDetails.fetch(),
+            (usable, details) ->
+                usable.entrySet().stream()
+                    .map(each -> entry(each.getKey(), each.getValue(), details))
+                    .toList());
+  }
+
+  private ModelEntry entry(String name, Residency held, Map<String, EngineModelInfo> details) {
+    EngineModelInfo info = details.getOrDefault(held.model(), EngineModelInfo.getDefaultInstance());
+    return new ModelEntry(name, aliases(name), held, info);
+  }
+
+  /** Returns the oldest version of the mesh's Ollamas, because clients choose features by it. */
+  public CompletableFuture<String> ollamaVersion() {
+    return engineDetails
+        .fetch(VERSION_AGE_NANOS)
+        .thenApply(
+            details ->
+                details.values().stream()
+                    .map(info -> VERSION.matcher(info.getOllamaVersion()))
+                    .filter(Matcher::matches)
+                    .min(
+                        Comparator.<Matcher>comparingInt(version -> Integer.parseInt(version.group(1)))
+                            .thenComparingInt(version -> Integer.parseInt(version.group(2)))
+                            .thenComparingInt(version -> Integer.parseInt(version.group(3))))
+                    .map(Matcher::group)
+                    .orElse(OLLAMA_VERSION));
+  }
+
+  private CompletableFuture<SortedMap<String, Residency>> usable(Caller caller) {
     SortedMap<String, Residency> models = new TreeMap<>();
     served
         .held()

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.rest;
 
+import io.rhizome.node.api.openai.ModelEntry;
+import java.util.List;
+import java.util.stream.Stream;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -18,12 +21,6 @@ import java.util.SortedMap;
 
 /** The lists of models in the forms of OpenAI's API and of Ollama's. */
 final class LanguageModelEndpoints {
-  /** The release of Ollama whose API this is; clients refuse ones that are too old for them. */
-  private static final String OLLAMA_VERSION = "{\"version\":\"0.13.0\"}";
-
-  /** A placeholder for the creation time of models, which nodes do not know. */
-  private static final String UNKNOWN_TIME = "1970-01-01T00:00:00Z";
-
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final RestGuard guard;
@@ -36,14 +33,14 @@ final class LanguageModelEndpoints {
 
   /** Makes the answer from the models that the caller may use. */
   private interface Listing {
-    HttpResponse of(ServiceRequestContext ctx, SortedMap<String, Residency> usable);
+    HttpResponse of(ServiceRequestContext ctx, List<ModelEntry> usable);
   }
 
   void addTo(ServerBuilder server) {
     get(server, "/v1/models", of((ctx, usable) -> openAiList(usable)));
-    get(server, "/api/tags", of((ctx, usable) -> ollamaList(usable, false)));
-    get(server, "/api/ps", of((ctx, usable) -> ollamaList(usable, true)));
-    get(server, "/api/version", (ctx, request) -> json(OLLAMA_VERSION));
+    get(server, "/api/tags", of((ctx, usable) -> ollamaList(usable.stream().map(ModelEntry::tag))));
+    get(server, "/api/ps", of((ctx, usable) -> ollamaList(usable.stream().filter(ModelEntry::isLoaded).map(ModelEntry::running))));
+    get(server, "/api/version", (ctx, request) -> HttpResponse.of(models.ollamaVersion().thenApply(LanguageModelEndpoints::version)));
     // Engines have models whose names contain slashes.
     server
         .route()
@@ -64,49 +61,31 @@ final class LanguageModelEndpoints {
     RestServer.at(server, path, HttpMethod.GET, HttpMethod.HEAD).build(service);
   }
 
-  private HttpResponse openAiList(SortedMap<String, Residency> usable) {
+  private static HttpResponse openAiList(List<ModelEntry> usable) {
     ObjectNode list = JSON.createObjectNode().put("object", "list");
     ArrayNode data = list.putArray("data");
-    usable.keySet().forEach(name -> data.add(openAi(name)));
+    usable.forEach(model -> data.add(model.openAi(model.name())));
     return json(list.toString());
   }
 
-  private HttpResponse openAiModel(ServiceRequestContext ctx, SortedMap<String, Residency> usable) {
+  private HttpResponse openAiModel(ServiceRequestContext ctx, List<ModelEntry> usable) {
     String asked = String.valueOf(ctx.pathParam("model"));
     String name = models.meshName(asked);
-    return usable.containsKey(name)
-        ? json(openAi(name).toString())
-        : RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked));
+    return usable.stream()
+        .filter(model -> model.name().equals(name))
+        .findFirst()
+        .map(model -> json(model.openAi(model.aliases().contains(asked) ? asked : name).toString()))
+        .orElseGet(() -> RestErrors.respond(ctx, models.notListed(RestGuard.caller(ctx), asked)));
   }
 
-  private ObjectNode openAi(String name) {
-    ObjectNode model =
-        JSON.createObjectNode()
-            .put("id", name)
-            .put("object", "model")
-            .put("created", 0)
-            .put("owned_by", "rhizome");
-    models.aliases(name).forEach(alias -> model.withArrayProperty("aliases").add(alias));
-    return model;
-  }
-
-  private static HttpResponse ollamaList(SortedMap<String, Residency> usable, boolean loadedOnly) {
+  private static HttpResponse ollamaList(Stream<ObjectNode> entries) {
     ObjectNode list = JSON.createObjectNode();
-    ArrayNode all = list.putArray("models");
-    usable.forEach(
-        (name, held) -> {
-          if (!loadedOnly || held.state() == Residency.State.READY) {
-            ObjectNode model =
-                all.addObject()
-                    .put("name", name)
-                    .put("model", name)
-                    .put("modified_at", UNKNOWN_TIME)
-                    .put("size", 0)
-                    .put("digest", held.manifest());
-            model.putObject("details").put("format", "").put("family", "");
-          }
-        });
+    entries.forEach(list.putArray("models")::add);
     return json(list.toString());
+  }
+
+  private static HttpResponse version(String version) {
+    return json(JSON.createObjectNode().put("version", version).toString());
   }
 
   private static HttpResponse json(String body) {

@@ -133,7 +133,7 @@ public final class RestServer implements AutoCloseable {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
     LanguageModels models =
-        new LanguageModels(served, authenticator.access(), serving.engineNames());
+        new LanguageModels(served, authenticator.access(), serving.engineNames(), serving.engineDetails());
     HttpService engines =
         guard.of(Permission.INFER, new DisconnectWatcher(new EngineEndpoint(parts, models)));
     builder

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.call;
 
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;
@@ -44,6 +45,11 @@ public interface AttachedEngines {
 
   /** The names that the engines use for a model of the mesh. */
   default List<String> ownNames(String model) {
+    return List.of();
+  }
+
+  /** What the engines say about the models that they serve now, one entry for each model. */
+  default List<EngineModelInfo> details() {
     return List.of();
   }
 

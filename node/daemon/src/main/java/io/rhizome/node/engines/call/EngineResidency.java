@@ -24,7 +24,29 @@ public final class EngineResidency {
   /** The longer marker of models that take tensors. */
   private static final String OPEN_INFERENCE_MARK = MARK_IN_HEX + "6f697000";
 
+  /** Ends the digest of a model whose engine is away. */
+  private static final String AWAY_MARK = "61776179";
+
   private EngineResidency() {}
+
+  /**
+   * Marks an advertisement as that of a model which its engine cannot serve now. The digest changes,
+   * because older nodes leave an engine to any node that advertises the same digest.
+   */
+  public static Residency asAway(Residency held) {
+    return new Residency(
+        held.model(), held.version(), identity(held) + AWAY_MARK, Residency.State.STORED);
+  }
+
+  /** Returns whether that is the model of an engine that cannot serve it now. */
+  public static boolean isAway(Residency held) {
+    return isEngineModel(held) && !held.state().isServed();
+  }
+
+  /** The part of the digest that stays the same while the engine is away. */
+  public static String identity(Residency held) {
+    return held.manifest().substring(0, Math.max(0, held.manifest().length() - AWAY_MARK.length()));
+  }
 
   /** Returns whether the model's engine is a server of the Open Inference Protocol. */
   public static boolean isOpenInference(Residency held) {

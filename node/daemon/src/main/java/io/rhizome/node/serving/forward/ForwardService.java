@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.forward;
 
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -76,12 +78,22 @@ public final class ForwardService {
             .addMethod(RawMessages.FORWARD_INFER)
             .addMethod(ForwardServiceGrpc.getStreamMethod())
             .addMethod(ForwardServiceGrpc.getGetLoadMethod())
+            .addMethod(ForwardServiceGrpc.getListEngineModelsMethod())
             .build();
     return ServerServiceDefinition.builder(descriptor)
         .addMethod(RawMessages.FORWARD_INFER, new RawUnary(this::serve))
         .addMethod(ForwardServiceGrpc.getStreamMethod(), new StreamHandler(this::stream))
         .addMethod(ForwardServiceGrpc.getGetLoadMethod(), ServerCalls.asyncUnaryCall(this::getLoad))
+        .addMethod(
+            ForwardServiceGrpc.getListEngineModelsMethod(),
+            ServerCalls.asyncUnaryCall(this::listEngineModels))
         .build();
+  }
+
+  private void listEngineModels(
+      ListEngineModelsRequest request, StreamObserver<ListEngineModelsResponse> observer) {
+    observer.onNext(serving.engineDetails().answer(request));
+    observer.onCompleted();
   }
 
   private void getLoad(GetLoadRequest request, StreamObserver<GetLoadResponse> observer) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.forward;
 
+import java.util.concurrent.CompletableFuture;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
@@ -37,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * needs only one timer.
  */
 public final class GrpcForwarder implements Forwarder {
+  /** Lets a list of 200 models cross a thin link. Clients do not wait this long for it. */
+  private static final Duration LIST_TIMEOUT = Duration.ofSeconds(20);
+
   private static final Logger log = LoggerFactory.getLogger(GrpcForwarder.class);
 
   /** The timeout of a load probe. A slower peer counts as failing. */
@@ -142,6 +148,13 @@ public final class GrpcForwarder implements Forwarder {
                             : String.valueOf(error.getMessage()));
                   }
                 });
+  }
+
+  @Override
+  public CompletableFuture<ListEngineModelsResponse> listEngineModels(
+      NodeId peer, ListEngineModelsRequest request) {
+    return calls.call(
+        peer, ForwardServiceGrpc.getListEngineModelsMethod(), request, PeerCalls.within(LIST_TIMEOUT));
   }
 
   private static void report(GetLoadResponse load, String router, LoadAnswer answer) {

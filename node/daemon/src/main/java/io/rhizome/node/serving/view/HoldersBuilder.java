@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.view;
 
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.scheduler.Holders;
@@ -22,7 +23,7 @@ final class HoldersBuilder {
 
   void add(NodeId node, List<Residency> models) {
     for (Residency held : models) {
-      if (held.model().equals(model)) {
+      if (held.model().equals(model) && !EngineResidency.isAway(held)) {
         switch (held.state()) {
           case READY -> add(ready, held, node);
           case EVICTED -> {
