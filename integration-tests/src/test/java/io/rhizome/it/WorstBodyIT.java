@@ -407,6 +407,11 @@ final class WorstBodyIT {
         relayed("POST /api/generate", CHAT, prompt, "/images"),
         relayed("POST /api/embed", CHAT, input.formatted(CHAT), "/unknown"),
         relayed("POST /api/embeddings", CHAT, prompt, "/prompt"),
+        relayed("POST /chat/completions", CHAT, chat, "/unknown"),
+        relayed("POST /completion", CHAT, prompt, "/prompt"),
+        relayed("POST /infill", CHAT, prompt, "/prompt"),
+        relayed("POST /tokenize", CHAT, prompt, "/prompt"),
+        relayed("POST /detokenize", CHAT, prompt, "/prompt"),
         relayed("POST /api/show", CHAT, "{\"model\":\"chat\"}", "/name"),
         job(CHAT, chatLine, WorstBodies.json(chatLine, "/custom_id", "/url", "/body/messages")),
         job(EMBEDDER, embeddingLine, WorstBodies.json(embeddingLine, "/body/input")));

@@ -114,6 +114,7 @@ final class EngineCore {
 
   private boolean hasRoute(String path) {
     return path.startsWith("/v1/")
+        || List.of("/completion", "/infill", "/tokenize", "/detokenize").contains(path)
         || (path.startsWith("/api/") && profile.kind() == EngineProfile.Kind.OLLAMA);
   }
 

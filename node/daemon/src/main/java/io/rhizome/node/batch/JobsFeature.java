@@ -140,7 +140,11 @@ public final class JobsFeature implements Feature {
             : new NoJobs();
     this.exchange = new JobExchangeService(jobs, node.membership());
     LanguageModels languageModels =
-        new LanguageModels(node.served(), node.access(), node.serving().engineNames(), node.serving().engineDetails());
+        new LanguageModels(
+            node.served(),
+            node.access(),
+            node.serving().engineNames(),
+            node.serving().engineDetails());
     this.tenantJobs = new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName);
     this.publicService = new JobService(tenantJobs, loops::timers, jobThreads);
     node.shutdown().add(this::close);

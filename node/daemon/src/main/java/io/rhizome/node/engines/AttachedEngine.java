@@ -62,7 +62,8 @@ final class AttachedEngine {
     this.clock = clock;
     this.inspector = new EngineInspector(http.pages(settings.address(), settings.key()));
     this.health = new EngineHealth(clock.getAsLong());
-    this.known = new Known(health.report(), Collections.emptySortedMap(), Collections.emptySortedMap());
+    this.known =
+        new Known(health.report(), Collections.emptySortedMap(), Collections.emptySortedMap());
   }
 
   /**

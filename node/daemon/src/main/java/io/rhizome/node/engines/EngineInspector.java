@@ -1,19 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.rhizome.mesh.v1.EngineModelInfo;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.engines.call.EngineModel;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.StreamSupport;
 
 /**
@@ -96,7 +90,9 @@ final class EngineInspector {
                   .get("/is_sleeping")
                   .thenApply(
                       page ->
-                          page.json().path("is_sleeping").asBoolean() ? EngineReport.ASLEEP : listed);
+                          page.json().path("is_sleeping").asBoolean()
+                              ? EngineReport.ASLEEP
+                              : listed);
             });
   }
 
@@ -123,7 +119,8 @@ final class EngineInspector {
               .get("/api/ps")
               .thenApply(page -> page.json().path("models"))
               .thenCompose(
-                  loaded -> loaded.isArray() ? ollama.describe(list, loaded) : done(named(kind, list)));
+                  loaded ->
+                      loaded.isArray() ? ollama.describe(list, loaded) : done(named(kind, list)));
     };
   }
 
@@ -134,7 +131,8 @@ final class EngineInspector {
       String name = entry.path("id").asText();
       String base = entry.path("parent").asText("");
       // SGLang lists a LoRA adapter by its own name, but answers that name with the base model.
-      String selector = kind == EngineKind.SGLANG && ListedModels.isName(base) ? base + ":" + name : name;
+      String selector =
+          kind == EngineKind.SGLANG && ListedModels.isName(base) ? base + ":" + name : name;
       int context = entry.path("max_model_len").asInt();
       models.add(
           new EngineModel(name, true, context, true, true, 0, selector),

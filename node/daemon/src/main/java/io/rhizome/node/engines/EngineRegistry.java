@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines;
 
-import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.config.EngineEntry;
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.engines.call.DeferredCall;
@@ -506,7 +506,11 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
                 }
               });
     }
-    List<Residency> now = offered.values().stream().sorted(Comparator.comparing(EngineResidency::isAway)).limit(EngineInspector.MAX_MODELS).toList();
+    List<Residency> now =
+        offered.values().stream()
+            .sorted(Comparator.comparing(EngineResidency::isAway))
+            .limit(EngineInspector.MAX_MODELS)
+            .toList();
     if (!now.equals(advertised)) {
       advertised = now;
       ports.advertise().accept(now);

@@ -2,9 +2,9 @@
 package io.rhizome.node.engines;
 
 import io.rhizome.mesh.v1.EngineModelInfo;
-import java.util.Map;
 import io.rhizome.node.engines.call.EngineModel;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param problem the reason why the engine is not ready, or empty
  */
 record EngineReport(
-    EngineState state, @Nullable EngineKind kind, List<EngineModel> models, Map<String, EngineModelInfo> details, String problem) {
+    EngineState state,
+    @Nullable EngineKind kind,
+    List<EngineModel> models,
+    Map<String, EngineModelInfo> details,
+    String problem) {
   /** The engine lists its models, but says that it runs none. */
   static final EngineReport ASLEEP =
       notReady(EngineState.SILENT, "it sleeps, is paused, or fails its own health check");
@@ -26,7 +30,8 @@ record EngineReport(
     details = Map.copyOf(details);
   }
 
-  static EngineReport ready(EngineKind kind, List<EngineModel> models, Map<String, EngineModelInfo> details) {
+  static EngineReport ready(
+      EngineKind kind, List<EngineModel> models, Map<String, EngineModelInfo> details) {
     return new EngineReport(EngineState.READY, kind, models, details, "");
   }
 

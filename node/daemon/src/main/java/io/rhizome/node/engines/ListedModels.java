@@ -2,16 +2,16 @@
 package io.rhizome.node.engines;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.mesh.v1.EngineModelInfo;
-import org.jspecify.annotations.Nullable;
 import io.rhizome.node.engines.call.EngineModel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the models of one probe, each with the details that lists show to clients. */
 final class ListedModels {

@@ -4,18 +4,18 @@ package io.rhizome.node.engines;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.rhizome.mesh.v1.EngineModelInfo;
-import java.util.concurrent.CompletableFuture;
 import io.rhizome.node.engines.call.EngineModel;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.StreamSupport;
-import java.util.regex.Pattern;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import java.util.stream.StreamSupport;
 
 /**
- * Asks an Ollama for the details of its models. Asks again only for what has changed by the dates in
- * {@code /v1/models}. One probe at a time; does not block.
+ * Asks an Ollama for the details of its models. Asks again only for what has changed by the dates
+ * in {@code /v1/models}. One probe at a time; does not block.
  */
 final class OllamaInspector {
   /** The most models whose capabilities one probe queries. */

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
-import io.rhizome.node.engines.call.EngineResidency;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -91,7 +91,10 @@ public final class MissingModels {
     if (!sites.isEmpty()) {
       return Optional.of(what + "its holders" + at(sites.stream()) + " are away; try again later");
     }
-    if (membership.get().models().anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
+    if (membership
+        .get()
+        .models()
+        .anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
       return Optional.of(what + "its engine is down or busy with other work; try again later");
     }
     return named.contains(new Named(model, version))

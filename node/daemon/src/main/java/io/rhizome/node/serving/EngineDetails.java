@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import io.rhizome.mesh.v1.EngineModelInfo;
-import java.util.concurrent.CompletableFuture;
-import io.rhizome.mesh.v1.ListEngineModelsResponse;
-import io.rhizome.mesh.v1.ListEngineModelsRequest;
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.engines.call.AttachedEngines;
-import io.rhizome.node.engines.call.EngineResidency;
-import io.rhizome.store.Digest;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.node.engines.call.AttachedEngines;
+import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.store.Digest;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the engines of the whole mesh say about their models, such as sizes and dates. Gossip does
@@ -61,7 +61,9 @@ public final class EngineDetails {
     ListEngineModelsResponse.Builder list =
         ListEngineModelsResponse.newBuilder().addAllModels(engines.details());
     ByteString digest = ByteString.copyFrom(Digest.sha256(list.build().toByteArray()).bytes());
-    return (digest.equals(request.getDigest()) ? list.clearModels() : list).setDigest(digest).build();
+    return (digest.equals(request.getDigest()) ? list.clearModels() : list)
+        .setDigest(digest)
+        .build();
   }
 
   /** Returns the details by mesh name, as far as holders give them. The future never fails. */
@@ -124,7 +126,8 @@ public final class EngineDetails {
     private @Nullable Query query;
 
     /** The latest query, with the future for which clients wait. */
-    private record Query(long sentNanos, CompletableFuture<?> ended, CompletableFuture<?> awaited) {}
+    private record Query(
+        long sentNanos, CompletableFuture<?> ended, CompletableFuture<?> awaited) {}
 
     Holder(NodeId node) {
       this.node = node;
@@ -142,7 +145,9 @@ public final class EngineDetails {
                 .exceptionally(failure -> null);
         query =
             new Query(
-                now, ended, ended.copy().completeOnTimeout(null, WAIT_MILLIS, TimeUnit.MILLISECONDS));
+                now,
+                ended,
+                ended.copy().completeOnTimeout(null, WAIT_MILLIS, TimeUnit.MILLISECONDS));
       }
       return query.awaited();
     }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import java.util.function.Predicate;
-import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.AttachedEngines;
 import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Load;
@@ -21,6 +20,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -97,7 +97,10 @@ public final class EngineNames {
               .all()
               .map(
                   each ->
-                      new Advertisement(each.node(), each.model().model(), EngineResidency.identity(each.model())))
+                      new Advertisement(
+                          each.node(),
+                          each.model().model(),
+                          EngineResidency.identity(each.model())))
               .collect(Collectors.toSet());
       // An absent node that has not answered yet is asked when it returns.
       known
@@ -125,7 +128,8 @@ public final class EngineNames {
     for (Member member : members.members().values()) {
       for (Residency held : member.state().models()) {
         if (member.status().usable() && EngineResidency.isEngineModel(held)) {
-          advertised.add(new Advertisement(member.id(), held.model(), EngineResidency.identity(held)));
+          advertised.add(
+              new Advertisement(member.id(), held.model(), EngineResidency.identity(held)));
         }
       }
     }

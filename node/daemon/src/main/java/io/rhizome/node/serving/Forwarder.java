@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving;
 
-import java.util.concurrent.CompletableFuture;
-import io.rhizome.mesh.v1.ListEngineModelsResponse;
-import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -18,6 +17,7 @@ import io.rhizome.scheduler.Load;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import io.rhizome.node.engines.call.EnginePaths;
+
 /**
  * The properties of a path of the HTTP API for language models.
  *
@@ -20,6 +22,7 @@ public record ApiRoute(
       case "/v1/messages" -> new ApiRoute(ApiStyle.ANTHROPIC, false, false, "message_stop");
       case "/api/chat", "/api/generate" ->
           new ApiRoute(ApiStyle.OLLAMA, true, false, "\"done\":true");
+      case "/completion", "/infill" -> new ApiRoute(ApiStyle.OPENAI, false, false, "\"stop\":true");
       default -> new ApiRoute(style(path), false, false, "");
     };
   }
@@ -27,6 +30,9 @@ public record ApiRoute(
   private static ApiStyle style(String path) {
     if (path.startsWith("/v1/messages/")) {
       return ApiStyle.ANTHROPIC;
+    }
+    if (EnginePaths.LLAMA_CPP.contains(path)) {
+      return ApiStyle.OPENAI;
     }
     boolean own = path.startsWith("/v1/jobs") || path.startsWith("/v1/vision/");
     return path.startsWith("/v1/") && !own ? ApiStyle.OPENAI : ApiStyle.OLLAMA;

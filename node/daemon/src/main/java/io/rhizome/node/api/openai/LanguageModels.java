@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
-import io.rhizome.mesh.v1.EngineModelInfo;
-import io.rhizome.node.serving.EngineDetails;
-import java.util.Comparator;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
@@ -16,14 +10,20 @@ import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.serving.EngineDetails;
 import io.rhizome.node.serving.EngineNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the GGUF and
@@ -44,7 +44,8 @@ public final class LanguageModels {
   private final EngineDetails engineDetails;
 
   /** Lists the served models; {@code access} says which of them a tenant may use. */
-  public LanguageModels(ServedModels served, Access access, EngineNames engineNames, EngineDetails engineDetails) {
+  public LanguageModels(
+      ServedModels served, Access access, EngineNames engineNames, EngineDetails engineDetails) {
     this.served = served;
     this.access = access;
     this.engineNames = engineNames;
@@ -95,7 +96,8 @@ public final class LanguageModels {
                     .map(info -> VERSION.matcher(info.getOllamaVersion()))
                     .filter(Matcher::matches)
                     .min(
-                        Comparator.<Matcher>comparingInt(version -> Integer.parseInt(version.group(1)))
+                        Comparator.<Matcher>comparingInt(
+                                version -> Integer.parseInt(version.group(1)))
                             .thenComparingInt(version -> Integer.parseInt(version.group(2)))
                             .thenComparingInt(version -> Integer.parseInt(version.group(3))))
                     .map(Matcher::group)

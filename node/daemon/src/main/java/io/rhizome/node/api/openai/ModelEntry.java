@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.mesh.v1.EngineModelInfo;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.ModelNaming;
-import java.util.List;
-import java.time.Instant;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
 import io.rhizome.store.Digest;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One model in the lists of OpenAI's and Ollama's APIs.
@@ -36,7 +36,8 @@ public record ModelEntry(String name, List<String> aliases, Residency held, Engi
 
   /** The entry of {@code /v1/models}, with this id. */
   public ObjectNode openAi(String id) {
-    ObjectNode model = JSON.createObjectNode().put("id", id).put("object", "model").put("created", 0);
+    ObjectNode model =
+        JSON.createObjectNode().put("id", id).put("object", "model").put("created", 0);
     model.setAll(parse(info.getListed()));
     model.put("owned_by", "rhizome");
     aliases.forEach(alias -> model.withArrayProperty("aliases").add(alias));

@@ -16,6 +16,7 @@ import java.util.Deque;
  * response.usage.*                OpenAI's Responses API, streamed
  * message.usage.*                 Anthropic, streamed
  * prompt_eval_count, eval_count   Ollama
+ * tokens_{evaluated,predicted}    llama.cpp's own paths
  * </pre>
  *
  * <p>If a stream reports a count several times, the largest value is used. The reader keeps a few
@@ -69,8 +70,8 @@ final class TokenReader {
       return switch (name) {
         case "usage" -> this == USAGE ? OTHER : USAGE;
         case "message", "response" -> this == ROOT ? WRAPPED : OTHER;
-        case "prompt_eval_count" -> this == ROOT ? INPUT : OTHER;
-        case "eval_count" -> this == ROOT ? OUTPUT : OTHER;
+        case "prompt_eval_count", "tokens_evaluated" -> this == ROOT ? INPUT : OTHER;
+        case "eval_count", "tokens_predicted" -> this == ROOT ? OUTPUT : OTHER;
         case "prompt_tokens", "input_tokens" -> this == USAGE ? INPUT : OTHER;
         case "completion_tokens", "output_tokens" -> this == USAGE ? OUTPUT : OTHER;
         case "cache_read_input_tokens" -> this == USAGE ? CACHE_READ : OTHER;

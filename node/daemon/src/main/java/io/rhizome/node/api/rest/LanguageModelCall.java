@@ -85,7 +85,9 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.ctx = ctx;
     this.headers = headers;
     this.timers = parts.threads().loops().timers();
-    this.path = ctx.path().replaceFirst("/$", "");
+    String asked = ctx.path().replaceFirst("/$", "");
+    // llama.cpp has chats at both paths, other engines only at the longer one.
+    this.path = asked.equals("/chat/completions") ? "/v1" + asked : asked;
     this.route = ApiRoute.of(path);
     this.relay = new AnswerRelay(route, false, this);
     var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.rest;
 
-import io.rhizome.node.api.openai.ModelEntry;
-import java.util.List;
-import java.util.stream.Stream;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -14,10 +11,11 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.openai.LanguageModels;
-import java.util.SortedMap;
+import io.rhizome.node.api.openai.ModelEntry;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The lists of models in the forms of OpenAI's API and of Ollama's. */
 final class LanguageModelEndpoints {
@@ -39,8 +37,17 @@ final class LanguageModelEndpoints {
   void addTo(ServerBuilder server) {
     get(server, "/v1/models", of((ctx, usable) -> openAiList(usable)));
     get(server, "/api/tags", of((ctx, usable) -> ollamaList(usable.stream().map(ModelEntry::tag))));
-    get(server, "/api/ps", of((ctx, usable) -> ollamaList(usable.stream().filter(ModelEntry::isLoaded).map(ModelEntry::running))));
-    get(server, "/api/version", (ctx, request) -> HttpResponse.of(models.ollamaVersion().thenApply(LanguageModelEndpoints::version)));
+    get(
+        server,
+        "/api/ps",
+        of(
+            (ctx, usable) ->
+                ollamaList(usable.stream().filter(ModelEntry::isLoaded).map(ModelEntry::running))));
+    get(
+        server,
+        "/api/version",
+        (ctx, request) ->
+            HttpResponse.of(models.ollamaVersion().thenApply(LanguageModelEndpoints::version)));
     // Engines have models whose names contain slashes.
     server
         .route()

@@ -112,7 +112,9 @@ public final class RestErrors implements ServerErrorHandler {
 
   private String describe(@Nullable RequestHeaders headers, HttpStatus status) {
     String call = headers == null ? "" : headers.method() + " " + Excerpt.of(headers.path()) + ": ";
-    if (status.equals(HttpStatus.NOT_FOUND) && headers != null && headers.path().startsWith("/api/")) {
+    if (status.equals(HttpStatus.NOT_FOUND)
+        && headers != null
+        && headers.path().startsWith("/api/")) {
       return call + "no such path; pull, create, copy and remove models on the engine's machine";
     }
     if (status.equals(HttpStatus.NOT_FOUND)) {

@@ -133,7 +133,8 @@ public final class RestServer implements AutoCloseable {
       at(builder, "/v1/vision/" + path, HttpMethod.POST).build(vision);
     }
     LanguageModels models =
-        new LanguageModels(served, authenticator.access(), serving.engineNames(), serving.engineDetails());
+        new LanguageModels(
+            served, authenticator.access(), serving.engineNames(), serving.engineDetails());
     HttpService engines =
         guard.of(Permission.INFER, new DisconnectWatcher(new EngineEndpoint(parts, models)));
     builder
@@ -144,6 +145,9 @@ public final class RestServer implements AutoCloseable {
         .methods(HttpMethod.POST)
         .build(engines);
     for (String path : EnginePaths.OLLAMA) {
+      at(builder, path, HttpMethod.POST).build(engines);
+    }
+    for (String path : EnginePaths.LLAMA_CPP) {
       at(builder, path, HttpMethod.POST).build(engines);
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.call;
 
-import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.scheduler.Load;
 import java.util.List;

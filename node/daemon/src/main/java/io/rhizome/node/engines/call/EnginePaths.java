@@ -15,6 +15,10 @@ public final class EnginePaths {
   public static final List<String> OLLAMA =
       List.of("/api/chat", "/api/generate", "/api/embed", "/api/embeddings", "/api/show");
 
+  /** The allowed paths of llama.cpp outside {@code /v1/}. vLLM and SGLang have the last two. */
+  public static final List<String> LLAMA_CPP =
+      List.of("/chat/completions", "/completion", "/infill", "/tokenize", "/detokenize");
+
   /** Plain names below {@code /v1/}: no encoded characters or dots that lead to other paths. */
   private static final Pattern OPEN = Pattern.compile("/v1(/[A-Za-z0-9_-]+){1,16}");
 
@@ -69,7 +73,7 @@ public final class EnginePaths {
   /** Paths that an engine answers without running the model. */
   private static final Pattern WITHOUT_MODEL =
       Pattern.compile(
-          "/api/show|/v1/(.*/)?(count_tokens|input_tokens|token-count|chat-prompt|cancel"
+          "/api/show|/(de)?tokenize|/v1/(.*/)?(count_tokens|input_tokens|token-count|chat-prompt|cancel"
               + "|(de)?tokenize|(de)?render|encode|decode)");
 
   private EnginePaths() {}
@@ -108,7 +112,7 @@ public final class EnginePaths {
     }
     return isOpenAi(path)
         ? isListed(path, INFERENCE) || isListed(path, added)
-        : OLLAMA.contains(path) || INFER.matcher(path).matches();
+        : OLLAMA.contains(path) || LLAMA_CPP.contains(path) || INFER.matcher(path).matches();
   }
 
   private static boolean isListed(String path, List<String> patterns) {

@@ -30,8 +30,8 @@ public final class EngineResidency {
   private EngineResidency() {}
 
   /**
-   * Marks an advertisement as that of a model which its engine cannot serve now. The digest changes,
-   * because older nodes leave an engine to any node that advertises the same digest.
+   * Marks an advertisement as that of a model which its engine cannot serve now. The digest
+   * changes, because older nodes leave an engine to any node that advertises the same digest.
    */
   public static Residency asAway(Residency held) {
     return new Residency(

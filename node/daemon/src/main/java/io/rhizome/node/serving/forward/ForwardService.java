@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.forward;
 
-import io.rhizome.mesh.v1.ListEngineModelsResponse;
-import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -14,6 +12,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.mesh.v1.StreamRequest;
 import io.rhizome.mesh.v1.StreamResponse;
 import io.rhizome.node.engines.call.EngineRequest;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.forward;
 
-import java.util.concurrent.CompletableFuture;
-import io.rhizome.mesh.v1.ListEngineModelsResponse;
-import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
@@ -15,6 +12,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
+import io.rhizome.mesh.v1.ListEngineModelsRequest;
+import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -31,6 +30,7 @@ import io.rhizome.scheduler.Load;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,7 +154,10 @@ public final class GrpcForwarder implements Forwarder {
   public CompletableFuture<ListEngineModelsResponse> listEngineModels(
       NodeId peer, ListEngineModelsRequest request) {
     return calls.call(
-        peer, ForwardServiceGrpc.getListEngineModelsMethod(), request, PeerCalls.within(LIST_TIMEOUT));
+        peer,
+        ForwardServiceGrpc.getListEngineModelsMethod(),
+        request,
+        PeerCalls.within(LIST_TIMEOUT));
   }
 
   private static void report(GetLoadResponse load, String router, LoadAnswer answer) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.serving.view;
 
-import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.scheduler.Holders;
 import java.util.ArrayList;
 import java.util.List;

@@ -193,7 +193,8 @@ final class RestFixture implements AutoCloseable {
             jobs,
             access,
             served.names(),
-            new LanguageModels(served, access, serving.engineNames(), serving.engineDetails())::meshName);
+            new LanguageModels(served, access, serving.engineNames(), serving.engineDetails())
+                ::meshName);
     OperatorProofs proofs = new OperatorProofs(SELF, Enrollments.NONE, System::nanoTime);
     try {
       server =
