@@ -73,18 +73,24 @@ download_clients_and_image() {
   renice -n 19 -p "$BASHPID" >/dev/null # Maven leaves a core idle for minutes before the integration tests.
   python3 -m venv "$work/venv"
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
-    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1
+    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
   if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
     deploy/base-image rhizome-base >/dev/null
   fi
+  if command -v micromamba >/dev/null; then
+    .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
+  else
+    echo "micromamba is not installed, so RealEnginesIT will be skipped and this run will fail" >&2
+  fi
 }
 
-# Starts Docker. Stock clients and a base image are then made in the background, while Maven compiles.
+# Starts Docker. Stock clients, a base image and real engines are then made in the background, while Maven compiles.
 prepare_tests() {
   start_docker
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
+  export RHIZOME_REAL_ENGINES="$work/engines"
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"
   export RHIZOME_PLAYWRIGHT_NODE_PATH="$work/npm/node_modules"
   set -m # a process group of its own, which can be stopped as a whole
