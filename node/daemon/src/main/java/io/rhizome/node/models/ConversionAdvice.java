@@ -18,6 +18,11 @@ public final class ConversionAdvice {
   private static final String EXPORT =
       "torch.onnx.export(model.eval(), (example,), \"model.onnx\")";
 
+  /** Whisper writes its text token by token, for which nodes have no task. */
+  public static final String WHISPER =
+      "is a Whisper model, with which nodes do not transcribe by themselves. Run it in an engine that has"
+          + " /v1/audio/transcriptions, such as vLLM or LocalAI, and attach that: rhizome engine add URL";
+
   private static final String OTHERWISE = ". Export the model: " + EXPORT;
   private static final String OPTIMUM =
       "pip install 'optimum[onnxruntime]' sentence-transformers && optimum-cli export onnx --model NAME FOLDER";
@@ -85,6 +90,9 @@ public final class ConversionAdvice {
     }
     if (names.stream().anyMatch(name -> name.endsWith(".gguf"))) {
       return "holds GGUF files: pass one of them";
+    }
+    if (names.contains("normalizer.json") && names.contains("preprocessor_config.json")) {
+      return WHISPER;
     }
     if (names.contains("config.json")) {
       return "holds no ONNX file. Export one: "

@@ -65,7 +65,7 @@ final class FileDownload {
       return; // Already complete, or else the checksum will fail.
     }
     if (status != HttpURLConnection.HTTP_OK && status != HttpURLConnection.HTTP_PARTIAL) {
-      throw HubErrors.of(address, status);
+      throw HubErrors.of(address, connection);
     }
     boolean resumed = status == HttpURLConnection.HTTP_PARTIAL;
     long arrived = resumed ? offset : 0;

@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
+import io.rhizome.client.calls.BackOff;
+import java.util.function.Consumer;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -25,6 +33,12 @@ public final class HubClient {
   /** A listing of 10,000 files has 2 MB. */
   private static final int MAX_LISTING_BYTES = 16 << 20;
 
+  /** A page of the hub has 1,000 entries. */
+  private static final int MAX_PAGES = 500;
+
+  private static final int MAX_FILES = 200_000;
+  private static final Pattern NEXT_PAGE = Pattern.compile("<([^<>]*)>\\s*;\\s*rel=\"?next\\b");
+
   private final URI endpoint;
   private final WebClient web;
   private final ObjectMapper json = new ObjectMapper();
@@ -34,40 +48,62 @@ public final class HubClient {
     this.web = web;
   }
 
-  /** A client with the settings that other tools use: {@code HF_ENDPOINT} and {@code HF_TOKEN}. */
-  public static HubClient of(Map<String, String> environment) {
+  /**
+   * A client with the settings of the hub's own client: its endpoint, token and proxies.
+   *
+   * @param report is told of each wait before a retry
+   */
+  public static HubClient of(Map<String, String> environment, Consumer<String> report) throws HubException {
+    return of(environment, Thread::sleep, report);
+  }
+
+  static HubClient of(Map<String, String> environment, BackOff.Pause pause, Consumer<String> report) throws HubException {
     String endpoint = environment.getOrDefault("HF_ENDPOINT", "");
-    String token = environment.getOrDefault("HF_TOKEN", "").strip();
     URI hub =
         URI.create(endpoint.isBlank() ? DEFAULT_ENDPOINT : endpoint.strip().replaceAll("/+$", ""));
-    return new HubClient(hub, new WebClient(hub, token));
+    return new HubClient(hub, new WebClient(hub, HubToken.find(environment), new Proxies(environment), pause, report));
   }
 
   /** Lists the files of a repository at a revision. */
   public HubSnapshot list(HubReference reference) throws IOException {
-    String model = "/api/models/" + reference.repository();
-    JsonNode info = read(address(model + "/revision/" + reference.revision().replace("/", "%2F")));
+    JsonNode info = read(address("/api/models/" + reference.repository() + "/revision/" + encode(reference.revision()))).body();
+    // The hub redirects a name without an owner, and the old name of a repository that has moved.
+    String id = info.path("id").asText();
+    String repository = HubReference.isRepository(id) ? id : reference.repository();
     String commit = info.path("sha").asText();
     List<HubFile> files = new ArrayList<>();
-    for (JsonNode entry : read(address(model + "/tree/" + commit + "?recursive=true"))) {
-      if (entry.path("type").asText().equals("file")) {
-        String sha256 = entry.path("lfs").path("oid").asText();
-        files.add(
-            new HubFile(
-                entry.path("path").asText(),
-                entry.path("size").asLong(),
-                sha256.isEmpty()
-                    ? new Checksum(true, entry.path("oid").asText())
-                    : Checksum.sha256(sha256)));
+    URI next = address("/api/models/" + repository + "/tree/" + commit + "?recursive=true");
+    for (int pages = 0; next != null; pages++) {
+      if (pages == MAX_PAGES || files.size() > MAX_FILES) {
+        throw new HubException(repository + " has too many files to list; download the model's files with hf download, and push them");
       }
+      Page page = read(next);
+      for (JsonNode entry : page.body()) {
+        if (entry.path("type").asText().equals("file")) {
+          files.add(file(repository, entry));
+        }
+      }
+      next = page.next();
     }
     return new HubSnapshot(
-        reference.repository(),
+        repository,
         commit,
         tag(info, LICENCE_TAG),
         info.path("pipeline_tag").asText(),
         tag(info, ORIGINAL_TAG),
         files);
+  }
+
+  private static HubFile file(String repository, JsonNode entry) throws HubException {
+    String sha256 = entry.path("lfs").path("oid").asText();
+    if (sha256.startsWith("*")) {
+      // The hub lists a gated repository for anyone, but masks its checksums.
+      throw HubErrors.gated(repository);
+    }
+    return new HubFile(
+        entry.path("path").asText(),
+        entry.path("size").asLong(),
+        sha256.isEmpty() ? new Checksum(true, entry.path("oid").asText()) : Checksum.sha256(sha256));
   }
 
   /** The rest of the first tag with that prefix; empty if there is none. */
@@ -80,26 +116,30 @@ public final class HubClient {
     return "";
   }
 
-  private JsonNode read(URI address) throws IOException {
+  /** An answer, and the address of its continuation if it has one. */
+  private record Page(JsonNode body, @Nullable URI next) {}
+
+  private Page read(URI address) throws IOException {
     HttpURLConnection connection = web.get(address, 0);
     int status = connection.getResponseCode();
     if (status != HttpURLConnection.HTTP_OK) {
-      throw HubErrors.of(address, status);
+      throw HubErrors.of(address, connection);
     }
     try (InputStream in = connection.getInputStream()) {
       byte[] body = in.readNBytes(MAX_LISTING_BYTES);
       if (body.length == MAX_LISTING_BYTES) {
         throw new HubException(address + " answers with more than 16 MiB");
       }
-      return json.readTree(body);
+      Matcher next = NEXT_PAGE.matcher(Objects.toString(connection.getHeaderField("Link"), ""));
+      return new Page(json.readTree(body), next.find() ? address.resolve(next.group(1)) : null);
     }
   }
 
   /** Downloads a repository file into a folder under its own name and returns the path. */
   public Path fetch(HubSnapshot snapshot, HubFile file, Path folder, Progress progress)
       throws IOException {
-    URI address =
-        address("/" + snapshot.repository() + "/resolve/" + snapshot.commit() + "/" + file.path());
+    String path = encode(file.path()).replace("%2F", "/");
+    URI address = address("/" + snapshot.repository() + "/resolve/" + snapshot.commit() + "/" + path);
     return fetch(address, file.checksum(), folder, progress);
   }
 
@@ -113,9 +153,13 @@ public final class HubClient {
     return target;
   }
 
+  private static String encode(String segment) {
+    return URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+
   private URI address(String path) throws HubException {
     try {
-      return new URI(endpoint + path.replace(" ", "%20"));
+      return new URI(endpoint + path);
     } catch (URISyntaxException e) {
       throw new HubException("'" + endpoint + path + "' is not a valid URL");
     }

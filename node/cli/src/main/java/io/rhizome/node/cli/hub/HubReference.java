@@ -7,13 +7,18 @@ import java.util.regex.Pattern;
 /**
  * Names a model repository, as in {@code hf://Xenova/all-MiniLM-L6-v2@main}.
  *
- * @param repository owner and name
+ * @param repository owner and name; old repositories also answer to the name alone
  * @param revision a branch, tag or commit
  */
 public record HubReference(String repository, String revision) {
   private static final String NAME = "[A-Za-z0-9][A-Za-z0-9._-]{0,95}";
+  private static final String REPOSITORY = "(?:" + NAME + "/)?" + NAME;
   private static final Pattern FORM =
-      Pattern.compile("hf://(" + NAME + "/" + NAME + ")(?:@([A-Za-z0-9][A-Za-z0-9._/-]{0,95}))?/?");
+      Pattern.compile("hf://(" + REPOSITORY + ")(?:@([A-Za-z0-9][A-Za-z0-9._/+#-]{0,95}))?/?");
+
+  static boolean isRepository(String text) {
+    return text.matches(REPOSITORY);
+  }
 
   /** Parses a reference; throws {@link IllegalArgumentException} if it is malformed. */
   public static HubReference parse(String text) {

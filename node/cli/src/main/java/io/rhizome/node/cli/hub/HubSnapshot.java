@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
+import io.rhizome.store.FileModelStore;
+import io.rhizome.node.models.ConversionAdvice;
 import java.util.List;
 import java.util.Locale;
 
@@ -50,10 +52,21 @@ public record HubSnapshot(
   public HubFile file(String path) throws HubException {
     for (HubFile file : files) {
       if (file.path().equals(path)) {
-        return file;
+        return requireStorable(file);
       }
     }
     throw new HubException("%s has no file '%s'; it has %s".formatted(repository, path, models()));
+  }
+
+  private HubFile requireStorable(HubFile file) throws HubException {
+    long most = FileModelStore.DEFAULT_MAX_FILE_BYTES;
+    if (file.bytes() > most) {
+      throw new HubException(
+          String.format(Locale.ROOT,
+              "'%s' has %.1f GiB, and nodes store files of up to %d GiB: choose a smaller or split one with --file, or attach an engine that runs it; %s has %s",
+              file.path(), file.bytes() / (double) (1 << 30), most >> 30, repository, models()));
+    }
+    return file;
   }
 
   /** Returns a sibling of a file. */
@@ -79,6 +92,9 @@ public record HubSnapshot(
       }
       return file(wanted);
     }
+    if (isWhisper()) {
+      throw new HubException(repository + " " + ConversionAdvice.WHISPER);
+    }
     List<String> models = models();
     for (String usual : USUAL) {
       if (models.contains(usual)) {
@@ -95,6 +111,12 @@ public record HubSnapshot(
     return file(models.get(0));
   }
 
+  /** Of the models for speech, only Whisper's family has a normalizer or this name. */
+  private boolean isWhisper() {
+    return task.equals("automatic-speech-recognition")
+        && (has("normalizer.json") || repository.toLowerCase(Locale.ROOT).contains("whisper"));
+  }
+
   private List<String> models() {
     return files.stream().map(HubFile::path).filter(HubSnapshot::isModel).toList();
   }
@@ -108,6 +130,9 @@ public record HubSnapshot(
    * classification.
    */
   private String remedy() {
+    if (isWhisper()) {
+      return "it " + ConversionAdvice.WHISPER;
+    }
     List<String> settings =
         files.stream()
             .map(HubFile::path)

@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.function.Consumer;
+import java.io.InterruptedIOException;
+import java.net.UnknownHostException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import io.rhizome.client.calls.BackOff;
+import java.time.Duration;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -8,7 +18,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends GET requests, following redirects, with a 30 s read timeout. Sends the token only to the
+ * Sends GET requests, following redirects, with a 30 s read timeout. Repeats a request that fails for a passing reason. Sends the token only to the
  * hub, never to other servers or redirect targets.
  */
 final class WebClient {
@@ -18,17 +28,75 @@ final class WebClient {
   private static final int TEMPORARY_REDIRECT = 307;
   private static final int PERMANENT_REDIRECT = 308;
 
+  static final int TOO_MANY_REQUESTS = 429;
+
+  // The retries of huggingface_hub 2.8.
+  private static final Set<Integer> RETRIED = Set.of(408, TOO_MANY_REQUESTS, 500, 502, 503, 504);
+  private static final int MAX_RETRIES = 5;
+  private static final long MAX_BACK_OFF_SECONDS = 8;
+
+  /** The hub counts requests in windows of five minutes. A longer wait is left to the user. */
+  private static final long MAX_WAIT_SECONDS = 600;
+
+  private static final Pattern LIMIT_RESET = Pattern.compile("r *= *0 *; *t *= *(\\d{1,9})");
+
   private final URI hub;
   private final String token;
+  private final Proxies proxies;
+  private final BackOff.Pause pause;
+  private final Consumer<String> report;
 
-  /** The token is empty if there is none. */
-  WebClient(URI hub, String token) {
+  /** The token is empty if there is none. {@code report} is told of each wait. */
+  WebClient(URI hub, String token, Proxies proxies, BackOff.Pause pause, Consumer<String> report) {
     this.hub = hub;
     this.token = token;
+    this.proxies = proxies;
+    this.pause = pause;
+    this.report = report;
   }
 
   /** Requests a resource from an offset. The caller checks the status and closes the stream. */
   HttpURLConnection get(URI address, long offset) throws IOException {
+    for (int retries = 0; ; retries++) {
+      long seconds = Math.min(1L << retries, MAX_BACK_OFF_SECONDS);
+      String failure;
+      try {
+        HttpURLConnection connection = follow(address, offset);
+        int status = connection.getResponseCode();
+        seconds = Math.max(seconds, askedSeconds(connection));
+        if (!RETRIED.contains(status) || retries == MAX_RETRIES || seconds > MAX_WAIT_SECONDS) {
+          return connection;
+        }
+        connection.disconnect();
+        failure = "answered with HTTP status " + status;
+      } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
+        failure = "cannot be reached (" + e + ")";
+        if (retries == MAX_RETRIES) {
+          throw new HubException(
+              "%s %s; check the network and HTTPS_PROXY, and run the command again".formatted(address, failure));
+        }
+      }
+      report.accept("%s %s; trying again in %d s".formatted(address.getHost(), failure, seconds));
+      await(seconds);
+    }
+  }
+
+  /** Returns the wait that a server asks for, rounded up; 0 if it names none. */
+  private static long askedSeconds(HttpURLConnection connection) {
+    Matcher reset = LIMIT_RESET.matcher(Objects.toString(connection.getHeaderField("RateLimit"), ""));
+    return 1 + (reset.find() ? Long.parseLong(reset.group(1)) : connection.getHeaderFieldInt("Retry-After", -1));
+  }
+
+  private void await(long seconds) throws InterruptedIOException {
+    try {
+      pause.millis(Duration.ofSeconds(seconds).toMillis());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the hub");
+    }
+  }
+
+  private HttpURLConnection follow(URI address, long offset) throws IOException {
     URI next = address;
     for (int i = 0; i <= MAX_REDIRECTS; i++) {
       HttpURLConnection connection = open(next, offset);
@@ -49,11 +117,11 @@ final class WebClient {
     throw new HubException(address + " redirects more than " + MAX_REDIRECTS + " times");
   }
 
-  private static HttpURLConnection open(URI address, long offset) throws IOException {
+  private HttpURLConnection open(URI address, long offset) throws IOException {
     if (!"http".equals(address.getScheme()) && !"https".equals(address.getScheme())) {
       throw new HubException("'" + address + "' is not an http or https URL");
     }
-    HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection();
+    HttpURLConnection connection = proxies.open(address);
     connection.setInstanceFollowRedirects(false);
     connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
     connection.setReadTimeout(READ_TIMEOUT_MILLIS);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import java.util.List;
+import java.util.ArrayList;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.cli.hub.HubClient;
 import io.rhizome.node.cli.hub.HubFile;
@@ -31,7 +33,7 @@ import picocli.CommandLine.Spec;
     name = "pull",
     description = {
       "Download a model from Hugging Face or a web server, sign it and push it to a node.",
-      "Set HF_TOKEN for gated models and HF_ENDPOINT for a mirror."
+      "Uses HF_TOKEN or the token of hf auth login, HF_ENDPOINT, HTTPS_PROXY and NO_PROXY."
     })
 final class ModelPullCommand implements Callable<Integer> {
   private static final String HUB_SCHEME = "hf://";
@@ -71,7 +73,7 @@ final class ModelPullCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    HubClient hub = HubClient.of(System.getenv());
+    HubClient hub = HubClient.of(System.getenv(), err()::println);
     Path folder;
     Path model;
     String sourceName;
@@ -109,15 +111,20 @@ final class ModelPullCommand implements Callable<Integer> {
             snapshot.licence().isEmpty() ? "not stated" : snapshot.licence(),
             chosen.path(),
             chosen.bytes() / 1024.0 / 1024.0);
-    Path model = hub.fetch(snapshot, chosen, folder, bar());
     if (chosen.path().endsWith(HubSnapshot.GGUF)) {
+      // A part that is missing or too large must be found before the first download.
+      List<HubFile> parts = new ArrayList<>();
       for (String part : GgufFile.partNames(chosen.path())) {
         if (!part.equals(chosen.path())) {
-          hub.fetch(snapshot, snapshot.file(part), folder, bar());
+          parts.add(snapshot.file(part));
         }
       }
-      return model;
+      for (HubFile part : parts) {
+        hub.fetch(snapshot, part, folder, bar());
+      }
+      return hub.fetch(snapshot, chosen, folder, bar());
     }
+    Path model = hub.fetch(snapshot, chosen, folder, bar());
     for (String beside : OnnxFile.read(model).externalFiles()) {
       hub.fetch(snapshot, snapshot.beside(chosen, beside), folder, bar());
     }

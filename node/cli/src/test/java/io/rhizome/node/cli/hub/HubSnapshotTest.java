@@ -67,7 +67,7 @@ class HubSnapshotTest {
   void readsReferences() {
     assertThat(HubReference.parse("hf://acme/net")).isEqualTo(new HubReference("acme/net", "main"));
     assertThat(HubReference.parse("hf://acme/net@v1.0").revision()).isEqualTo("v1.0");
-    for (String wrong : new String[] {"hf://net", "hf://a/b/c", "hf://../x", "acme/net"}) {
+    for (String wrong : new String[] {"hf://", "hf://a/b/c", "hf://../x", "acme/net"}) {
       assertThatThrownBy(() -> HubReference.parse(wrong)).hasMessageContaining(wrong);
     }
   }
