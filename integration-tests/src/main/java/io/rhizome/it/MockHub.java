@@ -17,7 +17,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A model hub on loopback. The folders in a directory are its repositories, all of one owner. It answers the requests that huggingface_hub 2.8.0 makes to list and download files. */
+/**
+ * A model hub on loopback. The folders in a directory are its repositories, all of one owner. It
+ * answers the requests that huggingface_hub 2.8.0 makes to list and download files.
+ */
 public final class MockHub implements AutoCloseable {
   /** Owns every repository. */
   public static final String OWNER = "acme";

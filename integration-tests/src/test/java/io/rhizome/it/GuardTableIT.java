@@ -123,6 +123,8 @@ final class GuardTableIT {
         new Row(
             WayIn.rest("POST /v1/embeddings", "", EMBEDDER, WorstBodies.JSON, texts), Map.of()));
     rows.add(
+        new Row(WayIn.rest("POST /api/embed", "", EMBEDDER, WorstBodies.JSON, texts), Map.of()));
+    rows.add(
         new Row(
             WayIn.restJob("batch line", EMBEDDER, batchLine("/v1/embeddings", texts)), Map.of()));
     return rows;
@@ -192,6 +194,8 @@ final class GuardTableIT {
             toEngine("/v1/{path}", "", echoed),
             toEngine("/chat/completions", "", CHAT_BODY),
             toEngine("/completion", "", echoed),
+            toEngine("/rerank", "", echoed),
+            toEngine("/v2/rerank", "", echoed),
             toEngine("/infill", "", echoed),
             toEngine("/tokenize", "", echoed),
             toEngine("/detokenize", "", echoed),

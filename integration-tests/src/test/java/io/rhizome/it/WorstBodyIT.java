@@ -409,6 +409,8 @@ final class WorstBodyIT {
         relayed("POST /api/embeddings", CHAT, prompt, "/prompt"),
         relayed("POST /chat/completions", CHAT, chat, "/unknown"),
         relayed("POST /completion", CHAT, prompt, "/prompt"),
+        relayed("POST /rerank", CHAT, prompt, "/prompt"),
+        relayed("POST /v2/rerank", CHAT, prompt, "/prompt"),
         relayed("POST /infill", CHAT, prompt, "/prompt"),
         relayed("POST /tokenize", CHAT, prompt, "/prompt"),
         relayed("POST /detokenize", CHAT, prompt, "/prompt"),

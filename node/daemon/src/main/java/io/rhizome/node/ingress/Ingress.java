@@ -7,6 +7,7 @@ import io.rhizome.node.access.AccessException;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.ServedModels;
+import io.rhizome.node.api.openai.TaskRoute;
 import io.rhizome.node.api.openai.TextGeneration;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
@@ -227,7 +228,7 @@ public final class Ingress {
 
   /**
    * Serves a request in an engine's protocol. An engine answers it, or a model of the mesh's own if
-   * it asks for embeddings.
+   * its path is a {@link TaskRoute}.
    */
   public StreamHandle stream(Sender sender, StreamBody body, StreamReply reply) {
     EnteringRequest request = new EnteringRequest(parts, sender, body, reply::fail);
@@ -249,11 +250,11 @@ public final class Ingress {
       return;
     }
     Target target = request.target();
-    EmbeddingRun.requirePath(message, target);
+    TaskRoute route = TaskRoute.of(message, target.model());
     request.after(
         parts.served().metadata(target),
         model -> {
-          EmbeddingRun.Parsed run = EmbeddingRun.read(parts, inbound, target, model);
+          TaskRun.Parsed run = TaskRun.read(parts, route, inbound, target, model);
           request.call.set(
               run.start(
                   new AccountedStream(parts, inbound, true, request.handOver(), trial, reply)));

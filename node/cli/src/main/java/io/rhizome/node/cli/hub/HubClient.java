@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.client.calls.BackOff;
-import java.util.function.Consumer;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.client.calls.BackOff;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Reads model repositories over the HTTP interface of the Hugging Face hub. Blocks. */
 public final class HubClient {
@@ -53,20 +53,30 @@ public final class HubClient {
    *
    * @param report is told of each wait before a retry
    */
-  public static HubClient of(Map<String, String> environment, Consumer<String> report) throws HubException {
+  public static HubClient of(Map<String, String> environment, Consumer<String> report)
+      throws HubException {
     return of(environment, Thread::sleep, report);
   }
 
-  static HubClient of(Map<String, String> environment, BackOff.Pause pause, Consumer<String> report) throws HubException {
+  static HubClient of(Map<String, String> environment, BackOff.Pause pause, Consumer<String> report)
+      throws HubException {
     String endpoint = environment.getOrDefault("HF_ENDPOINT", "");
     URI hub =
         URI.create(endpoint.isBlank() ? DEFAULT_ENDPOINT : endpoint.strip().replaceAll("/+$", ""));
-    return new HubClient(hub, new WebClient(hub, HubToken.find(environment), new Proxies(environment), pause, report));
+    return new HubClient(
+        hub,
+        new WebClient(hub, HubToken.find(environment), new Proxies(environment), pause, report));
   }
 
   /** Lists the files of a repository at a revision. */
   public HubSnapshot list(HubReference reference) throws IOException {
-    JsonNode info = read(address("/api/models/" + reference.repository() + "/revision/" + encode(reference.revision()))).body();
+    JsonNode info =
+        read(address(
+                "/api/models/"
+                    + reference.repository()
+                    + "/revision/"
+                    + encode(reference.revision())))
+            .body();
     // The hub redirects a name without an owner, and the old name of a repository that has moved.
     String id = info.path("id").asText();
     String repository = HubReference.isRepository(id) ? id : reference.repository();
@@ -75,7 +85,9 @@ public final class HubClient {
     URI next = address("/api/models/" + repository + "/tree/" + commit + "?recursive=true");
     for (int pages = 0; next != null; pages++) {
       if (pages == MAX_PAGES || files.size() > MAX_FILES) {
-        throw new HubException(repository + " has too many files to list; download the model's files with hf download, and push them");
+        throw new HubException(
+            repository
+                + " has too many files to list; download the model's files with hf download, and push them");
       }
       Page page = read(next);
       for (JsonNode entry : page.body()) {
@@ -103,7 +115,9 @@ public final class HubClient {
     return new HubFile(
         entry.path("path").asText(),
         entry.path("size").asLong(),
-        sha256.isEmpty() ? new Checksum(true, entry.path("oid").asText()) : Checksum.sha256(sha256));
+        sha256.isEmpty()
+            ? new Checksum(true, entry.path("oid").asText())
+            : Checksum.sha256(sha256));
   }
 
   /** The rest of the first tag with that prefix; empty if there is none. */
@@ -139,7 +153,8 @@ public final class HubClient {
   public Path fetch(HubSnapshot snapshot, HubFile file, Path folder, Progress progress)
       throws IOException {
     String path = encode(file.path()).replace("%2F", "/");
-    URI address = address("/" + snapshot.repository() + "/resolve/" + snapshot.commit() + "/" + path);
+    URI address =
+        address("/" + snapshot.repository() + "/resolve/" + snapshot.commit() + "/" + path);
     return fetch(address, file.checksum(), folder, progress);
   }
 

@@ -8,15 +8,19 @@ import java.util.Objects;
 
 /** Explains refused requests to the user. */
 final class HubErrors {
-  private static final String LOG_IN = "set HF_TOKEN to a token that may read it, or run: hf auth login";
+  private static final String LOG_IN =
+      "set HF_TOKEN to a token that may read it, or run: hf auth login";
 
   private HubErrors() {}
 
   static HubException gated(String subject) {
-    return new HubException(subject + " needs permission: accept the model's terms on its page, and " + LOG_IN);
+    return new HubException(
+        subject + " needs permission: accept the model's terms on its page, and " + LOG_IN);
   }
 
-  /** The hub answers 401 for a repository that is missing, too. Its headers tell the cases apart. */
+  /**
+   * The hub answers 401 for a repository that is missing, too. Its headers tell the cases apart.
+   */
   static HubException of(URI address, HttpURLConnection refused) throws IOException {
     int status = refused.getResponseCode();
     String code = Objects.toString(refused.getHeaderField("X-Error-Code"), "");
@@ -29,18 +33,28 @@ final class HubErrors {
       return gated(address.toString());
     }
     if (code.equals("RepoNotFound") || status == HttpURLConnection.HTTP_UNAUTHORIZED) {
-      return new HubException(address + " does not exist or is private: check the name; if it is right, " + LOG_IN);
+      return new HubException(
+          address + " does not exist or is private: check the name; if it is right, " + LOG_IN);
     }
     if (code.equals("RevisionNotFound")) {
-      return new HubException(address + ": the repository has no such revision; check what follows the @");
+      return new HubException(
+          address + ": the repository has no such revision; check what follows the @");
     }
     return new HubException(
         address
             + switch (status) {
-              case HttpURLConnection.HTTP_NOT_FOUND -> " does not exist; check the name and the revision";
-              case HttpURLConnection.HTTP_PROXY_AUTH -> ": the proxy wants a password; set HTTPS_PROXY to http://USER:PASSWORD@HOST:PORT";
-              case WebClient.TOO_MANY_REQUESTS -> " limits requests (HTTP status 429); run the command again later, or set HF_TOKEN for a higher limit";
-              default -> " answered with HTTP status " + status + (status >= HttpURLConnection.HTTP_INTERNAL_ERROR ? "; run the command again later" : "");
+              case HttpURLConnection.HTTP_NOT_FOUND ->
+                  " does not exist; check the name and the revision";
+              case HttpURLConnection.HTTP_PROXY_AUTH ->
+                  ": the proxy wants a password; set HTTPS_PROXY to http://USER:PASSWORD@HOST:PORT";
+              case WebClient.TOO_MANY_REQUESTS ->
+                  " limits requests (HTTP status 429); run the command again later, or set HF_TOKEN for a higher limit";
+              default ->
+                  " answered with HTTP status "
+                      + status
+                      + (status >= HttpURLConnection.HTTP_INTERNAL_ERROR
+                          ? "; run the command again later"
+                          : "");
             });
   }
 }

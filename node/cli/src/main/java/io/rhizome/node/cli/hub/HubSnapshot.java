@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.store.FileModelStore;
 import io.rhizome.node.models.ConversionAdvice;
+import io.rhizome.store.FileModelStore;
 import java.util.List;
 import java.util.Locale;
 
@@ -62,9 +62,14 @@ public record HubSnapshot(
     long most = FileModelStore.DEFAULT_MAX_FILE_BYTES;
     if (file.bytes() > most) {
       throw new HubException(
-          String.format(Locale.ROOT,
+          String.format(
+              Locale.ROOT,
               "'%s' has %.1f GiB, and nodes store files of up to %d GiB: choose a smaller or split one with --file, or attach an engine that runs it; %s has %s",
-              file.path(), file.bytes() / (double) (1 << 30), most >> 30, repository, models()));
+              file.path(),
+              file.bytes() / (double) (1 << 30),
+              most >> 30,
+              repository,
+              models()));
     }
     return file;
   }

@@ -19,7 +19,8 @@ final class HubToken {
     String token = value(environment, "HF_TOKEN", value(environment, "HUGGING_FACE_HUB_TOKEN", ""));
     token = token.isEmpty() ? stored(environment) : token;
     if (!token.matches("[!-~]*")) {
-      throw new HubException("the hub's token has spaces or other characters that no token has; set HF_TOKEN, or run: hf auth login");
+      throw new HubException(
+          "the hub's token has spaces or other characters that no token has; set HF_TOKEN, or run: hf auth login");
     }
     return token;
   }
@@ -30,7 +31,8 @@ final class HubToken {
     String name = value(environment, "HF_TOKEN_PATH", home + "/token");
     Path file =
         name.startsWith("~/")
-            ? Path.of(value(environment, "HOME", System.getProperty("user.home")), name.substring(2))
+            ? Path.of(
+                value(environment, "HOME", System.getProperty("user.home")), name.substring(2))
             : Path.of(name);
     try {
       return Files.isRegularFile(file) ? TextFiles.read(file).strip() : "";

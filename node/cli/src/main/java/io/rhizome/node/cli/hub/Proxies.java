@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
+import java.io.IOException;
 import java.net.Authenticator;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.PasswordAuthentication;
-import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
-import java.net.URL;
 import java.net.URISyntaxException;
-import java.io.IOException;
+import java.net.URL;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** Opens connections through the proxy that the environment names, as Python's clients do. */
@@ -59,7 +59,8 @@ final class Proxies {
     }
     // The message omits the value, which may hold a password.
     HubException malformed =
-        new HubException(name.toUpperCase(Locale.ROOT) + " must be http://[USER:PASSWORD@]HOST:PORT");
+        new HubException(
+            name.toUpperCase(Locale.ROOT) + " must be http://[USER:PASSWORD@]HOST:PORT");
     try {
       URI proxy = new URI(value.contains("://") ? value : "http://" + value);
       if (proxy.getHost() == null || !"http".equalsIgnoreCase(proxy.getScheme())) {
@@ -73,7 +74,8 @@ final class Proxies {
 
   /** An entry is a star, or a host or domain with an optional scheme and port. */
   private static boolean covers(String entry, URI address) {
-    String domain = entry.replaceFirst("^" + address.getScheme() + "://", "").replaceFirst("^\\*?\\.", "");
+    String domain =
+        entry.replaceFirst("^" + address.getScheme() + "://", "").replaceFirst("^\\*?\\.", "");
     String host = String.valueOf(address.getHost()).toLowerCase(Locale.ROOT);
     int usualPort = "https".equals(address.getScheme()) ? 443 : DEFAULT_PORT;
     int port = address.getPort() < 0 ? usualPort : address.getPort();

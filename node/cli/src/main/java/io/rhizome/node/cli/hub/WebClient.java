@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.function.Consumer;
+import io.rhizome.client.calls.BackOff;
+import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.UnknownHostException;
+import java.net.HttpURLConnection;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
-import io.rhizome.client.calls.BackOff;
-import java.time.Duration;
-import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends GET requests, following redirects, with a 30 s read timeout. Repeats a request that fails for a passing reason. Sends the token only to the
- * hub, never to other servers or redirect targets.
+ * Sends GET requests, following redirects, with a 30 s read timeout. Repeats a request that fails
+ * for a passing reason. Sends the token only to the hub, never to other servers or redirect
+ * targets.
  */
 final class WebClient {
   private static final int CONNECT_TIMEOUT_MILLIS = 20_000;
@@ -73,7 +74,8 @@ final class WebClient {
         failure = "cannot be reached (" + e + ")";
         if (retries == MAX_RETRIES) {
           throw new HubException(
-              "%s %s; check the network and HTTPS_PROXY, and run the command again".formatted(address, failure));
+              "%s %s; check the network and HTTPS_PROXY, and run the command again"
+                  .formatted(address, failure));
         }
       }
       report.accept("%s %s; trying again in %d s".formatted(address.getHost(), failure, seconds));
@@ -83,8 +85,12 @@ final class WebClient {
 
   /** Returns the wait that a server asks for, rounded up; 0 if it names none. */
   private static long askedSeconds(HttpURLConnection connection) {
-    Matcher reset = LIMIT_RESET.matcher(Objects.toString(connection.getHeaderField("RateLimit"), ""));
-    return 1 + (reset.find() ? Long.parseLong(reset.group(1)) : connection.getHeaderFieldInt("Retry-After", -1));
+    Matcher reset =
+        LIMIT_RESET.matcher(Objects.toString(connection.getHeaderField("RateLimit"), ""));
+    return 1
+        + (reset.find()
+            ? Long.parseLong(reset.group(1))
+            : connection.getHeaderFieldInt("Retry-After", -1));
   }
 
   private void await(long seconds) throws InterruptedIOException {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import java.util.List;
-import java.util.ArrayList;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.cli.hub.HubClient;
 import io.rhizome.node.cli.hub.HubFile;
@@ -18,6 +16,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,17 +14,23 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A hub and the server that it keeps large files on, both on loopback. Statuses and headers are those that the source of huggingface_hub 2.8.0 expects. */
+/**
+ * A hub and the server that it keeps large files on, both on loopback. Statuses and headers are
+ * those that the source of huggingface_hub 2.8.0 expects.
+ */
 class HubClientTest {
   private static final String COMMIT = "c0ffee0000000000000000000000000000000000";
   private static final byte[] CONTENT = new byte[300_000];
@@ -71,7 +74,8 @@ class HubClientTest {
   }
 
   private HubClient client(Map<String, String> variables) throws HubException {
-    Map<String, String> environment = new HashMap<>(Map.of("HF_ENDPOINT", address(hub), "HOME", folder.toString()));
+    Map<String, String> environment =
+        new HashMap<>(Map.of("HF_ENDPOINT", address(hub), "HOME", folder.toString()));
     environment.putAll(variables);
     return HubClient.of(environment, wait -> {}, waits::add);
   }
@@ -196,7 +200,8 @@ class HubClientTest {
         .hasMessageContaining("does not exist");
   }
 
-  private static void refuse(HttpExchange exchange, int status, String header, String value) throws IOException {
+  private static void refuse(HttpExchange exchange, int status, String header, String value)
+      throws IOException {
     exchange.getResponseHeaders().set(header, value);
     refuse(exchange, status);
   }
@@ -211,9 +216,13 @@ class HubClientTest {
   void tellsATypoFromAGatedModelAndFromABadToken() {
     hub.createContext("/api/models/acme/typo", e -> refuse(e, 401));
     hub.createContext("/api/models/acme/terms", e -> refuse(e, 401, "X-Error-Code", "GatedRepo"));
-    hub.createContext("/api/models/acme/token", e -> refuse(e, 401, "X-Error-Message", "Invalid credentials in Authorization header"));
+    hub.createContext(
+        "/api/models/acme/token",
+        e -> refuse(e, 401, "X-Error-Message", "Invalid credentials in Authorization header"));
     hub.createContext("/api/models/acme/masked/revision", e -> answer(e, "{\"sha\":\"1\"}"));
-    hub.createContext("/api/models/acme/masked/tree", e -> answer(e, "[{\"type\":\"file\",\"lfs\":{\"oid\":\"****\"}}]"));
+    hub.createContext(
+        "/api/models/acme/masked/tree",
+        e -> answer(e, "[{\"type\":\"file\",\"lfs\":{\"oid\":\"****\"}}]"));
 
     assertRefused("typo", "does not exist or is private: check the name");
     assertRefused("terms", "accept the model's terms");
@@ -224,7 +233,9 @@ class HubClientTest {
   @Test
   void waitsAsLongAsTheHubAsksAndGivesUpAfterFiveRetries() {
     AtomicInteger calls = new AtomicInteger();
-    hub.createContext("/api/models/acme/busy", e -> {
+    hub.createContext(
+        "/api/models/acme/busy",
+        e -> {
           switch (calls.getAndIncrement()) {
             case 0 -> refuse(e, 429, "RateLimit", "\"api\";r=0;t=55");
             case 1 -> refuse(e, 503, "Retry-After", "20");
@@ -233,29 +244,45 @@ class HubClientTest {
         });
 
     assertRefused("busy", "502; run the command again later");
-    assertThat(waits).map(wait -> wait.replaceFirst(".* in ", "")).containsExactly("56 s", "21 s", "4 s", "8 s", "8 s");
+    assertThat(waits)
+        .map(wait -> wait.replaceFirst(".* in ", ""))
+        .containsExactly("56 s", "21 s", "4 s", "8 s", "8 s");
   }
 
   @Test
   void followsPagesAndANameWithoutOwnerAndEncodesFileNames() throws Exception {
-    hub.createContext("/api/models/old/", e -> refuse(e, 307, "Location", "/api/models/acme/old/revision/main"));
-    hub.createContext("/api/models/acme/old/revision", e -> answer(e, "{\"id\":\"acme/old\",\"sha\":\"1\"}"));
-    hub.createContext("/api/models/acme/old/tree", e -> {
+    hub.createContext(
+        "/api/models/old/", e -> refuse(e, 307, "Location", "/api/models/acme/old/revision/main"));
+    hub.createContext(
+        "/api/models/acme/old/revision", e -> answer(e, "{\"id\":\"acme/old\",\"sha\":\"1\"}"));
+    hub.createContext(
+        "/api/models/acme/old/tree",
+        e -> {
           e.getResponseHeaders().set("Link", "<" + address(hub) + "/second>; rel=\"next\"");
           answer(e, "[{\"type\":\"file\",\"path\":\"big.gguf\",\"size\":20000000000}]");
         });
-    hub.createContext("/second", e -> answer(e, "[{\"type\":\"file\",\"oid\":\"b6fc4c620b67d95f953a5c1c1230aaab5db5a1b0\",\"path\":\"a/b #?%+[1].onnx\"}]"));
+    hub.createContext(
+        "/second",
+        e ->
+            answer(
+                e,
+                "[{\"type\":\"file\",\"oid\":\"b6fc4c620b67d95f953a5c1c1230aaab5db5a1b0\",\"path\":\"a/b #?%+[1].onnx\"}]"));
     hub.createContext("/acme/old/resolve/1/a/b #?%+[1].onnx", e -> answer(e, "hello"));
 
     HubSnapshot snapshot = client.list(HubReference.parse("hf://old"));
 
-    assertThat(client.fetch(snapshot, snapshot.model("a/b #?%+[1].onnx"), folder, SILENT)).hasFileName("b #?%+[1].onnx").hasContent("hello");
-    assertThatThrownBy(() -> snapshot.model("big.gguf")).hasMessageContaining("has 18.6 GiB, and nodes store files of up to 16 GiB");
+    assertThat(client.fetch(snapshot, snapshot.model("a/b #?%+[1].onnx"), folder, SILENT))
+        .hasFileName("b #?%+[1].onnx")
+        .hasContent("hello");
+    assertThatThrownBy(() -> snapshot.model("big.gguf"))
+        .hasMessageContaining("has 18.6 GiB, and nodes store files of up to 16 GiB");
   }
 
   @Test
   void sendsTheStoredToken() throws Exception {
-    Files.writeString(Files.createDirectories(folder.resolve(".cache/huggingface")).resolve("token"), "stored\r\n");
+    Files.writeString(
+        Files.createDirectories(folder.resolve(".cache/huggingface")).resolve("token"),
+        "stored\r\n");
     HubSnapshot snapshot = snapshot();
 
     client(Map.of()).fetch(snapshot, snapshot.model(""), folder, SILENT);
@@ -265,7 +292,9 @@ class HubClientTest {
 
   @Test
   void logsInAtTheProxyUnlessTheHostIsExempt() throws Exception {
-    storage.createContext("/api/", e -> {
+    storage.createContext(
+        "/api/",
+        e -> {
           String login = e.getRequestHeaders().getFirst("Proxy-Authorization");
           requests.add(String.valueOf(login));
           refuse(e, login == null ? 407 : 404, "Proxy-Authenticate", "Basic realm=\"proxy\"");
@@ -273,14 +302,18 @@ class HubClientTest {
     String proxy = address(storage).replace("//", "//me:p%40ss@");
     HubReference net = HubReference.parse("hf://acme/net");
 
-    assertThat(client(Map.of("HTTP_PROXY", proxy, "no_proxy", "a.test, 127.0.0.1")).list(net).commit()).isEqualTo(COMMIT);
-    assertThatThrownBy(() -> client(Map.of("HTTP_PROXY", proxy)).list(net)).hasMessageContaining("does not exist");
+    assertThat(
+            client(Map.of("HTTP_PROXY", proxy, "no_proxy", "a.test, 127.0.0.1")).list(net).commit())
+        .isEqualTo(COMMIT);
+    assertThatThrownBy(() -> client(Map.of("HTTP_PROXY", proxy)).list(net))
+        .hasMessageContaining("does not exist");
     assertThat(requests).containsExactly("null", "Basic bWU6cEBzcw==");
   }
 
   @Test
   void exemptsWholeDomainsFromTheProxy() throws Exception {
-    Proxies proxies = new Proxies(Map.of("HTTPS_PROXY", "proxy.test:3128", "NO_PROXY", ".a.test,b.test:443"));
+    Proxies proxies =
+        new Proxies(Map.of("HTTPS_PROXY", "proxy.test:3128", "NO_PROXY", ".a.test,b.test:443"));
 
     assertThat(proxies.proxyFor(URI.create("https://cdn.a.test/x"))).isNull();
     assertThat(proxies.proxyFor(URI.create("https://b.test/x"))).isNull();
@@ -289,8 +322,12 @@ class HubClientTest {
 
   @Test
   void advisesAnEngineForWhisper() {
-    HubSnapshot whisper = new HubSnapshot("openai/whisper-tiny", COMMIT, "", "automatic-speech-recognition", "", List.of());
+    HubSnapshot whisper =
+        new HubSnapshot(
+            "openai/whisper-tiny", COMMIT, "", "automatic-speech-recognition", "", List.of());
 
-    assertThatThrownBy(() -> whisper.model("")).hasMessageContaining("attach").hasMessageNotContaining("optimum");
+    assertThatThrownBy(() -> whisper.model(""))
+        .hasMessageContaining("attach")
+        .hasMessageNotContaining("optimum");
   }
 }

@@ -20,7 +20,10 @@ class TaskFilesDownloadTest {
   @Test
   void anOriginalWhoseNameCannotBeReadDoesNotStopThePull() throws Exception {
     Files.writeString(folder.resolve("config.json"), "{\"architectures\":[\"ViTForCTC\"]}");
-    HubClient hub = HubClient.of(Map.of("HF_ENDPOINT", "http://127.0.0.1:1", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"), wait -> {});
+    HubClient hub =
+        HubClient.of(
+            Map.of("HF_ENDPOINT", "http://127.0.0.1:1", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"),
+            wait -> {});
     StringWriter err = new StringWriter();
 
     new TaskFilesDownload(hub, folder, new PrintWriter(err))

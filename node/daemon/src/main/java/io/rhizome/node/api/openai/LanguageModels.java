@@ -18,6 +18,7 @@ import io.rhizome.node.serving.reply.ServingError;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +27,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the GGUF and
- * embedding models that nodes run. Thread-safe and non-blocking.
+ * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the models
+ * of nodes that are GGUF files or have a {@link TaskRoute}. Thread-safe and non-blocking.
  */
 public final class LanguageModels {
   /** The release of Ollama whose API nodes offer for other engines. */
@@ -57,7 +58,15 @@ public final class LanguageModels {
     String name = ModelNaming.meshName(asked);
     boolean taken =
         served.isOfEngine(name) || served.isStored(name) || served.names().aliases().contains(name);
-    return taken ? name : engineNames.meshName(asked).orElse(name);
+    return taken ? name : engineNames.meshName(asked).or(() -> withoutOwner(asked)).orElse(name);
+  }
+
+  /** A pull names a model after its repository on the hub, without the owner. */
+  private Optional<String> withoutOwner(String asked) {
+    String[] parts = asked.split("/", 3);
+    return parts.length == 2
+        ? Optional.of(ModelNaming.meshName(parts[1])).filter(served::isStored)
+        : Optional.empty();
   }
 
   /** Returns the engines' own names for a model, as far as they differ from its mesh name. */
@@ -162,7 +171,8 @@ public final class LanguageModels {
     return served
         .metadata(new Target(held.model(), held.version()))
         .thenApply(
-            model -> model.getPlatform().equals(GgufOptions.ENGINE) || Embeddings.isOffered(model))
+            model ->
+                model.getPlatform().equals(GgufOptions.ENGINE) || TaskRoute.of(model).isPresent())
         .exceptionally(unknown -> false);
   }
 }

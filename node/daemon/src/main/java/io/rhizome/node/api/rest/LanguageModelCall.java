@@ -14,6 +14,7 @@ import io.grpc.SynchronizationContext;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.api.openai.AnswerRelay;
 import io.rhizome.node.api.openai.ApiRoute;
+import io.rhizome.node.api.openai.TaskRoute;
 import io.rhizome.node.engines.call.EnginePaths;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.ErrorResponse;
@@ -87,7 +88,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.timers = parts.threads().loops().timers();
     String asked = ctx.path().replaceFirst("/$", "");
     // llama.cpp has chats at both paths, other engines only at the longer one.
-    this.path = asked.equals("/chat/completions") ? "/v1" + asked : asked;
+    this.path =
+        TaskRoute.OTHER_RERANK_PATHS.contains(asked)
+            ? "/v1/rerank"
+            : asked.equals("/chat/completions") ? "/v1" + asked : asked;
     this.route = ApiRoute.of(path);
     this.relay = new AnswerRelay(route, false, this);
     var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));

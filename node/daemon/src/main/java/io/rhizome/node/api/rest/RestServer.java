@@ -20,6 +20,7 @@ import io.rhizome.node.api.VisibleModels;
 import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.api.openai.LanguageModels;
+import io.rhizome.node.api.openai.TaskRoute;
 import io.rhizome.node.api.rest.connection.RestConnections;
 import io.rhizome.node.engines.call.EnginePaths;
 import io.rhizome.node.identity.OperatorProofs;
@@ -148,6 +149,9 @@ public final class RestServer implements AutoCloseable {
       at(builder, path, HttpMethod.POST).build(engines);
     }
     for (String path : EnginePaths.LLAMA_CPP) {
+      at(builder, path, HttpMethod.POST).build(engines);
+    }
+    for (String path : TaskRoute.OTHER_RERANK_PATHS) {
       at(builder, path, HttpMethod.POST).build(engines);
     }
     new LanguageModelEndpoints(guard, models).addTo(builder);

@@ -72,7 +72,8 @@ public final class FormRequestBody implements RequestBody {
     }
   }
 
-  private static String fieldName(String head) throws MalformedException {
+  /** Returns the name in the head of a part. */
+  public static String fieldName(String head) throws MalformedException {
     Matcher disposition = DISPOSITION.matcher(head);
     String lower = head.toLowerCase(Locale.ROOT);
     if (!disposition.find()

@@ -83,12 +83,32 @@ class LanguageModelEndpointsTest {
   }
 
   @Test
+  void embedsForOllamasClientsUnderTheNameOnTheHub() throws Exception {
+    byte[] body =
+        "{\"model\":\"Xenova/minilm\",\"prompt\":\"a cat\"}".getBytes(StandardCharsets.UTF_8);
+    assertThat(RestFixture.json(NODE.post("/api/embeddings", body)).at("/embedding/1").asDouble())
+        .isEqualTo(0.5);
+    assertThat(get("/v1/models/Xenova/minilm").at("/id").asText()).isEqualTo("minilm");
+    assertThat(NODE.get("/v1/models/Xenova/other").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void takesRequestsToRankAtEachPathOfTheirClients() throws Exception {
+    for (String path : new String[] {"/v1/rerank", "/v2/rerank", "/rerank"}) {
+      byte[] body =
+          NODE.post(path, "{\"model\":\"minilm\"}".getBytes(StandardCharsets.UTF_8)).body();
+      assertThat(new String(body, StandardCharsets.UTF_8))
+          .contains("ranks no texts; ask it at /v1/embeddings");
+    }
+  }
+
+  @Test
   void saysWhyTextsCannotBeEmbedded() throws Exception {
     for (String[] bad :
         new String[][] {
           {"{\"model\":\"minilm\"}", "'input'"},
           {"{\"model\":\"minilm\",\"input\":[[1,2]]}", "tokens are not supported"},
-          {"{\"model\":\"minilm\",\"input\":\"a\",\"dimensions\":1}", "'dimensions'"},
+          {"{\"model\":\"minilm\",\"input\":\"a\",\"dimensions\":3}", "'dimensions'"},
           {"{\"model\":\"minilm\",\"input\":\"a\",\"encoding_format\":\"hex\"}", "not 'hex'"},
           {"{\"model\":\"echo\",\"input\":\"a\"}", "makes no embeddings"},
         }) {

@@ -4,9 +4,9 @@ package io.rhizome.node.ingress;
 import io.grpc.SynchronizationContext;
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.openai.Embeddings;
+import io.rhizome.node.api.openai.TaskRequest;
+import io.rhizome.node.api.openai.TaskRoute;
 import io.rhizome.node.engines.call.DeferredCall;
-import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
@@ -30,15 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers one request of OpenAI's embeddings API by a model that nodes run themselves. The JSON of
- * the vectors is several times their size, so it is written in pieces, as the client takes them.
- * All state changes in the {@link SynchronizationContext}.
+ * Answers one request at a {@link TaskRoute} by a model that nodes run themselves. The JSON of an
+ * answer can be several times the tensors' size, so it is written in pieces, as the client takes
+ * them. All state changes in the {@link SynchronizationContext}.
  */
-final class EmbeddingRun implements Reply, StreamHandle {
-  private static final Logger log = LoggerFactory.getLogger(EmbeddingRun.class);
+final class TaskRun implements Reply, StreamHandle {
+  private static final Logger log = LoggerFactory.getLogger(TaskRun.class);
 
   private final Ingress.Dependencies parts;
-  private final Embeddings embeddings;
+  private final TaskRequest task;
   private final DeferredCall running = new DeferredCall();
   private final InFlightBytes.Hold hold;
   private final SynchronizationContext context =
@@ -47,13 +47,13 @@ final class EmbeddingRun implements Reply, StreamHandle {
   /** The receiver of the answer; null once the request has ended. */
   private @Nullable StreamReply reply;
 
-  private Embeddings.@Nullable Answer answer;
+  private TaskRequest.@Nullable Answer answer;
   private long wantedPieces;
   private boolean writing;
 
-  private EmbeddingRun(Ingress.Dependencies parts, Embeddings embeddings, StreamReply reply) {
+  private TaskRun(Ingress.Dependencies parts, TaskRequest task, StreamReply reply) {
     this.parts = parts;
-    this.embeddings = embeddings;
+    this.task = task;
     this.reply = reply;
     this.hold =
         parts
@@ -63,34 +63,24 @@ final class EmbeddingRun implements Reply, StreamHandle {
                 () -> fail(new ServingError(ErrorCode.OVERLOADED, "the client reads too slowly")));
   }
 
-  /** Refuses a request for anything but embeddings. */
-  static void requirePath(EngineRequest message, Target target) throws MalformedException {
-    if (!message.path().startsWith("/v1/embeddings")) {
-      throw new MalformedException(
-          "model '%1$s' is not a language model; call it at /v2/models/%1$s/infer, or at /v1/embeddings if it makes embeddings"
-              .formatted(target.model()));
-    }
-  }
-
-  /** Parses a request, if its model makes embeddings. */
+  /** Parses a request, if its model has the route's task. */
   static Parsed read(
-      Ingress.Dependencies parts, InboundStream inbound, Target target, ModelMetadataResponse model)
+      Ingress.Dependencies parts,
+      TaskRoute route,
+      InboundStream inbound,
+      Target target,
+      ModelMetadataResponse model)
       throws MalformedException, RefusedException {
-    if (!Embeddings.isOffered(model)) {
-      throw new MalformedException(
-          "model '%1$s' makes no embeddings; ask it at /v2/models/%1$s/infer"
-              .formatted(model.getName()));
-    }
     byte[] body = inbound.message().body();
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
     try {
-      RefusedException.reserveOrThrow(hold, (long) Embeddings.MEMORY_PER_BYTE * body.length);
+      RefusedException.reserveOrThrow(hold, (long) TaskRoute.MEMORY_PER_BYTE * body.length);
       ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
-      Embeddings embeddings = Embeddings.read(body, model, request);
-      hold.shrink((Embeddings.MEMORY_PER_BYTE - 1L) * body.length);
+      TaskRequest task = route.read(inbound.message(), model, request);
+      hold.shrink((TaskRoute.MEMORY_PER_BYTE - 1L) * body.length);
       return new Parsed(
           parts,
-          embeddings,
+          task,
           new InboundRequest(
               TensorBody.encode(request, target, parts.maxBytes(), hold),
               inbound.request(),
@@ -103,10 +93,15 @@ final class EmbeddingRun implements Reply, StreamHandle {
   }
 
   /** A request that is ready to run. */
-  record Parsed(Ingress.Dependencies parts, Embeddings embeddings, InboundRequest inbound) {
+  record Parsed(Ingress.Dependencies parts, TaskRequest task, InboundRequest inbound) {
     StreamHandle start(StreamReply reply) {
-      EmbeddingRun run = new EmbeddingRun(parts, embeddings, reply);
-      run.running.set(parts.serving().serve(inbound, run));
+      TaskRun run = new TaskRun(parts, task, reply);
+      try {
+        RefusedException.reserveOrThrow(run.hold, task.keptBytes());
+        run.running.set(parts.serving().serve(inbound, run));
+      } catch (RefusedException e) {
+        run.fail(e.error());
+      }
       return run;
     }
   }
@@ -131,26 +126,27 @@ final class EmbeddingRun implements Reply, StreamHandle {
   public void answer(InputStream response) {
     try (response) {
       RefusedException.reserveOrThrow(hold, response.available());
-      Embeddings.Answer vectors =
-          embeddings.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
+      TaskRequest.Answer body = task.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
       context.execute(
           () -> {
             if (reply != null) {
-              answer = vectors;
-              reply.onHead(200, Map.of("content-type", "application/json"));
+              answer = body;
+              reply.onHead(200, Map.of("content-type", body.contentType()));
               writeNextPiece();
             }
           });
     } catch (RefusedException e) {
       fail(e.error());
+    } catch (MalformedException e) {
+      fail(ApiErrors.of(e));
     } catch (IOException e) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
     }
   }
 
   private void writeNextPiece() {
-    Embeddings.Answer vectors = answer;
-    if (vectors == null || writing || wantedPieces == 0) {
+    TaskRequest.Answer body = answer;
+    if (body == null || writing || wantedPieces == 0) {
       return;
     }
     writing = true;
@@ -161,8 +157,8 @@ final class EmbeddingRun implements Reply, StreamHandle {
           .blocking()
           .execute(
               () -> {
-                byte[] piece = vectors.next();
-                boolean last = vectors.isComplete();
+                byte[] piece = body.next();
+                boolean last = body.isComplete();
                 context.execute(() -> onPiece(piece, last));
               });
     } catch (RejectedExecutionException e) {
@@ -200,7 +196,7 @@ final class EmbeddingRun implements Reply, StreamHandle {
   }
 
   private void onDefect(Throwable error) {
-    log.error("unexpected error in a request for embeddings", error);
+    log.error("unexpected error in a request for a task", error);
     fail(new ServingError(ErrorCode.INTERNAL, "internal error"));
   }
 }
