@@ -5,10 +5,13 @@ import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.cli.output.NaturalOrder;
+import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.io.Reader;
+import java.io.StringWriter;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param model the target model's metadata
  * @param files the files in {@linkplain NaturalOrder natural order}
  */
-record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInput {
+record JobFiles(ModelMetadataResponse model, List<Path> files, Consumer<String> warn)
+    implements JobInput {
   /** Files that Windows creates in image directories. Other systems do not hide them. */
   private static final Set<String> HIDDEN_ON_WINDOWS = Set.of("thumbs.db", "desktop.ini");
 
@@ -36,20 +41,29 @@ record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInp
   }
 
   /** The regular files of that directory, without hidden ones. */
-  static JobFiles in(Path directory, Supplier<ModelMetadataResponse> model) throws IOException {
+  static JobFiles in(Path directory, Supplier<ModelMetadataResponse> model, Consumer<String> warn)
+      throws IOException {
     List<Path> files = new ArrayList<>();
+    int folders = 0;
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
       for (Path file : entries) {
         if (Files.isRegularFile(file) && !isHidden(file)) {
           files.add(file);
+        } else if (Files.isDirectory(file) && !isHidden(file)) {
+          folders++;
         }
       }
+    }
+    if (folders > 0) {
+      warn.accept(
+          "warning: %s: subdirectories are skipped (%d); submit each as a job of its own"
+              .formatted(directory, folders));
     }
     if (files.isEmpty()) {
       throw new ConfigException(directory + ": has no files, or hidden ones only");
     }
     files.sort(Comparator.comparing(JobFiles::name, new NaturalOrder()));
-    return new JobFiles(model.get(), files);
+    return new JobFiles(model.get(), files, warn);
   }
 
   private static boolean isHidden(Path file) throws IOException {
@@ -58,6 +72,20 @@ record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInp
 
   private static String name(Path file) {
     return String.valueOf(file.getFileName());
+  }
+
+  /** Converts a text to UTF-8. A file that is no text is sent as it is, and fails as an item. */
+  private ByteString content(Path path) throws IOException {
+    if (model.getInputsCount() == 1 && model.getInputs(0).getName().equals(TaskOutputs.TEXT)) {
+      try (Reader text = SavedText.of(name(path), path, warn).open()) {
+        StringWriter whole = new StringWriter();
+        text.transferTo(whole);
+        return ByteString.copyFromUtf8(whole.toString());
+      } catch (ConfigException e) {
+        warn.accept("warning: " + e.getMessage());
+      }
+    }
+    return ByteString.copyFrom(Files.readAllBytes(path));
   }
 
   @Override
@@ -76,7 +104,7 @@ record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInp
           "the directory has %d files, but %d are already uploaded: pass the original input or another --id"
               .formatted(files.size(), first));
     }
-    long before = new JobFiles(model, files.subList(0, first)).bytes();
+    long before = new JobFiles(model, files.subList(0, first), warn).bytes();
     return new Items() {
       private int at = first;
       private long read = before;
@@ -87,9 +115,9 @@ record JobFiles(ModelMetadataResponse model, List<Path> files) implements JobInp
           return null;
         }
         Path path = files.get(at);
-        ByteString file = ByteString.copyFrom(Files.readAllBytes(path));
+        ByteString file = content(path);
         at++;
-        read += file.size();
+        read += Files.size(path);
         return MediaRequest.of(model, List.of(file)).setId(name(path)).build();
       }
 

@@ -8,7 +8,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Chooses the reader for the input that a user names. */
@@ -16,30 +17,33 @@ final class JobInputs {
   private JobInputs() {}
 
   /**
-   * Opens an input: a file of JSON lines, a directory, or {@code -} for JSON lines on standard
-   * input, which are copied to a temporary file first.
+   * Opens an input: a file, a directory, or {@code -} for standard input.
    *
-   * @param model supplies the model's metadata; needed only for a directory
+   * @param column the column of a table that holds the texts; empty if the user named none
+   * @param model supplies the model's metadata; not needed for a file of requests
    */
-  static JobInput open(String input, InputStream stdin, Supplier<ModelMetadataResponse> model)
+  static JobInput open(
+      String input,
+      String column,
+      InputStream stdin,
+      Supplier<ModelMetadataResponse> model,
+      Consumer<String> warn)
       throws IOException {
-    if (input.equals("-")) {
-      Path copy = Files.createTempFile("rhizome-job-", ".jsonl");
-      try {
-        Files.copy(stdin, copy, StandardCopyOption.REPLACE_EXISTING);
-      } catch (IOException e) {
-        Files.deleteIfExists(copy);
-        throw e;
+    if (!input.equals("-") && Files.isDirectory(Path.of(input))) {
+      if (!column.isEmpty()) {
+        throw new ConfigException(input + ": is a directory, but --column needs a table");
       }
-      return new JobLines("standard input", copy, true);
+      return JobFiles.in(Path.of(input), model, warn);
     }
-    Path path = Path.of(input);
-    if (Files.isDirectory(path)) {
-      return JobFiles.in(path, model);
+    JobInputFile file = JobInputFile.open(input, stdin);
+    try {
+      Optional<TextRows> rows = file.rows(column, warn);
+      return rows.isPresent()
+          ? JobTexts.of(file, rows.get(), model.get(), warn)
+          : new JobLines(file.name(), file.path(), file.temporary());
+    } catch (IOException | RuntimeException e) {
+      file.close();
+      throw e;
     }
-    if (!Files.isReadable(path)) {
-      throw new ConfigException(input + ": no such file, or not readable");
-    }
-    return new JobLines(input, path, false);
   }
 }

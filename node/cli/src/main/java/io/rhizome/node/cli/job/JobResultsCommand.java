@@ -7,9 +7,11 @@ import io.rhizome.client.calls.JobDownload;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.api.json.JobResultWriter;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobResult;
 import io.rhizome.v1.ReadResultsRequest;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -44,6 +46,18 @@ final class JobResultsCommand implements Callable<Integer> {
       description = "Print CSV, with the file name or request id of each item.")
   boolean csv;
 
+  @Option(
+      names = "--input",
+      paramLabel = "FILE",
+      description = "Print CSV with the rows of the submitted table or texts, and their results.")
+  String input = "";
+
+  @Option(
+      names = "--column",
+      paramLabel = "NAME",
+      description = "With --input: the column that was submitted.")
+  String column = "";
+
   @Option(names = "--failed", description = "Only items that failed, with their errors.")
   boolean failedOnly;
 
@@ -59,8 +73,14 @@ final class JobResultsCommand implements Callable<Integer> {
     if (csv && to != null) {
       throw new ParameterException(spec.commandLine(), "pass either --csv or --out, not both");
     }
+    if (input.isEmpty() ? !column.isEmpty() : to != null) {
+      throw new ParameterException(
+          spec.commandLine(), "--column needs --input, which prints CSV and takes no --out");
+    }
     try (NodeClient client = node.connect()) {
-      if (csv) {
+      if (!input.isEmpty()) {
+        printBesideInput(client);
+      } else if (csv) {
         read(
             client, new ResultCsv(spec.commandLine().getOut(), spec.commandLine().getErr())::write);
       } else if (to == null) {
@@ -71,6 +91,26 @@ final class JobResultsCommand implements Callable<Integer> {
         spec.commandLine().getOut().println(files.summary());
       }
       return 0;
+    }
+  }
+
+  private void printBesideInput(NodeClient client)
+      throws IOException, StatusException, InterruptedException {
+    PrintWriter err = spec.commandLine().getErr();
+    try (JobInputFile file = JobInputFile.open(input, System.in)) {
+      TextRows rows =
+          file.rows(column, err::println)
+              .orElseThrow(
+                  () ->
+                      new ConfigException(input + ": holds no table or texts; leave out --input"));
+      try (TextRows.Cursor cursor = rows.open()) {
+        boolean allRows = !failedOnly && first == 0;
+        ResultTable table =
+            new ResultTable(
+                file.name(), rows.columns(), cursor, allRows, spec.commandLine().getOut(), err);
+        read(client, table::write);
+        table.finish();
+      }
     }
   }
 

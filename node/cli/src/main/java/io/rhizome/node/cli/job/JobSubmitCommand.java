@@ -48,9 +48,15 @@ final class JobSubmitCommand implements Callable<Integer> {
       index = "1",
       paramLabel = "INPUT",
       description =
-          "A file with one Open Inference Protocol v2 JSON request per line, - for standard "
-              + "input, or a directory with one file per item, such as PNGs.")
+          "A table (see --column), a file with a text, {\"text\": ...} or an Open Inference Protocol "
+              + "request on each line, - for standard input, or a directory with one file per item.")
   String input = "";
+
+  @Option(
+      names = "--column",
+      paramLabel = "NAME",
+      description = "The column of a CSV or TSV file, or the JSON field, that holds the texts.")
+  String column = "";
 
   @Option(
       names = "--id",
@@ -120,7 +126,8 @@ final class JobSubmitCommand implements Callable<Integer> {
       err.println("job " + wanted.getId() + "; if this is interrupted, resume with --id");
     }
     try (NodeClient client = node.connect();
-        JobInput items = JobInputs.open(input, System.in, () -> metadata(client))) {
+        JobInput items =
+            JobInputs.open(input, column, System.in, () -> metadata(client), err::println)) {
       warnIfUnknown(client, err);
       JobInfo accepted =
           new JobUpload(client, ProgressBar.on(err), BackOff.sleeping(err::println))

@@ -62,8 +62,10 @@ class JobUploadTest {
   private static JobInput stdin(String text) throws Exception {
     return JobInputs.open(
         "-",
+        "",
         new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)),
-        ModelMetadataResponse::getDefaultInstance);
+        ModelMetadataResponse::getDefaultInstance,
+        warning -> {});
   }
 
   @Test

@@ -176,7 +176,8 @@ public final class InferRequestReader {
       throw new MalformedException(
           MediaFormat.of(ByteBuffer.wrap(utf8))
               .map(format -> "the request is " + format.advice())
-              .orElse("the request is neither a JSON object nor an image or recording"));
+              .orElse(
+                  "the request is neither a JSON object nor an image or recording; rhizome job submit also takes a table as FILE.csv, and texts as FILE.txt"));
     }
   }
 
@@ -373,6 +374,7 @@ public final class InferRequestReader {
         throw new MalformedException(
             where
                 + ".shape must be a list of whole numbers from 0, not of "
+                + (json.currentToken() == JsonToken.VALUE_STRING ? "the text " : "")
                 + Excerpt.of(json.getText()));
       }
       if (tensor.getShapeCount() == MAX_RANK) {

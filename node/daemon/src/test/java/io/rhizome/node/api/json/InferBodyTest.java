@@ -232,7 +232,7 @@ class InferBodyTest {
   @Test
   void quotesOnlyTheStartOfAWrongDimension() {
     assertThatThrownBy(() -> read(input("FP32", "[\"" + "x".repeat(9_000) + "\"]", "[1]")))
-        .hasMessageEndingWith("not of '" + "x".repeat(60) + "...'");
+        .hasMessageEndingWith("not of the text '" + "x".repeat(60) + "...'");
   }
 
   private static ModelInferResponse.InferOutputTensor output(String name) {

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.JobResult;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Writes the rows of a job's input as CSV, each with its result. Both are read in item order. */
+final class ResultTable {
+  private final String name;
+  private final TextRows.Cursor rows;
+  private final boolean allRows;
+  private final PrintWriter out;
+  private final PrintWriter err;
+
+  /** The index of the item that the next row with a text has become. */
+  private int item;
+
+  /**
+   * Prints the header.
+   *
+   * @param allRows whether rows without a result are printed too
+   */
+  ResultTable(
+      String name,
+      List<String> columns,
+      TextRows.Cursor rows,
+      boolean allRows,
+      PrintWriter out,
+      PrintWriter err) {
+    this.name = name;
+    this.rows = rows;
+    this.allRows = allRows;
+    this.out = out;
+    this.err = err;
+    print(columns, ResultCsv.COLUMNS.stream().map(added -> unused(added, columns)).toList());
+  }
+
+  private static String unused(String name, List<String> columns) {
+    return columns.stream().anyMatch(name::equalsIgnoreCase)
+        ? unused("model_" + name, columns)
+        : name;
+  }
+
+  /** Prints the rows up to that of a result. */
+  void write(JobResult result) throws IOException {
+    for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
+      if (row.text().isBlank() || item++ < result.getItem()) {
+        printWithoutResult(row);
+      } else if (row.id().equals(ResultCsv.id(result))) {
+        print(row.cells(), ResultCsv.cells(result, err));
+        return;
+      } else {
+        throw otherInput(":" + row.line() + ": is not the text of item " + result.getItem());
+      }
+    }
+    throw otherInput(": has no text for item " + result.getItem());
+  }
+
+  /** Prints the rows after the last result. */
+  void finish() throws IOException {
+    for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
+      printWithoutResult(row);
+    }
+  }
+
+  private ConfigException otherInput(String fault) {
+    return new ConfigException(
+        name + fault + "; pass the file and --column as they were submitted");
+  }
+
+  private void printWithoutResult(TextRows.Row row) {
+    if (allRows) {
+      print(row.cells(), List.of("", "", row.text().isBlank() ? "no text" : "no result yet"));
+    }
+  }
+
+  private void print(List<String> own, List<String> added) {
+    CsvWriter.row(
+        out,
+        Stream.concat(own.stream().map(CsvWriter::text), added.stream().map(CsvWriter::values))
+            .toList());
+  }
+}
