@@ -30,6 +30,7 @@ import io.rhizome.node.mesh.BlockingClientStream;
 import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Digest;
 import java.io.IOException;
@@ -71,6 +72,7 @@ public final class GrpcSitePeers implements SitePeers {
   private final PeerCalls calls;
   private final Supplier<MembershipView> membership;
   private final String site;
+  private final RelayRule relays;
   private final ConcurrentMap<NodeId, PeerReport> reports = new ConcurrentHashMap<>();
 
   private record PeerReport(SitePeer.Part part, long wallMillis, long atNanos) {}
@@ -79,8 +81,11 @@ public final class GrpcSitePeers implements SitePeers {
    * Creates the client.
    *
    * @param site this node's label; empty for a site of its own
+   * @param relays restricts the relays of items and results if a link within the site fails
    */
-  public GrpcSitePeers(MeshChannels channels, Supplier<MembershipView> membership, String site) {
+  public GrpcSitePeers(
+      MeshChannels channels, Supplier<MembershipView> membership, String site, RelayRule relays) {
+    this.relays = relays;
     this.channels = channels;
     this.calls = channels.calls(Lane.CONTROL);
     this.membership = membership;
@@ -205,6 +210,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   private SiteServiceGrpc.SiteServiceBlockingStub stub(String peer, long bytes) throws IOException {
     return SiteServiceGrpc.newBlockingStub(channel(peer))
+        .withOption(MeshChannels.RELAY_RULE, relays)
         .withDeadlineAfter(seconds(bytes), TimeUnit.SECONDS);
   }
 
@@ -216,6 +222,7 @@ public final class GrpcSitePeers implements SitePeers {
   public void keep(String peer, JournalEntry entry, Journal from) throws IOException {
     BlockingClientStream<JobPart, KeepJobResponse> sending = new BlockingClientStream<>();
     SiteServiceGrpc.newStub(channel(peer))
+        .withOption(MeshChannels.RELAY_RULE, relays)
         .withDeadlineAfter(seconds(entry.bytes()), TimeUnit.SECONDS)
         .keepJob(sending);
     JobPart first =

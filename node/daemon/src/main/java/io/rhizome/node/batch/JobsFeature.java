@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.batch;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.api.openai.LanguageModels;
 import io.rhizome.node.api.rest.RestRoutes;
@@ -22,6 +23,7 @@ import io.rhizome.node.jobs.site.PlacementConditions;
 import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
@@ -84,7 +86,7 @@ public final class JobsFeature implements Feature {
     Path directory = config.data().resolve("jobs");
     JobsDirectory.open(directory, warning -> log.warn("jobs: {}", warning));
     this.enabled = limits.enabled();
-    this.peers = new GrpcSitePeers(node.channels(), node.membership(), name);
+    this.peers = new GrpcSitePeers(node.channels(), node.membership(), name, relaysOfSite(node));
     this.loops = node.loops();
     Journal journal =
         Journal.open(directory.resolve("journal"), limits.maxBytes(), System::nanoTime, log::warn);
@@ -163,6 +165,16 @@ public final class JobsFeature implements Feature {
     try (ServerSocket any = new ServerSocket(0)) {
       return any.getLocalPort();
     }
+  }
+
+  /** Allows the relays that every job of this site may pass, whatever its route is. */
+  private static RelayRule relaysOfSite(FeatureContext node) {
+    return relay -> {
+      Member self = node.membership().get().members().get(node.id());
+      return self != null && node.routing().mayCarry(self, relay)
+          ? null
+          : "a site's jobs stay within its residencyZone and securityLevel";
+    };
   }
 
   @Override

@@ -2,6 +2,7 @@
 package io.rhizome.node.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -11,6 +12,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.Relaying;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.jobs.JobId;
@@ -86,7 +89,7 @@ class SiteJobServiceTest {
     members = membership(new Endpoint("127.0.0.1", server.getPort()));
     MeshTls tls = new MeshTls(nodes.identity(0), nodes.enrolled());
     channels = new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
-    peers = new GrpcSitePeers(channels, () -> members, "north");
+    peers = new GrpcSitePeers(channels, () -> members, "north", relay -> "wrong zone");
     other = nodes.id(1).toString();
   }
 
@@ -122,6 +125,23 @@ class SiteJobServiceTest {
             Thread.currentThread().interrupt();
           }
         });
+  }
+
+  @Test
+  void sendsNoResultThroughARelayThatTheSiteMayNotUse() {
+    SortedMap<NodeId, Member> all = new TreeMap<>(members.members());
+    NodeState state = members.member(nodes.id(1)).orElseThrow().state();
+    NodeId relay = NodeId.ofPublicKey(new byte[1]);
+    for (NodeId id : List.of(relay, nodes.id(1))) {
+      boolean isRelay = id.equals(relay);
+      Reachability path = isRelay ? Reachability.DIRECT : new Reachability.Via(relay);
+      Relaying relaying = new Relaying(true, isRelay ? List.of() : List.of(relay));
+      all.put(id, new Member(id, Member.Status.ALIVE, 1L << 32, state, 1, path, null, relaying));
+    }
+    members = new MembershipView(nodes.id(0), 2, all);
+
+    assertThatThrownBy(() -> peers.keepAnswer(other, JOB, DIGEST, ANSWER))
+        .hasMessageContaining("behind a relay: wrong zone");
   }
 
   @Test
