@@ -91,7 +91,10 @@ final class MeshConnections {
     }
     Connection connection = new Connection(channel, from.getAddress(), null);
     track(from, connection);
-    channel.pipeline().addFirst(new TicketReader(ticket -> claim(ticket, connection)));
+    channel
+        .pipeline()
+        .addFirst(
+            new InboundHandshakeTime(), new TicketReader(ticket -> claim(ticket, connection)));
     return true;
   }
 
@@ -134,6 +137,7 @@ final class MeshConnections {
     socket
         .pipeline()
         .addLast(
+            new InboundHandshakeTime(),
             new TicketWriter(() -> CompletableFuture.completedFuture(ticket), () -> {}),
             new ChannelInboundHandlerAdapter() {
               @Override

@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 public final class MeshServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
   private static final long MIN_KEEPALIVE_SECONDS = 5;
-  private static final long HANDSHAKE_SECONDS = 30;
 
   /** The message size limit for callers that are not admitted yet. */
   private static final int JOIN_BYTES = 16 << 10;
@@ -79,7 +78,7 @@ public final class MeshServer implements AutoCloseable {
                     .map(PeerService::blocking)
                     .reduce(BlockingCalls.NONE, BlockingCalls::and))
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
-            .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+            .handshakeTimeout(InboundHandshakeTime.SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(maxMessageBytes)
             .keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS) // See ConnectionTimeouts.
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)

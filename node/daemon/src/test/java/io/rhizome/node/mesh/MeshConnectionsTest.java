@@ -3,19 +3,33 @@ package io.rhizome.node.mesh;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.identity.EnrollmentFixtures;
+import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.runtime.EventLoops;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Connections without sockets, in virtual time. */
 class MeshConnectionsTest {
@@ -49,6 +63,43 @@ class MeshConnectionsTest {
     connections.identified(null, channel.peer, STRANGER);
     channel.runPendingTasks();
     return channel;
+  }
+
+  @Test
+  void givesAHandshakeMoreTimeThanGrpcDoes(@TempDir Path dir) throws Exception {
+    CompletableFuture<SslHandler> tls = new CompletableFuture<>();
+    var observer =
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext context, Object accepted) {
+            context.fireChannelRead(accepted);
+            ChannelPipeline pipeline = ((Channel) accepted).pipeline();
+            context.executor().execute(() -> tls.complete(pipeline.get(SslHandler.class)));
+          }
+        };
+    Identity self = Identity.loadOrCreate(dir.resolve("node.key"));
+    try (EventLoops loops = new EventLoops(1)) {
+      Server server =
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+              .channelFactory(
+                  () -> {
+                    ServerChannel listening = connections.watched(loops.newServerChannel());
+                    listening.pipeline().addLast(observer);
+                    return listening;
+                  })
+              .bossEventLoopGroup(loops.group())
+              .workerEventLoopGroup(loops.group())
+              .sslContext(new MeshTls(self, nobody).server())
+              .build()
+              .start();
+      try (Socket silent = new Socket()) {
+        silent.connect(server.getListenSockets().get(0));
+
+        assertThat(tls.get(1, TimeUnit.MINUTES).getHandshakeTimeoutMillis()).isEqualTo(30_000);
+      } finally {
+        server.shutdownNow();
+      }
+    }
   }
 
   @Test
