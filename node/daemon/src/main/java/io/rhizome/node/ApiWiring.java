@@ -49,7 +49,8 @@ final class ApiWiring {
     this.requests = requests;
     this.features = features;
     this.ready = ready;
-    NamedModels named = new NamedModels(requests.local.models(), requests.names);
+    NamedModels named =
+        new NamedModels(requests.local.models(), requests.names, requests.serving.missing());
     control =
         new ModelControl(
             config.allowModelControl(),
@@ -72,7 +73,12 @@ final class ApiWiring {
             policy.access, requests.serving, requests.served, requests.ingress, control, ready);
     List<PublicService> all = new ArrayList<>(services);
     all.add(PublicService.of(inference::definition, InferenceService.PERMISSIONS));
-    all.add(PublicService.of(new CommandRelay(commands, adminChannels), CommandRelay.PERMISSIONS));
+    CommandRelay relay =
+        new CommandRelay(
+            commands,
+            adminChannels,
+            model -> member -> policy.routing.objectionToRelay(model, member));
+    all.add(PublicService.of(relay, CommandRelay.PERMISSIONS));
     ApiServer api =
         cluster.shutdown.add(
             new ApiServer(

@@ -22,7 +22,7 @@ public final class AdminFeature implements Feature {
         new AdminService(
             node.proofs(),
             node.models(),
-            new NamedModels(node.models(), node.names()),
+            new NamedModels(node.models(), node.names(), node.serving().missing()),
             node.membership(),
             node.status(),
             new RouteExplainer(node.serving(), node.names(), node.id(), region),

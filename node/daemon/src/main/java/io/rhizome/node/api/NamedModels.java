@@ -4,6 +4,7 @@ package io.rhizome.node.api;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.FileVerification;
 import io.rhizome.node.models.LoadProgress;
+import io.rhizome.node.models.MissingModels;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ReadyModel;
@@ -22,8 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class NamedModels {
   private final Models models;
   private final ModelNames names;
+  private final MissingModels missing;
 
-  public NamedModels(Models models, ModelNames names) {
+  public NamedModels(Models models, ModelNames names, MissingModels missing) {
+    this.missing = missing;
     this.models = models;
     this.names = names;
   }
@@ -33,8 +36,21 @@ public final class NamedModels {
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
     return onEach(
         names.operands(name, version),
-        (model, one) -> models.load(model, one, device, progress),
+        (model, one) ->
+            models
+                .load(model, one, device, progress)
+                .exceptionallyCompose(
+                    error -> CompletableFuture.failedFuture(awayOr(error, model, one))),
         (first, last) -> last);
+  }
+
+  /** Turns "not found" into "unavailable" if the model is known and its holders are away. */
+  private Throwable awayOr(Throwable error, String model, long version) {
+    boolean notFound =
+        ApiErrors.unwrap(error) instanceof ModelException failure
+            && failure.code() == ModelException.Code.NOT_FOUND;
+    String why = notFound ? missing.whyFilesAway(model, version).orElse(null) : null;
+    return why == null ? error : new ModelException(ModelException.Code.UNAVAILABLE, why);
   }
 
   /** {@linkplain Models#unload Unloads} the versions that the name stands for and this node has. */

@@ -15,7 +15,7 @@ public final class AbsentHolders {
   private final Supplier<MembershipView> membership;
 
   /**
-   * A model that an absent node served when it was last seen.
+   * A model that an absent node had when it was last seen.
    *
    * @param site empty if the node has none
    */
@@ -25,14 +25,18 @@ public final class AbsentHolders {
     this.membership = membership;
   }
 
-  /** Returns the models of all absent nodes, those of their engines included. */
+  /** Returns the models that absent nodes served, those of their engines included. */
   public Stream<Holding> all() {
+    return servedOrStored().filter(holding -> holding.model().state().isServed());
+  }
+
+  /** As {@link #all}, with the models that they only stored. */
+  Stream<Holding> servedOrStored() {
     return membership.get().members().values().stream()
         .filter(member -> !member.status().usable())
         .flatMap(
             member ->
                 member.state().models().stream()
-                    .filter(held -> held.state().isServed())
                     .map(
                         held ->
                             new Holding(

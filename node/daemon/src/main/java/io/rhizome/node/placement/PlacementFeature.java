@@ -44,7 +44,7 @@ public final class PlacementFeature implements Feature {
     service =
         new PlacementService(
             new PlacementControl(driver, rules, replicas, facts),
-            new NamedModels(node.models(), node.names()));
+            new NamedModels(node.models(), node.names(), node.serving().missing()));
     node.models().setLoadRules(rules::loadRules);
     rules.watch(driver::onPolicyChange);
   }

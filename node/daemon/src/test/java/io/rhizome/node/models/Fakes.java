@@ -47,7 +47,7 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Stand-ins for the rest of a node. */
-final class Fakes {
+public final class Fakes {
   private static final byte[] OPERATOR = new byte[32];
   private static final byte[] STRANGER = new byte[32];
 
@@ -72,7 +72,7 @@ final class Fakes {
     return Arrays.equals(signer, OPERATOR);
   }
 
-  static SignedManifest signed(String name, long version, String... contents) {
+  public static SignedManifest signed(String name, long version, String... contents) {
     return model(OPERATOR, name, version, contents);
   }
 

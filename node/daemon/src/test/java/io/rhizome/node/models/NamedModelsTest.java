@@ -28,6 +28,7 @@ class NamedModelsTest {
   @TempDir private Path directory;
 
   private final TestPolicy policy = new TestPolicy(0);
+  private final Fakes.Membership members = new Fakes.Membership();
   private Holders holdersOfProd = Holders.NONE;
   private Models models;
   private NamedModels named;
@@ -42,7 +43,7 @@ class NamedModelsTest {
                 new Fakes.Engine(),
                 new Fakes.Source(),
                 Fakes::trusted,
-                new Fakes.Membership()::view,
+                members::view,
                 held -> {},
                 () -> false));
     for (int version = 1; version <= 3; version++) {
@@ -53,12 +54,25 @@ class NamedModelsTest {
         new NamedModels(
             models,
             ModelNames.watching(
-                policy.store(), model -> model.equals("prod") ? holdersOfProd : Holders.NONE));
+                policy.store(), model -> model.equals("prod") ? holdersOfProd : Holders.NONE),
+            new MissingModels(members::view, new AbsentHolders(members::view)));
   }
 
   @AfterEach
   void closeModels() throws IOException {
     models.close();
+  }
+
+  @Test
+  void aLoadIsUnavailableWhileTheHoldersAreAway() {
+    members.dead(2, signed("far", 1));
+
+    var away = named.load("far", 0, null, progress -> {});
+    var unknown = named.load("nothing", 0, null, progress -> {});
+
+    assertThat(failure(away).code()).isEqualTo(Code.UNAVAILABLE);
+    assertThat(failure(away)).hasMessageContaining("are away");
+    assertThat(failure(unknown).code()).isEqualTo(Code.NOT_FOUND);
   }
 
   @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -15,12 +17,18 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.keys.ProofFormat;
+import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.mesh.Lane;
+import io.rhizome.node.mesh.MeshChannels;
+import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
+import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.RelayCommandRequest;
 import io.rhizome.v1.RelayCommandResponse;
 import io.rhizome.v1.RelayedCall;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,8 +48,16 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
 
   private final RelayedCommands commands;
   private final AdminChannels channels;
+  private final Function<String, RelayRule> relayRules;
 
-  public CommandRelay(RelayedCommands commands, AdminChannels channels) {
+  /**
+   * Creates the service.
+   *
+   * @param relayRules returns the rule for the relays that a model's files may pass through
+   */
+  public CommandRelay(
+      RelayedCommands commands, AdminChannels channels, Function<String, RelayRule> relayRules) {
+    this.relayRules = relayRules;
     this.commands = commands;
     this.channels = channels;
   }
@@ -52,7 +68,7 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     return new Command((ServerCallStreamObserver<RelayCommandResponse>) observer);
   }
 
-  private ClientCall<byte[], byte[]> newCall(RelayedCall named) {
+  private ClientCall<byte[], byte[]> newCall(RelayedCall named, RelayRule rule) {
     if (named.getNodeId().size() != NodeId.BYTES) {
       throw invalid(
           "call.node_id has %d bytes, not %d".formatted(named.getNodeId().size(), NodeId.BYTES));
@@ -71,7 +87,27 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     // The call inherits the deadline and the cancellation of the client's.
     return channels
         .to(NodeId.of(named.getNodeId().toByteArray()), lane)
-        .newCall(method.toBuilder(ENCODED, ENCODED).build(), CallOptions.DEFAULT);
+        .newCall(
+            method.toBuilder(ENCODED, ENCODED).build(),
+            CallOptions.DEFAULT.withOption(MeshChannels.RELAY_RULE, rule));
+  }
+
+  private static boolean isPush(RelayedCall named) {
+    return named.getMethod().equals(AdminServiceGrpc.getPushModelMethod().getFullMethodName());
+  }
+
+  /** Returns the rule for the model that the first message of a push names. */
+  private RelayRule ruleOfPush(ByteString first) {
+    try {
+      PushModelRequest request = PushModelRequest.parseFrom(first);
+      if (!request.hasManifest()) {
+        throw invalid("the first message of a push is its manifest");
+      }
+      return relayRules.apply(
+          ManifestJson.parse(request.getManifest().getManifest().toByteArray()).name());
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw invalid("the entry node cannot read the manifest: " + e.getMessage());
+    }
   }
 
   private static Metadata proof(RelayedCall named) {
@@ -97,6 +133,7 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     private final ServerCallStreamObserver<RelayCommandResponse> client;
     private final SynchronizationContext events =
         new SynchronizationContext((thread, failure) -> end(Status.fromThrowable(failure)));
+    private @Nullable RelayedCall named;
     private @Nullable ClientCall<byte[], byte[]> target;
     private boolean awaitsRequest = true;
     private boolean awaitsResponse;
@@ -139,19 +176,30 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
     }
 
     private void pass(RelayCommandRequest message) {
-      if (message.hasCall() != (target == null)) {
+      if (message.hasCall() != (named == null)) {
         throw invalid("the first message, and no other, must name the call");
       }
-      if (target != null) {
-        awaitsRequest = false;
-        target.sendMessage(message.getRequest().toByteArray());
+      if (named == null) {
+        named = message.getCall();
+        // A push starts with its first request, because its path depends on the model.
+        if (!isPush(named)) {
+          target = start(named, RelayRule.ANY);
+        }
+        // A unary call may never become ready, so its only request does not wait for that.
+        client.request(1);
         return;
       }
-      ClientCall<byte[], byte[]> call = newCall(message.getCall());
-      call.start(this, proof(message.getCall()));
-      target = call;
-      // A unary call may never become ready, so its only request does not wait for that.
-      client.request(1);
+      if (target == null) {
+        target = start(named, ruleOfPush(message.getRequest()));
+      }
+      awaitsRequest = false;
+      target.sendMessage(message.getRequest().toByteArray());
+    }
+
+    private ClientCall<byte[], byte[]> start(RelayedCall call, RelayRule rule) {
+      ClientCall<byte[], byte[]> started = newCall(call, rule);
+      started.start(this, proof(call));
+      return started;
     }
 
     @Override
@@ -159,7 +207,10 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
       handle(
           () -> {
             if (target == null) {
-              throw invalid("the stream ended before it named a call");
+              throw invalid(
+                  named == null
+                      ? "the stream ended before it named a call"
+                      : "a push without a manifest");
             }
             target.halfClose();
           });

@@ -5,7 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -16,6 +22,9 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeState;
 import io.rhizome.node.admin.AdminService;
 import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.OperatorProofs;
@@ -23,7 +32,11 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.OperatorProof;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.mesh.Lane;
+import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.mesh.RelayRule;
+import io.rhizome.node.models.Fakes;
+import io.rhizome.node.models.transfer.ManifestMessages;
 import io.rhizome.node.quorum.PolicyService;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
@@ -65,6 +78,7 @@ class CommandRelayTest {
   @TempDir Path dir;
   private final List<Runnable> stops = new ArrayList<>();
   private final List<Lane> lanes = new CopyOnWriteArrayList<>();
+  private final List<RelayRule> rules = new CopyOnWriteArrayList<>();
   private Identity operator;
   private Admin entry;
   private Admin target;
@@ -89,10 +103,11 @@ class CommandRelayTest {
             entry.proofs.self(),
             (peer, lane) -> {
               lanes.add(lane);
-              return targetIsUp ? mesh : null;
+              return targetIsUp ? ClientInterceptors.intercept(mesh, new RuleRecorder()) : null;
             });
     stops.add(channels::close);
-    CommandRelay relay = new CommandRelay(entry.commands(), channels);
+    CommandRelay relay =
+        new CommandRelay(entry.commands(), channels, model -> member -> "not for " + model);
     entryPort = serve(List.of(entry.guarded(), relay.bindService()));
   }
 
@@ -208,7 +223,7 @@ class CommandRelayTest {
     PushModelRequest chunk =
         PushModelRequest.newBuilder().setChunk(ByteString.copyFrom(new byte[CHUNK_BYTES])).build();
     int far = 400;
-    call.write(chunk);
+    call.write(manifestOf("digits"));
     var stalled = target.upload.get();
     int sent = 1;
     try {
@@ -224,6 +239,42 @@ class CommandRelayTest {
 
     assertThat(call.read()).extracting(PushModelResponse::getVersion).isEqualTo((long) sent);
     assertThat(lanes).endsWith(Lane.BULK);
+  }
+
+  @Test
+  void aPushTakesOnlyTheRelaysThatItsModelMayPass() throws Exception {
+    var call = onTarget(entryPort, entryPort).adminWithProof(operator).pushModel();
+    call.write(manifestOf("scans"));
+    target.upload.get().request(1);
+
+    Endpoint address = new Endpoint("relay", 1);
+    NodeState state = new NodeState(address, address, "", new TreeMap<>(), List.of());
+    Member relay = new Member(entry.proofs.self(), Member.Status.ALIVE, 1, state, 0);
+    assertThat(rules.get(rules.size() - 1).objectionTo(relay)).isEqualTo("not for scans");
+  }
+
+  @Test
+  void refusesAPushThatNamesNoModel() throws Exception {
+    var call = onTarget(entryPort, entryPort).adminWithProof(operator).pushModel();
+    call.write(PushModelRequest.newBuilder().setChunk(ByteString.copyFromUtf8("x")).build());
+
+    assertThatThrownBy(call::read).hasMessageContaining("first message of a push is its manifest");
+    assertThat(target.upload).isNotDone();
+  }
+
+  private static PushModelRequest manifestOf(String model) {
+    return PushModelRequest.newBuilder()
+        .setManifest(ManifestMessages.toMessage(Fakes.signed(model, 1)))
+        .build();
+  }
+
+  private final class RuleRecorder implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      rules.add(options.getOption(MeshChannels.RELAY_RULE));
+      return next.newCall(method, options);
+    }
   }
 
   /** A node's admin service that records what it is told. */
