@@ -14,6 +14,8 @@ import java.util.function.Predicate;
 /**
  * Selects the members that a client is told of: one of each site, the nearest sites first, then a
  * second of each, and so on. A client that moves finds further sites through its next entry.
+ *
+ * <p>Members that can only dial out come last, because only clients in their network reach them.
  */
 final class EntrySelection {
   static final int MAX_ENTRIES = 16;
@@ -33,19 +35,27 @@ final class EntrySelection {
             .filter(member -> member.status() != Member.Status.LEFT && allowed.test(member))
             .sorted(
                 Comparator.comparing((Member member) -> !member.id().equals(view.self()))
-                    .thenComparing(member -> !member.status().usable()))
+                    .thenComparing(member -> !member.status().usable())
+                    .thenComparing(member -> member.relaying().dialsOutOnly()))
             .map(member -> new Ranked(member, counts.merge(site(member), 1, Integer::sum)))
             .toList();
     return ranked.stream()
         .filter(each -> each.rankInSite() <= MAX_PER_SITE || site(each.member()).isEmpty())
         .sorted(
-            Comparator.comparingInt(Ranked::rankInSite)
+            Comparator.comparing((Ranked each) -> isHidden(each.member(), view))
+                .thenComparingInt(Ranked::rankInSite)
                 .thenComparingLong(each -> distance(each.member())))
         .limit(MAX_ENTRIES)
         .map(Ranked::member)
         .sorted(Comparator.comparing(Member::id))
         .map(EntrySelection::entry)
         .toList();
+  }
+
+  /** The client has reached this node, so it may reach the others of this site. */
+  private static boolean isHidden(Member member, MembershipView view) {
+    return member.relaying().dialsOutOnly()
+        && view.member(view.self()).filter(self -> site(self).equals(site(member))).isEmpty();
   }
 
   private static long distance(Member member) {

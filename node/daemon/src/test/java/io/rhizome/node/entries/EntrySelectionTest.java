@@ -8,6 +8,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.Relaying;
 import io.rhizome.v1.EntryNode;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +34,25 @@ final class EntrySelectionTest {
     return EntrySelection.of(new MembershipView(self, 1, members), member -> true).stream()
         .map(EntryNode::getSite)
         .toList();
+  }
+
+  @Test
+  void listsAFarNodeThatClientsCanReachBeforeNearOnesBehindNats() {
+    NodeId reachable = add("cloud", Member.Status.ALIVE, 1_000);
+    for (int node = 0; node < 40; node++) {
+      NodeId id = add(node < 20 ? "cloud" : "shop-" + node, Member.Status.ALIVE, 1);
+      Relaying behindNat = new Relaying(true, List.of(reachable));
+      members.computeIfPresent(
+          id,
+          (same, was) ->
+              new Member(
+                  id, was.status(), 1, was.state(), 1, Reachability.DIRECT, null, behindNat));
+    }
+
+    assertThat(EntrySelection.of(new MembershipView(self, 1, members), member -> true))
+        .hasSize(EntrySelection.MAX_ENTRIES)
+        .extracting(entry -> NodeId.of(entry.getId().toByteArray()))
+        .contains(self, reachable);
   }
 
   @Test

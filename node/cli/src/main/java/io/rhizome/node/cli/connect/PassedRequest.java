@@ -55,7 +55,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   /** Calls whose body has no bound, or waits for the answer. */
   private static final Pattern UPLOAD =
       Pattern.compile(
-          "/v1/jobs/?|/[\\w.]+/(ModelStreamInfer|SubmitJob|PushModel|ServerReflectionInfo)");
+          "/v1/jobs/?|/[\\w.]+/(ModelStreamInfer|SubmitJob|PushModel|RelayCommand|ServerReflectionInfo)");
 
   private final ServiceRequestContext ctx;
   private final HttpRequest request;
