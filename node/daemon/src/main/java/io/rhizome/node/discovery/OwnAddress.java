@@ -117,7 +117,14 @@ public final class OwnAddress implements AutoCloseable {
   /** Returns whether a host is an address that the Internet does not route. */
   public static boolean isPrivate(String host) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-    return literal != null && (isPrivate(literal) || literal.isLinkLocalAddress());
+    return literal != null
+        && (isPrivate(literal) || literal.isLinkLocalAddress() || isShared(literal));
+  }
+
+  /** 100.64.0.0/10 of RFC 6598, which carriers' NATs and some VPNs use. */
+  private static boolean isShared(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    return address instanceof Inet4Address && bytes[0] == 100 && (bytes[1] & 0xc0) == 64;
   }
 
   /** RFC 1918, or a unique local address, RFC 4193. */

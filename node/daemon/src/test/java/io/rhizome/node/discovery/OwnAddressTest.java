@@ -39,6 +39,12 @@ class OwnAddressTest {
   }
 
   @Test
+  void countsTheAddressesOfCarriersAsPrivate() {
+    assertThat(List.of("100.64.0.1", "100.127.255.1")).allMatch(OwnAddress::isPrivate);
+    assertThat(List.of("100.63.0.1", "100.128.0.1")).noneMatch(OwnAddress::isPrivate);
+  }
+
+  @Test
   void theDefaultRouteDecides() {
     machine.routed = address("192.168.1.9");
     machine.all = List.of(address("10.0.0.1"), address("192.168.1.9"));
