@@ -24,7 +24,8 @@ import java.util.concurrent.TimeUnit;
 
 /** The routes below {@code /admin/v1} that translate to calls of {@link AdminService}. */
 public final class AdminEndpoints {
-  private static final long CHALLENGE_TIMEOUT_SECONDS = 5;
+  /** Covers a new connection on a thin link. The mesh ends a call to a silent peer sooner. */
+  private static final long CHALLENGE_TIMEOUT_SECONDS = 60;
 
   private final RestRoutes routes;
   private final OperatorProofs proofs;
