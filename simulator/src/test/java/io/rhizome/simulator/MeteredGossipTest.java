@@ -5,12 +5,10 @@ import static io.rhizome.simulator.SitesMesh.allSee;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
-import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
@@ -140,10 +138,9 @@ class MeteredGossipTest {
     mesh.addSite("s0", 2);
     mesh.addSite("s1", 2);
     mesh.addSite(SHIP, 2);
-    Set<NodeId> ashore = mesh.outside(SHIP).stream().map(SimNode::id).collect(toSet());
     for (SimNode node : mesh.inside(SHIP)) {
       mesh.simulation.network().dialOutOnly(node.host(), true);
-      node.adviseRelays(new RelayAdvice(true, Set.of(), ashore));
+      node.adviseRelays(new RelayAdvice(true, Set.of()));
     }
     mesh.settle();
     mesh.simulation.run(ofMinutes(2));

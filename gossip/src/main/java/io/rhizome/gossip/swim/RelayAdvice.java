@@ -11,14 +11,12 @@ import java.util.TreeSet;
  *
  * @param unreachable true if a peer tried to connect to this node and failed
  * @param restricted the members through which policy may forbid data that it allows on this node
- * @param metered the members that lie across a link on which background traffic must be rare
  */
-public record RelayAdvice(boolean unreachable, Set<NodeId> restricted, Set<NodeId> metered) {
+public record RelayAdvice(boolean unreachable, Set<NodeId> restricted) {
   /** Leaves every decision to gossip. */
-  public static final RelayAdvice NONE = new RelayAdvice(false, new TreeSet<>(), new TreeSet<>());
+  public static final RelayAdvice NONE = new RelayAdvice(false, new TreeSet<>());
 
   public RelayAdvice {
     restricted = Collections.unmodifiableSet(new TreeSet<>(restricted));
-    metered = Collections.unmodifiableSet(new TreeSet<>(metered));
   }
 }

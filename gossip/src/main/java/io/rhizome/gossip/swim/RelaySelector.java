@@ -148,7 +148,7 @@ final class RelaySelector {
     List<Peer> chosen = new ArrayList<>();
     while (chosen.size() < Contact.MAX_RELAYS) {
       if (chosen.size() == MIN_RELAYS) {
-        candidates.removeIf(peer -> advice.get().metered().contains(peer.id));
+        candidates.removeIf(peer -> peer.metered);
       }
       Peer best = candidates.stream().min(preference(chosen)).orElse(null);
       if (best == null) {
@@ -192,9 +192,7 @@ final class RelaySelector {
 
   private long keepAliveNanos(NodeId relay) {
     Peer peer = table.get(relay);
-    return advice.get().metered().contains(relay)
-            && peer != null
-            && peer.contact.relaysConnections()
+    return peer != null && peer.metered && peer.contact.relaysConnections()
         ? METERED_KEEP_ALIVE_NANOS
         : KEEP_ALIVE_NANOS;
   }

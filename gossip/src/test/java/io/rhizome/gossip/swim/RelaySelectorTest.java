@@ -27,7 +27,7 @@ class RelaySelectorTest {
           new Dissemination(),
           counters);
   private final Fixtures.Recorder out = new Fixtures.Recorder();
-  private RelayAdvice advice = new RelayAdvice(true, Set.of(), Set.of());
+  private RelayAdvice advice = new RelayAdvice(true, Set.of());
   private final RelaySelector selector = new RelaySelector(table, () -> advice, 0);
 
   @Test
@@ -59,7 +59,7 @@ class RelaySelectorTest {
     for (int node = 1; node <= 5; node++) {
       meet(node, "site" + node, 20L * node);
     }
-    advice = new RelayAdvice(true, Set.of(id(1), id(2), id(3)), Set.of());
+    advice = new RelayAdvice(true, Set.of(id(1), id(2), id(3)));
     selector.onTick(0);
     assertThat(selector.relays()).containsExactly(id(4), id(5), id(1));
   }
@@ -100,7 +100,9 @@ class RelaySelectorTest {
     meet(1, "a", 20);
     meet(2, "b", 30);
     meet(3, "c", 40);
-    advice = new RelayAdvice(true, Set.of(), Set.of(id(1), id(2), id(3)));
+    for (Peer peer : table.usable()) {
+      table.usable().setMetered(peer, true);
+    }
     selector.onTick(0);
     assertThat(selector.takeKeepAlives(0)).containsExactly(id(1), id(2));
     selector.onStreamLost(id(2));

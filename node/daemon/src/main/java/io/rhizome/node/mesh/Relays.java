@@ -139,9 +139,7 @@ public final class Relays implements AutoCloseable {
     RelayAdvice next =
         check.isUnreachable() || own.relaying().dialsOutOnly()
             ? new RelayAdvice(
-                check.isUnreachable(),
-                members(view, member -> !mayCarry.test(own, member)),
-                members(view, member -> channels.links().to(member.id()).isMetered()))
+                check.isUnreachable(), members(view, member -> !mayCarry.test(own, member)))
             : RelayAdvice.NONE;
     if (!next.equals(advice)) {
       advice = next;
