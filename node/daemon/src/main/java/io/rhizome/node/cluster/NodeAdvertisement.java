@@ -9,6 +9,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.discovery.LanDiscovery;
 import io.rhizome.node.discovery.OwnAddress;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import java.util.List;
 import java.util.SortedMap;
@@ -76,7 +77,11 @@ public final class NodeAdvertisement {
       return new NodeState(mesh(), api(), config.cell(), marked, all);
     }
     marked.put("paused", "true");
-    List<Residency> stored = held.stream().map(model -> model.in(Residency.State.STORED)).toList();
+    List<Residency> stored =
+        Stream.concat(
+                held.stream().map(model -> model.in(Residency.State.STORED)),
+                attached.stream().map(EngineResidency::asAway))
+            .toList();
     return new NodeState(mesh(), api(), config.cell(), marked, stored);
   }
 

@@ -105,7 +105,8 @@ public final class MissingModels {
         .get()
         .models()
         .anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
-      return Optional.of(what + "its engine is down or busy with other work; try again later");
+      return Optional.of(
+          what + "its engine is down, paused or busy with other work; try again later");
     }
     return named.contains(new Named(model, version))
         ? Optional.of(what + "policy names it, but no node that is up serves it")
