@@ -109,12 +109,7 @@ final class ServingWiring {
     cluster.loops.every(TICK, engines::tick);
     manifests =
         new ManifestResolver(
-            local.models(),
-            local.source(),
-            cluster.signing,
-            cluster.membership,
-            serving.missing(),
-            ModelsConfig.DEFAULT.manifestTimeout().toNanos());
+            local.models(), local.source(), cluster.signing, cluster.membership, serving.missing());
     serving.missing().watch(policy.store());
     names = ModelNames.watching(policy.store(), serving::holders);
     served =

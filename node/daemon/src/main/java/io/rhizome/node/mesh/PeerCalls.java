@@ -44,7 +44,12 @@ public final class PeerCalls {
    * suit streams too. On a channel that is not of {@link MeshChannels}, the time is a deadline.
    */
   public static CallOptions within(Duration onLan) {
-    return CallOptions.DEFAULT
+    return within(onLan, CallOptions.DEFAULT);
+  }
+
+  /** Adds the limit of {@link #within(Duration)} to other options. */
+  public static CallOptions within(Duration onLan, CallOptions options) {
+    return options
         .withDeadlineAfter(onLan.toNanos(), TimeUnit.NANOSECONDS)
         .withOption(CallTimeouts.PATIENCE, onLan);
   }

@@ -23,7 +23,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,6 @@ public final class ManifestResolver {
   private final Signers signers;
   private final Supplier<MembershipView> membership;
   private final MissingModels missing;
-  private final long timeoutNanos;
   private final Map<Digest, Manifest> cache =
       Collections.synchronizedMap(
           new LinkedHashMap<>(16, 0.75f, true) {
@@ -52,24 +50,17 @@ public final class ManifestResolver {
             }
           });
 
-  /**
-   * Creates the resolver.
-   *
-   * @param timeoutNanos the timeout for each holder
-   */
   public ManifestResolver(
       ReadyModels models,
       ModelSource source,
       Signers signers,
       Supplier<MembershipView> membership,
-      MissingModels missing,
-      long timeoutNanos) {
+      MissingModels missing) {
     this.models = models;
     this.source = source;
     this.signers = signers;
     this.membership = membership;
     this.missing = missing;
-    this.timeoutNanos = timeoutNanos;
   }
 
   /** Returns what is known of the models that no usable node serves. */
@@ -137,7 +128,6 @@ public final class ManifestResolver {
     return source
         .manifest(holder, wanted.version().manifest())
         .toCompletableFuture()
-        .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
         .thenApply(Optional::ofNullable)
         .exceptionally(error -> Optional.empty())
         .thenCompose(

@@ -13,6 +13,6 @@ import java.util.concurrent.CompletionStage;
  * future cancels the call. Stages never complete on an event loop, so dependent actions may block.
  */
 public interface ModelSource {
-  /** Fetches a manifest by id. */
+  /** Fetches a manifest by id, for a request that waits. Fails if the holder makes no progress. */
   CompletionStage<SignedManifest> manifest(NodeId holder, Digest id);
 }

@@ -13,7 +13,6 @@ import java.time.Duration;
  * @param maxFileBytes the maximum size of a file
  * @param maxQueuedOperations the queue length above which operations are rejected
  * @param gossipDelay the time to wait for gossip to advertise a model pushed to another node
- * @param manifestTimeout the timeout for fetching a manifest that a request waits for
  * @param stallTimeout the time after which a download gives up on a peer that sends nothing
  * @param loadTimeout the timeout for loading, warming up or unloading
  * @param maxBytesPerSecond the limit on the total download rate; 0 for none
@@ -24,7 +23,6 @@ public record ModelsConfig(
     long maxFileBytes,
     int maxQueuedOperations,
     Duration gossipDelay,
-    Duration manifestTimeout,
     Duration stallTimeout,
     Duration loadTimeout,
     long maxBytesPerSecond,
@@ -36,7 +34,6 @@ public record ModelsConfig(
           FileModelStore.DEFAULT_MAX_FILE_BYTES,
           64,
           Duration.ofSeconds(3),
-          Duration.ofSeconds(10),
           Duration.ofSeconds(30),
           Duration.ofMinutes(10),
           0,
@@ -49,7 +46,6 @@ public record ModelsConfig(
         maxFileBytes,
         maxQueuedOperations,
         gossipDelay,
-        manifestTimeout,
         stallTimeout,
         loadTimeout,
         cap,
@@ -63,7 +59,6 @@ public record ModelsConfig(
         maxFileBytes,
         maxQueuedOperations,
         gossipDelay,
-        manifestTimeout,
         stallTimeout,
         loadTimeout,
         maxBytesPerSecond,

@@ -148,8 +148,7 @@ class ModelFetcherTest {
     models.close();
     Duration limit = Duration.ofSeconds(30);
     Duration stall = Duration.ofSeconds(10);
-    models =
-        open(new ModelsConfig(8, 100, 8, limit, limit, stall, limit, 0, DeviceChoice.AUTO), source);
+    models = open(new ModelsConfig(8, 100, 8, limit, stall, limit, 0, DeviceChoice.AUTO), source);
 
     done(models.load("digits", 0, progress::add));
 

@@ -192,8 +192,7 @@ class ModelsTest {
     Duration limit = Duration.ofSeconds(30);
     models =
         open(
-            new ModelsConfig(8, 100, 8, Duration.ZERO, limit, limit, limit, 0, DeviceChoice.AUTO),
-            source);
+            new ModelsConfig(8, 100, 8, Duration.ZERO, limit, limit, 0, DeviceChoice.AUTO), source);
     membership.dead(1, digits);
 
     assertThat(failure(models.load("digits", 0, progress::add)).code()).isEqualTo(Code.NOT_FOUND);
@@ -283,8 +282,7 @@ class ModelsTest {
   void enforcesTheLimitsOnModelCountAndSize() throws Exception {
     models.close();
     Duration limit = Duration.ofSeconds(30);
-    models =
-        open(new ModelsConfig(1, 7, 8, limit, limit, limit, limit, 0, DeviceChoice.AUTO), source);
+    models = open(new ModelsConfig(1, 7, 8, limit, limit, limit, 0, DeviceChoice.AUTO), source);
     SignedManifest large = signed("large", 1, "too large");
     push(digits, "weights", "labels");
 
@@ -492,7 +490,6 @@ class ModelsTest {
                 16L << 30,
                 64,
                 Duration.ofSeconds(3),
-                Duration.ofSeconds(10),
                 Duration.ofSeconds(30),
                 Duration.ofMinutes(10),
                 0,

@@ -82,7 +82,8 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
     return hosts;
   }
 
-  private static ThreeSites start(
+  /** Starts one mesh at a time: the starts of all rows at once would overload a small machine. */
+  private static synchronized ThreeSites start(
       Checkout checkout, WanBed bed, List<WanHost> founders, List<WanHost> joining)
       throws IOException, InterruptedException {
     WanMesh mesh = WanMesh.create(checkout, founders);

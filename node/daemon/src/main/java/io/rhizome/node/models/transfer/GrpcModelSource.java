@@ -30,6 +30,7 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.store.StoredChunk;
 import io.rhizome.store.swarm.Holdings;
 import io.rhizome.store.swarm.Offer;
+import java.time.Duration;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,6 +41,8 @@ import java.util.function.Function;
 public final class GrpcModelSource implements ModelSource, SwarmCalls {
   /** The allowance for a message's bytes outside its payload field. */
   private static final int FRAMING_BYTES = 64;
+
+  private static final Duration MANIFEST_TIMEOUT = Duration.ofSeconds(10);
 
   private final PeerCalls calls;
   private final CallOptions options;
@@ -72,16 +75,20 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
 
   @Override
   public CompletionStage<SignedManifest> manifest(NodeId holder, Digest id) {
-    return manifest(holder, id, () -> {});
+    return manifest(holder, id, PeerCalls.within(MANIFEST_TIMEOUT, options));
   }
 
   @Override
   public CompletableFuture<SignedManifest> manifest(NodeId holder, Digest id, Runnable onBytes) {
+    return manifest(holder, id, reporting(onBytes));
+  }
+
+  private CompletableFuture<SignedManifest> manifest(NodeId holder, Digest id, CallOptions how) {
     return call(
         holder,
         ModelServiceGrpc.getGetManifestMethod(),
         GetManifestRequest.newBuilder().setManifestId(SwarmMessages.encode(id)).build(),
-        reporting(onBytes),
+        how,
         ManifestMessages::fromMessage);
   }
 

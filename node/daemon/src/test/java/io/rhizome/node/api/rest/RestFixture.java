@@ -168,12 +168,7 @@ final class RestFixture implements AutoCloseable {
         new ServedModels(
             none,
             new ManifestResolver(
-                none,
-                none,
-                (signer, id, signature) -> true,
-                none::membership,
-                serving.missing(),
-                1),
+                none, none, (signer, id, signature) -> true, none::membership, serving.missing()),
             ModelNames.watching(policy.store(), model -> Holders.NONE),
             none::membership,
             serving.counters(),
