@@ -98,6 +98,9 @@ final class Eligibility {
     if (!firstAttempt && path.tried().contains(node.id())) {
       return "tried";
     }
+    if (!path.only().isEmpty() && !path.only().contains(node.id())) {
+      return "without the request's state";
+    }
     if (node.id().equals(view.self())) {
       return objectionToRun(node);
     }

@@ -41,9 +41,10 @@ public record Request(
    * @param hopLimit the remaining hops; at 0 the request must run here or fail
    * @param target the final holder if this node is a relay, else null
    * @param tried nodes to exclude, such as those that already failed the request
+   * @param only the holders that have the state which the request needs; empty if any will do. Other nodes may still relay it. Known only to the entry node.
    */
   public record Path(
-      List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried) {
+      List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried, SortedSet<NodeId> only) {
     /** The path of a request received from a client. */
     public static final Path ENTRY = new Path(List.of(), DEFAULT_HOP_LIMIT, null);
 
@@ -53,6 +54,12 @@ public record Request(
           tried.isEmpty()
               ? Collections.emptySortedSet()
               : Collections.unmodifiableSortedSet(new TreeSet<>(tried));
+      only = only.isEmpty() ? Collections.emptySortedSet() : Collections.unmodifiableSortedSet(new TreeSet<>(only));
+    }
+
+    /** Creates a path to any holder. */
+    public Path(List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried) {
+      this(visited, hopLimit, target, tried, Collections.emptySortedSet());
     }
 
     /** Creates a path with no tried nodes. */
@@ -62,7 +69,12 @@ public record Request(
 
     /** Returns a copy with the given tried nodes. */
     public Path withTried(SortedSet<NodeId> nodes) {
-      return new Path(visited, hopLimit, target, nodes);
+      return new Path(visited, hopLimit, target, nodes, only);
+    }
+
+    /** Returns a copy that leads to one of these holders. */
+    public Path withOnly(SortedSet<NodeId> holders) {
+      return new Path(visited, hopLimit, target, tried, holders);
     }
   }
 
