@@ -55,6 +55,7 @@ final class GuardTableIT {
           String.join(
               "|",
               "GET .*",
+              "DELETE /v1/responses/\\{id}",
               "POST /admin/v1/(nodes/\\{node}/(un)?load|policy/(plan|proposals))",
               "POST /v2/repository/(index|models/\\{model}/(un)?load)",
               "POST /v1/jobs/\\{id}/(cancel|retry)",

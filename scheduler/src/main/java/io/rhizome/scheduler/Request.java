@@ -41,10 +41,15 @@ public record Request(
    * @param hopLimit the remaining hops; at 0 the request must run here or fail
    * @param target the final holder if this node is a relay, else null
    * @param tried nodes to exclude, such as those that already failed the request
-   * @param only the holders that have the state which the request needs; empty if any will do. Other nodes may still relay it. Known only to the entry node.
+   * @param only the holders that have the state which the request needs; empty if any will do.
+   *     Other nodes may still relay it. Known only to the entry node.
    */
   public record Path(
-      List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried, SortedSet<NodeId> only) {
+      List<NodeId> visited,
+      int hopLimit,
+      @Nullable NodeId target,
+      SortedSet<NodeId> tried,
+      SortedSet<NodeId> only) {
     /** The path of a request received from a client. */
     public static final Path ENTRY = new Path(List.of(), DEFAULT_HOP_LIMIT, null);
 
@@ -54,11 +59,15 @@ public record Request(
           tried.isEmpty()
               ? Collections.emptySortedSet()
               : Collections.unmodifiableSortedSet(new TreeSet<>(tried));
-      only = only.isEmpty() ? Collections.emptySortedSet() : Collections.unmodifiableSortedSet(new TreeSet<>(only));
+      only =
+          only.isEmpty()
+              ? Collections.emptySortedSet()
+              : Collections.unmodifiableSortedSet(new TreeSet<>(only));
     }
 
     /** Creates a path to any holder. */
-    public Path(List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried) {
+    public Path(
+        List<NodeId> visited, int hopLimit, @Nullable NodeId target, SortedSet<NodeId> tried) {
       this(visited, hopLimit, target, tried, Collections.emptySortedSet());
     }
 

@@ -3,6 +3,7 @@ package io.rhizome.node.engines;
 
 import io.grpc.SynchronizationContext;
 import io.rhizome.node.engines.EngineRegistry.Offer;
+import io.rhizome.node.engines.call.AdaptedRequest;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineFailure.Kind;
 import io.rhizome.node.engines.call.EngineListener;
@@ -10,7 +11,6 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
-import io.rhizome.node.runtime.ParserThreads;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ final class EngineAttempts implements StreamHandle {
   private final Iterator<Offer> offers;
   private final EngineRequest request;
   private final Requester requester;
-  private final ParserThreads threads;
+  private final EngineAdapter adapter;
   private final EngineListener reply;
   private final SynchronizationContext context =
       new SynchronizationContext(
@@ -46,9 +46,9 @@ final class EngineAttempts implements StreamHandle {
       List<Offer> offers,
       EngineRequest request,
       Requester requester,
-      ParserThreads threads,
+      EngineAdapter adapter,
       EngineListener reply) {
-    this.threads = threads;
+    this.adapter = adapter;
     this.offers = offers.iterator();
     this.request = request;
     this.requester = requester;
@@ -63,28 +63,34 @@ final class EngineAttempts implements StreamHandle {
     Offer offer = offers.next();
     current = StreamHandle.NONE;
     try {
-      threads.execute(request.isLarge(), () -> rename(offer));
+      adapter.threads().execute(request.isLarge(), () -> adapt(offer));
     } catch (RejectedExecutionException e) {
       reply.onFailed(EngineFailure.noMemory());
     }
   }
 
-  /** Gives the request the engine's own name for the model. Runs on any thread. */
-  private void rename(Offer offer) {
+  /** Gives the request the form that the engine takes. Runs on any thread. */
+  private void adapt(Offer offer) {
     try {
-      EngineRequest named = request.withModel(offer.model().requestName());
-      context.execute(() -> send(offer, named));
+      AdaptedRequest adapted = adapter.adapt(request, offer, requester);
+      context.execute(() -> send(offer, adapted));
     } catch (MalformedException e) {
       EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
       context.execute(() -> reply.onFailed(failure));
     }
   }
 
-  private void send(Offer offer, EngineRequest named) {
+  private void send(Offer offer, AdaptedRequest adapted) {
+    EngineRequest named = adapted.request();
     if (cancelled) {
       reply.onFailed(new EngineFailure(Kind.CANCELLED, "cancelled by the caller", 0));
     } else if (named.sharesBodyWith(request) || requester.reserve(named.body().length)) {
-      current = offer.engine().send(offer.model(), named, requester, new Attempt());
+      current =
+          adapted
+              .relay()
+              .start(
+                  answer -> offer.engine().send(offer.model(), named, requester, answer),
+                  new Attempt());
       current.request(allowed);
     } else {
       reply.onFailed(EngineFailure.noMemory());

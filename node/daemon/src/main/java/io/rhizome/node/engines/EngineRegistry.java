@@ -17,6 +17,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.engines.tenants.TenantIsolation;
 import io.rhizome.node.executor.ModelServer;
@@ -434,6 +435,19 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
               .formatted(Excerpt.of(request.method() + " " + request.path()));
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
     }
+    ResponseOrigin named = ResponseOrigin.inRequest(request).orElse(null);
+    if (named != null) {
+      List<Offer> keeping =
+          open.stream()
+              .filter(offer -> origin(offer, model).engine().equals(named.engine()))
+              .toList();
+      if (keeping.isEmpty() && !request.insists() && isAtPeer(named, model)) {
+        return EngineFailure.declined(
+                "this node", model, "another node's engine keeps the response")
+            .report(reply);
+      }
+      open = keeping.isEmpty() ? open : keeping;
+    }
     RequestNeeds needs =
         EnginePaths.runsModel(request) ? RequestNeeds.of(request.body()) : RequestNeeds.NONE;
     // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
@@ -448,9 +462,26 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
           .report(reply);
     }
     EngineAttempts attempts =
-        new EngineAttempts(ordered, request, requester, ports.threads(), reply);
+        new EngineAttempts(
+            ordered,
+            request,
+            requester,
+            new EngineAdapter(ports.threads(), offer -> origin(offer, model)),
+            reply);
     attempts.start();
     return attempts;
+  }
+
+  private ResponseOrigin origin(Offer offer, String model) {
+    MembershipView members = ports.membership().get();
+    return ResponseOrigin.of(
+        members.self(), residency(offer.engine(), model, offer.model(), members), model);
+  }
+
+  private boolean isAtPeer(ResponseOrigin origin, String model) {
+    MembershipView members = ports.membership().get();
+    return members.members().values().stream()
+        .anyMatch(member -> !member.id().equals(members.self()) && origin.isAt(member, model));
   }
 
   /** An engine that serves a model now. */

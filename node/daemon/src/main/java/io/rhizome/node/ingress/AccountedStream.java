@@ -6,6 +6,7 @@ import io.rhizome.node.api.openai.AnswerMeter;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.PromptSize;
 import io.rhizome.node.engines.call.RequestBody;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.names.TrialRequest;
 import io.rhizome.node.serving.reply.ErrorCode;
@@ -43,6 +44,9 @@ final class AccountedStream implements StreamReply {
   /** Null if the request costs no tokens: it is for tensors, or the engine refused it. */
   private @Nullable AnswerMeter meter;
 
+  /** A stored response was charged when it was made, unless that happened in the background. */
+  private final boolean namesStoredResponse;
+
   private String servedBy = "";
 
   AccountedStream(
@@ -58,6 +62,7 @@ final class AccountedStream implements StreamReply {
     this.trial = trial;
     this.reply = reply;
     EngineRequest message = inbound.message();
+    this.namesStoredResponse = ResponseOrigin.PATH.matcher(message.path()).matches();
     // The size of a form's files says nothing about tokens.
     int promptBytes =
         RequestBody.isForm(message.headers()) ? 0 : PromptSize.textBytes(message.body());
@@ -102,7 +107,9 @@ final class AccountedStream implements StreamReply {
   private void close(boolean abandoned) {
     trial.end(false);
     permit.end();
-    if (meter == null || !(meter.hasAnswer() || abandoned)) {
+    if (meter == null
+        || !(meter.hasAnswer() || abandoned)
+        || (namesStoredResponse && !meter.reportsBackgroundWork())) {
       return;
     }
     String tenant = request.client().tenant();

@@ -264,7 +264,7 @@ public final class Serving {
     InboundStream limited =
         new InboundStream(
             inbound.message(),
-            applyLimits(inbound.request(), limits),
+            applyLimits(ResponseAffinity.apply(inbound, membership.get()), limits),
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),
             inbound.caller());

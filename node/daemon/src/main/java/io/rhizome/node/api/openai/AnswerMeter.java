@@ -33,6 +33,11 @@ public final class AnswerMeter {
     return chunks > 0;
   }
 
+  /** Returns whether the answer reports the tokens of a response that ran in the background. */
+  public boolean reportsBackgroundWork() {
+    return tokens.isBackground() && tokens.output() >= 0;
+  }
+
   /** The tokens of the request. */
   public long input() {
     return tokens.input() < 0 ? requestBytes / BYTES_PER_TOKEN : tokens.input();

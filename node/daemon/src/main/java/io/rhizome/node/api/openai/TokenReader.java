@@ -55,6 +55,7 @@ final class TokenReader {
     CACHE_READ,
     CACHE_WRITTEN,
     OUTPUT,
+    BACKGROUND,
     OTHER;
 
     boolean isObject() {
@@ -62,7 +63,7 @@ final class TokenReader {
     }
 
     boolean isCount() {
-      return !isObject() && this != OTHER;
+      return !isObject() && this != BACKGROUND && this != OTHER;
     }
 
     /** Returns the position of a member of the object at this position. */
@@ -74,6 +75,7 @@ final class TokenReader {
         case "eval_count", "tokens_predicted" -> this == ROOT ? OUTPUT : OTHER;
         case "prompt_tokens", "input_tokens" -> this == USAGE ? INPUT : OTHER;
         case "completion_tokens", "output_tokens" -> this == USAGE ? OUTPUT : OTHER;
+        case "background" -> this == USAGE ? OTHER : BACKGROUND;
         case "cache_read_input_tokens" -> this == USAGE ? CACHE_READ : OTHER;
         case "cache_creation_input_tokens" -> this == USAGE ? CACHE_WRITTEN : OTHER;
         default -> OTHER;
@@ -106,6 +108,7 @@ final class TokenReader {
   private int cacheRead;
 
   private int cacheWritten;
+  private boolean background;
 
   /** Reads the next bytes of the answer. */
   void read(byte[] chunk) {
@@ -172,6 +175,7 @@ final class TokenReader {
       }
       case '}', ']' -> close();
       default -> {
+        background |= position == Position.BACKGROUND && c == 't';
         if (position.isCount() && isDigit(c)) {
           next = position;
           count = Character.digit(c, 10);
@@ -233,6 +237,11 @@ final class TokenReader {
   /** The input tokens, or -1 if the engine reported none. */
   int input() {
     return input < 0 ? input : input + cacheRead + cacheWritten;
+  }
+
+  /** Returns whether the answer is a response that the engine computed in the background. */
+  boolean isBackground() {
+    return background;
   }
 
   /** The output tokens, or -1 if the engine reported none. */

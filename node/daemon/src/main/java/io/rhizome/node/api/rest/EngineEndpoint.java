@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.rest;
 
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.api.openai.LanguageModels;
+import io.rhizome.node.engines.call.ErrorResponse;
+import io.rhizome.node.engines.call.ResponseOrigin;
+import io.rhizome.text.Excerpt;
 
 /**
  * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that
@@ -26,8 +32,26 @@ final class EngineEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
+    if (namesUnknownResponse(ctx)) {
+      ErrorResponse unknown =
+          ResponseOrigin.notFound(
+              "no response at %s; use an id that POST /v1/responses gave through a node"
+                  .formatted(Excerpt.of(ctx.path())));
+      return HttpResponse.of(HttpStatus.valueOf(unknown.status()), MediaType.JSON, unknown.body());
+    }
     LanguageModelCall answer = new LanguageModelCall(this, parts, ctx, http.headers());
     var unused = parts.read(ctx, http).whenComplete(answer::received);
     return answer.response();
+  }
+
+  /** An id without an origin leads to no engine, unless a body names the model. */
+  private static boolean namesUnknownResponse(ServiceRequestContext ctx) {
+    String path = ctx.path().replaceFirst("/$", "");
+    boolean bodiless =
+        ctx.method() != HttpMethod.POST
+            || (ResponseOrigin.PATH.matcher(path).matches()
+                && ctx.request().headers().contentLength() <= 0
+                && !ctx.request().headers().contains("transfer-encoding"));
+    return bodiless && ResponseOrigin.inPath(path).isEmpty();
   }
 }

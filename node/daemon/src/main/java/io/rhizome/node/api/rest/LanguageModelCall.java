@@ -20,6 +20,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.JsonRequestBody;
 import io.rhizome.node.engines.call.RequestBody;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.engines.call.ShowRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -147,6 +148,12 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
       if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
         throw new MalformedException("engines get no requests for " + Excerpt.of(path));
       }
+      ResponseOrigin origin = ResponseOrigin.inPath(path).orElse(null);
+      if (origin != null) {
+        // The id says all, and a body could name another model.
+        bytes = new byte[0];
+        return new Name(endpoint.meshName(origin.model()), 0);
+      }
       if (path.equals("/api/show")) {
         bytes = ShowRequest.withModel(bytes);
       }
@@ -168,7 +175,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
     @Override
     public EngineRequest message() throws RefusedException {
-      boolean streamed = Objects.requireNonNull(fields).isStreamed(route.streamedByDefault());
+      boolean streamed = fields != null && fields.isStreamed(route.streamedByDefault());
       boolean usageAdded = false;
       if (streamed
           && route.offersUsage()

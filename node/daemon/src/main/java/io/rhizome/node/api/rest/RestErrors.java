@@ -106,6 +106,10 @@ public final class RestErrors implements ServerErrorHandler {
   }
 
   private AggregatedHttpResponse renderStatus(@Nullable RequestHeaders headers, HttpStatus status) {
+    String advice = headers == null ? null : Signposts.at(headers.path()).orElse(null);
+    if (headers != null && advice != null && (status.code() == 404 || status.code() == 405)) {
+      return response(style(headers.path()), 404, new ServingError(ErrorCode.INVALID, advice));
+    }
     ServingError error = new ServingError(ErrorCode.INVALID, describe(headers, status));
     return response(style(headers == null ? "" : headers.path()), status.code(), error);
   }

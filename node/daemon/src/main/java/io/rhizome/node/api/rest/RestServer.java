@@ -143,8 +143,11 @@ public final class RestServer implements AutoCloseable {
         .pathPrefix("/v1/")
         .exclude("prefix:/v1/jobs")
         .exclude("prefix:/v1/vision")
+        .exclude("regex:^" + Signposts.BATCHES + "$")
         .methods(HttpMethod.POST)
         .build(engines);
+    at(builder, "/v1/responses/{id}", HttpMethod.GET, HttpMethod.DELETE).build(engines);
+    at(builder, "/v1/responses/{id}/input_items", HttpMethod.GET).build(engines);
     for (String path : EnginePaths.OLLAMA) {
       at(builder, path, HttpMethod.POST).build(engines);
     }

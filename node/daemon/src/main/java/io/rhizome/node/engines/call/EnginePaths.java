@@ -104,8 +104,12 @@ public final class EnginePaths {
         && (!QUERY.matcher(parts[1]).matches() || OVERRIDE.matcher(parts[1]).find())) {
       return false;
     }
+    boolean stored = ResponseOrigin.PATH.matcher(path).matches() && !path.endsWith("/cancel");
     if (request.method().equals("GET")) {
-      return METADATA.matcher(path).matches();
+      return stored || METADATA.matcher(path).matches();
+    }
+    if (request.method().equals("DELETE")) {
+      return stored && !path.endsWith("/input_items");
     }
     if (!request.method().equals("POST")) {
       return false;

@@ -40,7 +40,7 @@ public final class JsonRequestBody implements RequestBody {
           .build();
 
   /** Skips long texts like {@link #JSON}, but refuses to build one, such as a model's name. */
-  private static final JsonFactory SHORT_TEXTS =
+  static final JsonFactory SHORT_TEXTS =
       JSON.rebuild()
           .streamReadConstraints(
               JSON.streamReadConstraints().rebuild().maxStringLength(1024).build())

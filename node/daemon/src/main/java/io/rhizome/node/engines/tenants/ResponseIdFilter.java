@@ -5,6 +5,8 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Replaces the ids in an answer of the Responses API, as its bytes pass: one JSON object, or
@@ -12,25 +14,36 @@ import java.util.function.UnaryOperator;
  * generated text and a client's metadata stay as they are. Holds back at most one id.
  */
 final class ResponseIdFilter {
-  /** The positions of ids. A star stands for an element of an array. */
-  private static final Set<String> IDS =
+  /** The positions of the ids of responses. */
+  static final Set<String> RESPONSE_IDS =
       Set.of(
           "/id",
           "/previous_response_id",
-          "/conversation",
-          "/conversation/id",
-          "/output/*/id",
-          "/output/*/approval_request_id",
           "/response/id",
           "/response/previous_response_id",
-          "/response/conversation",
-          "/response/conversation/id",
-          "/response/output/*/id",
-          "/response/output/*/approval_request_id",
-          "/response_id",
-          "/item_id",
-          "/item/id",
-          "/item/approval_request_id");
+          "/response_id");
+
+  /** The positions of all ids. A star stands for an element of an array. */
+  static final Set<String> ALL_IDS =
+      Stream.concat(
+              RESPONSE_IDS.stream(),
+              Stream.of(
+                  "/data/*/id",
+                  "/data/*/approval_request_id",
+                  "/first_id",
+                  "/last_id",
+                  "/conversation",
+                  "/conversation/id",
+                  "/output/*/id",
+                  "/output/*/approval_request_id",
+                  "/response/conversation",
+                  "/response/conversation/id",
+                  "/response/output/*/id",
+                  "/response/output/*/approval_request_id",
+                  "/item_id",
+                  "/item/id",
+                  "/item/approval_request_id"))
+          .collect(Collectors.toUnmodifiableSet());
 
   private static final int MAX_DEPTH = 4;
 
@@ -38,6 +51,7 @@ final class ResponseIdFilter {
   private static final int MAX_TEXT_BYTES = 1000;
 
   private final boolean events;
+  private final Set<String> ids;
   private final UnaryOperator<String> replace;
   private final ByteArrayOutputStream text = new ByteArrayOutputStream();
 
@@ -62,9 +76,11 @@ final class ResponseIdFilter {
    * Creates the filter of one answer.
    *
    * @param events whether the answer consists of server-sent events
+   * @param ids the positions of the ids to replace
    * @param replace maps an id to its replacement; both are JSON text without quotes
    */
-  ResponseIdFilter(boolean events, UnaryOperator<String> replace) {
+  ResponseIdFilter(boolean events, Set<String> ids, UnaryOperator<String> replace) {
+    this.ids = ids;
     this.events = events;
     this.replace = replace;
   }
@@ -118,7 +134,7 @@ final class ResponseIdFilter {
     if (expectsName) {
       return State.NAME;
     }
-    return IDS.contains(positions[depth]) ? State.ID : State.OTHER_STRING;
+    return ids.contains(positions[depth]) ? State.ID : State.OTHER_STRING;
   }
 
   private void readString(byte next) {

@@ -4,6 +4,7 @@ package io.rhizome.node.engines.tenants;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -49,20 +50,25 @@ final class TenantIds {
     this.tenant = tenant;
   }
 
-  /** Returns the tenant's form of an id that the engine chose. Equal ids stay equal. */
-  String seal(String engineId) {
+  /**
+   * Returns the tenant's form of an id that the engine chose. Equal ids stay equal. The {@link
+   * ResponseOrigin} stays readable, because every node routes by it.
+   */
+  String seal(String id) {
+    String engineId = ResponseOrigin.strip(id);
     byte[] plain = engineId.getBytes(UTF_8);
     byte[] iv = iv(keys.get(0), plain);
     HexFormat hex = HexFormat.of();
     return type(engineId)
         + SEALED_MARK
         + hex.formatHex(iv)
-        + hex.formatHex(crypt(keys.get(0), iv, plain));
+        + hex.formatHex(crypt(keys.get(0), iv, plain))
+        + id.substring(engineId.length());
   }
 
   /** Returns the engine's id, or nothing if this id was not sealed for the tenant. */
   Optional<String> open(String id) {
-    Matcher sealed = SEALED.matcher(id);
+    Matcher sealed = SEALED.matcher(ResponseOrigin.strip(id));
     if (!sealed.matches() || sealed.group(2).length() % 2 != 0) {
       return Optional.empty();
     }
@@ -71,7 +77,7 @@ final class TenantIds {
     for (Bytes key : keys) {
       byte[] plain = crypt(key, iv, Arrays.copyOfRange(bytes, IV_BYTES, bytes.length));
       if (MessageDigest.isEqual(iv, iv(key, plain))) {
-        return Optional.of(new String(plain, UTF_8));
+        return Optional.of(new String(plain, UTF_8) + id.substring(sealed.end()));
       }
     }
     return Optional.empty();

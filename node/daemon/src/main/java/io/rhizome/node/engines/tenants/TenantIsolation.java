@@ -1,24 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.tenants;
 
-import static java.util.Objects.requireNonNull;
 
 import io.rhizome.gossip.Bytes;
-import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Separates the tenants of an engine, which sees them all as one client. {@link TenantRequest}
@@ -54,6 +49,11 @@ public final class TenantIsolation {
     TenantRequest own =
         new TenantRequest(
             request, requester, new TenantIds(keys(), requester.tenant()), contextTokens);
+    if (own.namesForeignResponse()) {
+      String why = "the path's id is not a response of tenant '%s'".formatted(requester.tenant());
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, ResponseOrigin.notFound(why))
+          .report(reply);
+    }
     EngineRequest edited;
     try {
       edited = own.edit();
@@ -67,9 +67,8 @@ public final class TenantIsolation {
     if (!request.path().startsWith("/v1/responses")) {
       return send.apply(edited, reply);
     }
-    DeferredCall call = new DeferredCall();
-    call.set(send.apply(edited, new FilteredReply(reply, call, own::tenantId)));
-    return call;
+    return new FilteredReply(reply, ResponseIdFilter.ALL_IDS, own::tenantId)
+        .start(answer -> send.apply(edited, answer));
   }
 
   private synchronized List<Bytes> keys() {
@@ -78,47 +77,5 @@ public final class TenantIsolation {
       keys = Stream.concat(Stream.of(current), keys.stream().limit(MAX_EARLIER_KEYS)).toList();
     }
     return keys;
-  }
-
-  /** Passes on an answer with the tenant's form of its ids. */
-  private static final class FilteredReply implements EngineListener {
-    private final EngineListener reply;
-    private final StreamHandle call;
-    private final UnaryOperator<String> tenantId;
-    private @Nullable ResponseIdFilter filter;
-
-    FilteredReply(EngineListener reply, StreamHandle call, UnaryOperator<String> tenantId) {
-      this.reply = reply;
-      this.call = call;
-      this.tenantId = tenantId;
-    }
-
-    @Override
-    public void onHead(int status, Map<String, String> headers) {
-      String type = headers.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
-      filter = new ResponseIdFilter(type.startsWith("text/event-stream"), tenantId);
-      reply.onHead(status, headers);
-    }
-
-    @Override
-    public void onChunk(byte[] bytes) {
-      byte[] filtered = requireNonNull(filter).filter(bytes);
-      if (filtered.length == 0) {
-        // The receiver still waits for the chunk that it asked for.
-        call.request(1);
-      } else {
-        reply.onChunk(filtered);
-      }
-    }
-
-    @Override
-    public void onCompleted() {
-      reply.onCompleted();
-    }
-
-    @Override
-    public void onFailed(EngineFailure failure) {
-      reply.onFailed(failure);
-    }
   }
 }

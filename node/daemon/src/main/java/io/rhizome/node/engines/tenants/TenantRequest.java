@@ -8,6 +8,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.FormRequestBody;
 import io.rhizome.node.engines.call.ModelNaming;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
@@ -33,7 +34,8 @@ final class TenantRequest {
   /** The header of the Open Inference Protocol with the length of the JSON before binary data. */
   private static final String JSON_BYTES = "inference-header-content-length";
 
-  private static final Pattern CANCEL = Pattern.compile("(/v1/responses/)([^/?]+)(/cancel.*)");
+  /** The parameters by which a client pages through the input items of a response. */
+  private static final Pattern CURSOR = Pattern.compile("([?&](?:after|before)=)([\\w-]+)");
 
   /**
    * Fields that are removed. They unload a model (Ollama, LM Studio) or reload it (Ollama's {@code
@@ -135,10 +137,23 @@ final class TenantRequest {
   }
 
   private String path() throws MalformedException {
-    Matcher cancel = CANCEL.matcher(request.path());
-    return cancel.matches()
-        ? cancel.group(1) + ownResponse("the path's id", cancel.group(2)) + cancel.group(3)
-        : request.path();
+    String path = request.path();
+    Matcher stored = ResponseOrigin.PATH.matcher(path);
+    if (!stored.matches()) {
+      return path;
+    }
+    return path.substring(0, stored.start(1))
+        + ownResponse("the path's id", stored.group(1))
+        + CURSOR
+            .matcher(path.substring(stored.end(1)))
+            .replaceAll(
+                cursor -> Matcher.quoteReplacement(cursor.group(1) + engineId(cursor.group(2))));
+  }
+
+  /** Returns whether the path names a response that the tenant did not get. */
+  boolean namesForeignResponse() {
+    Matcher stored = ResponseOrigin.PATH.matcher(request.path());
+    return stored.matches() && ids.open(stored.group(1)).isEmpty();
   }
 
   private void editTensorField(JsonEditor json, String name)

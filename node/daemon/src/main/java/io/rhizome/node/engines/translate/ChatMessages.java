@@ -33,7 +33,8 @@ final class ChatMessages {
     String role = Fields.text(message, "role").toLowerCase(Locale.ROOT);
     if (role.isEmpty()) {
       throw new MalformedException(
-          "message %d of field 'messages' needs a 'role', such as user".formatted(converted.size()));
+          "message %d of field 'messages' needs a 'role', such as user"
+              .formatted(converted.size()));
     }
     ObjectNode out = add(role, Fields.text(message, "content"), Fields.array(message, "images"));
     String thinking = Fields.text(message, "thinking");
@@ -61,7 +62,11 @@ final class ChatMessages {
       if (!image.isTextual()) {
         throw new MalformedException("field 'images' must hold strings in base64");
       }
-      parts.addObject().put("type", "image_url").putObject("image_url").put("url", dataUrl(image.asText()));
+      parts
+          .addObject()
+          .put("type", "image_url")
+          .putObject("image_url")
+          .put("url", dataUrl(image.asText()));
     }
     if (!text.isEmpty()) {
       parts.addObject().put("type", "text").put("text", text);
@@ -69,7 +74,9 @@ final class ChatMessages {
     return out;
   }
 
-  /** Tells the type from the first bytes. Always makes a data URL, so the engine fetches nothing. */
+  /**
+   * Tells the type from the first bytes. Always makes a data URL, so the engine fetches nothing.
+   */
   private static String dataUrl(String base64) {
     String type =
         switch (base64.substring(0, Math.min(4, base64.length()))) {

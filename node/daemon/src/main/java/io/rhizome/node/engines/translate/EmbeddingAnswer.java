@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 record EmbeddingAnswer(Shape shape, String model, int dimensions) implements AnswerFormat {
   private static final ObjectReader READER =
-      Fields.JSON.readerFor(Answer.class).without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+      Fields.JSON
+          .readerFor(Answer.class)
+          .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
   /** The answers that a client may expect. */
   enum Shape {
@@ -61,7 +63,11 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
     switch (shape) {
       case OLLAMA -> out.put("model", model).set("embeddings", vectors);
       case OLLAMA_SINGLE -> out.set("embedding", vectors.get(0));
-      default -> out.put("object", "list").put("model", model).<ObjectNode>set("data", vectors).set("usage", usage);
+      default ->
+          out.put("object", "list")
+              .put("model", model)
+              .<ObjectNode>set("data", vectors)
+              .set("usage", usage);
     }
     if (!isOpenAi() && usage.hasNonNull("prompt_tokens")) {
       out.put("prompt_eval_count", usage.path("prompt_tokens").asLong());
@@ -98,7 +104,8 @@ record EmbeddingAnswer(Shape shape, String model, int dimensions) implements Ans
   }
 
   private static String base64(float[] vector) {
-    ByteBuffer bytes = ByteBuffer.allocate(vector.length * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer bytes =
+        ByteBuffer.allocate(vector.length * Float.BYTES).order(ByteOrder.LITTLE_ENDIAN);
     bytes.asFloatBuffer().put(vector);
     return Base64.getEncoder().encodeToString(bytes.array());
   }

@@ -33,8 +33,10 @@ final class Fields {
       try (JsonParser parser = JsonRequestBody.JSON.createParser(body)) {
         for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
           tokens++;
-          dimensions |= token.isScalarValue() && token != JsonToken.VALUE_NULL
-              && "dimensions".equals(parser.currentName());
+          dimensions |=
+              token.isScalarValue()
+                  && token != JsonToken.VALUE_NULL
+                  && "dimensions".equals(parser.currentName());
         }
       }
       return new Survey(tokens, dimensions);

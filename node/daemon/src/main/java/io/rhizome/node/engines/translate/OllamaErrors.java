@@ -18,7 +18,8 @@ final class OllamaErrors {
   static byte[] convert(byte[] body) {
     String text = new String(body, StandardCharsets.UTF_8).strip();
     try {
-      return of(message(Fields.JSON.readTree(text.substring(Math.max(0, text.indexOf('{')))), text));
+      return of(
+          message(Fields.JSON.readTree(text.substring(Math.max(0, text.indexOf('{')))), text));
     } catch (IOException e) {
       return of(text);
     }

@@ -119,7 +119,8 @@ final class TextAnswer implements AnswerFormat {
     JsonNode message = choice.hasNonNull("delta") ? choice.path("delta") : choice.path("message");
     usage = answer.hasNonNull("usage") ? answer.path("usage") : usage;
     timings = answer.hasNonNull("timings") ? answer.path("timings") : timings;
-    String reason = text(choice.path("finish_reason"), answer.path("stop_type")).replace("none", "");
+    String reason =
+        text(choice.path("finish_reason"), answer.path("stop_type")).replace("none", "");
     if (!reason.isEmpty()) {
       doneReason = reason.equals("length") || reason.equals("limit") ? "length" : "stop";
     }
@@ -134,7 +135,11 @@ final class TextAnswer implements AnswerFormat {
     }
     ObjectNode piece =
         piece(
-            text(message.path("content"), message.path("refusal"), choice.path("text"), answer.path("content")),
+            text(
+                message.path("content"),
+                message.path("refusal"),
+                choice.path("text"),
+                answer.path("content")),
             text(message.path("reasoning_content"), message.path("reasoning")));
     JsonNode logprobs = choice.at("/logprobs/content");
     return logprobs.isEmpty() ? piece : piece.set("logprobs", logprobs);
@@ -154,7 +159,9 @@ final class TextAnswer implements AnswerFormat {
     String name = text(fragment.at("/function/name"));
     // Some servers give no index. A name then begins the next call.
     int next = name.isEmpty() && !calls.isEmpty() ? calls.lastKey() : calls.size();
-    Call call = calls.computeIfAbsent(streamed ? fragment.path("index").asInt(next) : next, index -> new Call());
+    Call call =
+        calls.computeIfAbsent(
+            streamed ? fragment.path("index").asInt(next) : next, index -> new Call());
     JsonNode arguments = fragment.at("/function/arguments");
     String more = arguments.isObject() ? arguments.toString() : text(arguments);
     String id = text(fragment.path("id"));
@@ -168,7 +175,8 @@ final class TextAnswer implements AnswerFormat {
   }
 
   private ObjectNode piece(String text, String thinking) {
-    ObjectNode piece = Fields.object().put("model", model).put("created_at", clock.instant().toString());
+    ObjectNode piece =
+        Fields.object().put("model", model).put("created_at", clock.instant().toString());
     ObjectNode texts = chat ? piece.putObject("message").put("role", "assistant") : piece;
     texts.put(chat ? "content" : "response", text);
     if (showsThinking && !thinking.isEmpty()) {

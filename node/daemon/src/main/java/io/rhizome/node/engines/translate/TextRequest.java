@@ -53,7 +53,9 @@ record TextRequest(String path, ObjectNode body) {
       throw new MalformedException(
           "field 'template' works only with Ollama; fill it in, and send the prompt with \"raw\": true");
     }
-    if (Fields.flag(asked, "raw", false) || !template.isEmpty() || !Fields.text(asked, "suffix").isEmpty()) {
+    if (Fields.flag(asked, "raw", false)
+        || !template.isEmpty()
+        || !Fields.text(asked, "suffix").isEmpty()) {
       return completion(asked, dialect);
     }
     ChatMessages messages = new ChatMessages();
@@ -184,7 +186,9 @@ record TextRequest(String path, ObjectNode body) {
       // Qwen's templates read the first name, DeepSeek's the second.
       boolean enabled = think.asBoolean(true);
       ObjectNode template =
-          body.putObject("chat_template_kwargs").put("enable_thinking", enabled).put("thinking", enabled);
+          body.putObject("chat_template_kwargs")
+              .put("enable_thinking", enabled)
+              .put("thinking", enabled);
       if (think.isTextual() && dialect == Dialect.LLAMA_CPP) {
         template.put("reasoning_effort", effort);
       }

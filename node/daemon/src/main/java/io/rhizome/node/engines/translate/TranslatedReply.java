@@ -63,7 +63,8 @@ final class TranslatedReply implements EngineListener, StreamHandle {
     ENDED
   }
 
-  TranslatedReply(AnswerFormat format, Requester requester, ParserThreads threads, EngineListener reply) {
+  TranslatedReply(
+      AnswerFormat format, Requester requester, ParserThreads threads, EngineListener reply) {
     this.format = format;
     this.requester = requester;
     this.threads = threads;
@@ -99,8 +100,12 @@ final class TranslatedReply implements EngineListener, StreamHandle {
           String type = engineHeaders.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
           headers.putAll(engineHeaders);
           headers.remove("content-length");
-          headers.put("content-type", status < FIRST_ERROR_STATUS ? format.mediaType() : "application/json");
-          if (state == State.COLLECTING && status < FIRST_ERROR_STATUS && type.startsWith("text/event-stream")) {
+          headers.put(
+              "content-type",
+              status < FIRST_ERROR_STATUS ? format.mediaType() : "application/json");
+          if (state == State.COLLECTING
+              && status < FIRST_ERROR_STATUS
+              && type.startsWith("text/event-stream")) {
             state = State.STREAMING;
             reply.onHead(status, headers);
           }
@@ -174,7 +179,11 @@ final class TranslatedReply implements EngineListener, StreamHandle {
   public void onFailed(EngineFailure failure) {
     ErrorResponse error = failure.response();
     ErrorResponse converted = error == null ? null : convertError(error, failure.kind());
-    context.execute(() -> fail(new EngineFailure(failure.kind(), failure.message(), failure.retryNanos(), converted)));
+    context.execute(
+        () ->
+            fail(
+                new EngineFailure(
+                    failure.kind(), failure.message(), failure.retryNanos(), converted)));
   }
 
   /** Gives an error that came with status 200 another, or clients would take it for an answer. */
@@ -190,7 +199,9 @@ final class TranslatedReply implements EngineListener, StreamHandle {
     errorHeaders.remove("content-length");
     errorHeaders.put("content-type", "application/json");
     return new ErrorResponse(
-        error.status() < FIRST_ERROR_STATUS ? implied : error.status(), errorHeaders, format.convertError(error.body()));
+        error.status() < FIRST_ERROR_STATUS ? implied : error.status(),
+        errorHeaders,
+        format.convertError(error.body()));
   }
 
   private interface Step {
@@ -246,7 +257,9 @@ final class TranslatedReply implements EngineListener, StreamHandle {
   }
 
   private void fail(IOException cause) {
-    fail(new EngineFailure(Kind.BROKEN, "the engine's answer is unusable: " + cause.getMessage(), 0));
+    fail(
+        new EngineFailure(
+            Kind.BROKEN, "the engine's answer is unusable: " + cause.getMessage(), 0));
   }
 
   private void fail(EngineFailure failure) {

@@ -83,8 +83,10 @@ public record Translator(
     } catch (MalformedException | IOException e) {
       // An Ollama with the same model may take the request.
       String why = String.valueOf(e.getMessage());
-      ErrorResponse error = isOllama(request) ? new ErrorResponse(400, JSON_TYPE, OllamaErrors.of(why)) : null;
-      return AdaptedRequest.failing(request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, error));
+      ErrorResponse error =
+          isOllama(request) ? new ErrorResponse(400, JSON_TYPE, OllamaErrors.of(why)) : null;
+      return AdaptedRequest.failing(
+          request, new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, error));
     }
   }
 
@@ -109,7 +111,8 @@ public record Translator(
       boolean unload = asked.path("keep_alive").asText().matches("0(\\.0*)?[a-z]*");
       return answer(format.withoutText(unload ? "unload" : "load"));
     }
-    TextRequest text = chat ? TextRequest.ofChat(asked, dialect) : TextRequest.ofGenerate(asked, dialect);
+    TextRequest text =
+        chat ? TextRequest.ofChat(asked, dialect) : TextRequest.ofGenerate(asked, dialect);
     return send(text.path(), text.body(), format);
   }
 
@@ -124,7 +127,8 @@ public record Translator(
     }
     String name = Fields.text(asked, "model");
     if (input.isEmpty() && input.asText("").isEmpty()) {
-      return answer(Fields.bytes(Fields.object().put("model", name).putPOJO("embeddings", Set.of())));
+      return answer(
+          Fields.bytes(Fields.object().put("model", name).putPOJO("embeddings", Set.of())));
     }
     // Ollama takes 0 for all dimensions.
     int dimensions = Fields.get(asked, "dimensions", JsonNodeType.NUMBER).asInt();
@@ -153,19 +157,25 @@ public record Translator(
     JsonNode dimensions = asked.path("dimensions");
     if (!dimensions.isInt() || dimensions.asInt() < 1) {
       throw new MalformedException(
-          "field 'dimensions' must be a positive whole number, not " + Excerpt.of(dimensions.toString()));
+          "field 'dimensions' must be a positive whole number, not "
+              + Excerpt.of(dimensions.toString()));
     }
     boolean base64 = Fields.text(asked, "encoding_format").equals("base64");
     return send(
         EMBEDDINGS,
         embeddingBody(asked.path("input"), false),
-        new EmbeddingAnswer(base64 ? Shape.OPENAI_BASE64 : Shape.OPENAI, model.requestName(), dimensions.asInt()));
+        new EmbeddingAnswer(
+            base64 ? Shape.OPENAI_BASE64 : Shape.OPENAI, model.requestName(), dimensions.asInt()));
   }
 
   /** Returns the answer of {@code /api/show}. Clients find the context under the architecture. */
   private ObjectNode describe() {
-    ObjectNode shown = Fields.object().put("modelfile", "").put("parameters", "").put("template", "");
-    shown.putObject("details").put("format", dialect == Dialect.LLAMA_CPP ? "gguf" : "").put("family", "");
+    ObjectNode shown =
+        Fields.object().put("modelfile", "").put("parameters", "").put("template", "");
+    shown
+        .putObject("details")
+        .put("format", dialect == Dialect.LLAMA_CPP ? "gguf" : "")
+        .put("family", "");
     ObjectNode info = shown.putObject("model_info").put("general.architecture", "unknown");
     if (model.contextTokens() > 0) {
       info.put("unknown.context_length", model.contextTokens());

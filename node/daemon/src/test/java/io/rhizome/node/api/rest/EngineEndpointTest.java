@@ -8,6 +8,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Role;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.serving.stats.TokenCounters;
 import java.io.BufferedReader;
 import java.io.InputStream;
@@ -17,6 +18,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -151,6 +153,50 @@ class EngineEndpointTest {
               node.to(INFER).header("x-api-key", key).POST(BodyPublishers.ofString("{}")).build());
       node.engines.next().reply.onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, "no", 0));
       assertThat(answer.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(503);
+    }
+  }
+
+  @Test
+  void findsTheModelOfAStoredResponseInItsId() throws Exception {
+    String path =
+        "/v1/responses/"
+            + new ResponseOrigin("0".repeat(8), "0".repeat(8), "llama3.2:3b").appendTo("resp_1");
+    for (String asked : List.of("GET ", "DELETE ", "POST /cancel", "GET /input_items")) {
+      String[] parts = asked.split(" ", -1);
+      var answer =
+          node.begin(node.to(path + parts[1]).method(parts[0], BodyPublishers.noBody()).build());
+      ScriptedEngines.Call call = node.engines.next();
+      assertThat(call.request.method() + call.request.path()).isEqualTo(parts[0] + path + parts[1]);
+      answer(call);
+      assertThat(answer.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+
+      var unknown =
+          node.begin(
+              node.to("/v1/responses/resp_1" + parts[1])
+                  .method(parts[0], BodyPublishers.noBody())
+                  .build());
+      assertThat(unknown.get(10, TimeUnit.SECONDS).statusCode()).as(asked).isEqualTo(404);
+    }
+  }
+
+  @Test
+  void pointsTheWayForBatchesAndForTheManagementOfModels() throws Exception {
+    for (String method : List.of("GET", "POST", "DELETE")) {
+      for (String path :
+          List.of(
+              "/v1/files",
+              "/v1/files/f/content",
+              "/v1/batches?limit=1",
+              "/v1/batches/b/cancel",
+              "/api/pull",
+              "/api/delete")) {
+        HttpResponse<byte[]> answer =
+            node.begin(node.to(path).method(method, BodyPublishers.noBody()).build())
+                .get(10, TimeUnit.SECONDS);
+        assertThat(answer.statusCode()).as(method + path).isEqualTo(404);
+        assertThat(text(answer))
+            .contains(path.startsWith("/v1/") ? "file as it is to /v1/jobs" : "engine's machine");
+      }
     }
   }
 

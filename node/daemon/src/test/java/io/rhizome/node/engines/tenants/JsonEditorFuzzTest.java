@@ -49,7 +49,8 @@ class JsonEditorFuzzTest {
   }
 
   private static byte[] filter(boolean events, List<byte[]> chunks) {
-    ResponseIdFilter filter = new ResponseIdFilter(events, id -> "x" + id);
+    ResponseIdFilter filter =
+        new ResponseIdFilter(events, ResponseIdFilter.ALL_IDS, id -> "x" + id);
     ByteArrayOutputStream passed = new ByteArrayOutputStream();
     chunks.forEach(chunk -> passed.writeBytes(filter.filter(chunk)));
     return passed.toByteArray();
