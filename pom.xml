@@ -45,6 +45,7 @@
     <pytorch.version>2.7.1</pytorch.version>
     <!-- The libtorch build to ship; a profile below follows the machine's architecture. -->
     <pytorch.native.classifier>linux-x86_64</pytorch.native.classifier>
+    <imageio-webp.version>3.12.0</imageio-webp.version>
     <jna.version>5.17.0</jna.version>
     <onnxruntime.version>1.29.0</onnxruntime.version>
     <!-- Libraries. -->
@@ -224,6 +225,11 @@
         <groupId>com.microsoft.onnxruntime</groupId>
         <artifactId>onnxruntime</artifactId>
         <version>${onnxruntime.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.twelvemonkeys.imageio</groupId>
+        <artifactId>imageio-webp</artifactId>
+        <version>${imageio-webp.version}</version>
       </dependency>
       <dependency>
         <groupId>com.linecorp.armeria</groupId>

@@ -18,6 +18,7 @@ install_packages() {
   command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
   command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
+  command -v ffmpeg >/dev/null || packages+=(ffmpeg)                    # compressed recordings, large WebP images
   command -v ip >/dev/null || packages+=(iproute2)                      # the wide-area test bed, ContainersIT
   command -v nft >/dev/null || packages+=(nftables)                     # the wide-area test bed
   command -v iptables >/dev/null || packages+=(iptables)                # ContainersIT

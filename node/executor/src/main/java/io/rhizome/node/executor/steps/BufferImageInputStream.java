@@ -9,19 +9,24 @@ import javax.imageio.stream.ImageInputStreamImpl;
  */
 final class BufferImageInputStream extends ImageInputStreamImpl {
   private final ByteBuffer bytes;
+  private final Runnable beforeRead;
 
-  BufferImageInputStream(ByteBuffer bytes) {
+  /** Calls {@code beforeRead} at each read, so that it can stop a decoder by throwing. */
+  BufferImageInputStream(ByteBuffer bytes, Runnable beforeRead) {
+    this.beforeRead = beforeRead;
     this.bytes = bytes.slice();
   }
 
   @Override
   public int read() {
+    beforeRead.run();
     bitOffset = 0;
     return streamPos < bytes.limit() ? bytes.get((int) streamPos++) & 0xff : -1;
   }
 
   @Override
   public int read(byte[] into, int offset, int length) {
+    beforeRead.run();
     bitOffset = 0;
     int count = (int) Math.min(length, bytes.limit() - streamPos);
     if (count <= 0) {

@@ -7,42 +7,71 @@ import org.jspecify.annotations.Nullable;
 /**
  * An encoded image and its header fields.
  *
- * @param file the whole PNG or JPEG file
+ * @param file the whole file
+ * @param coding the way in which its pixels are compressed
  * @param width the stored width in pixels, 1 to 65,535
  * @param height the stored height in pixels, 1 to 65,535
  * @param pixelBytes the size of a decoded pixel
  * @param orientation the transform that makes the image upright
  */
 record EncodedImage(
-    ByteBuffer file, int width, int height, int pixelBytes, Orientation orientation) {
-  /** The maximum size of a decoded image: 13.9 million pixels of 8-bit RGB. */
-  static final long MAX_DECODED_BYTES = 40L << 20;
+    ByteBuffer file, Coding coding, int width, int height, int pixelBytes, Orientation orientation) {
+  /** The maximum size of all pixels of an image: 89 million of 8-bit RGB. */
+  static final long MAX_DECODED_BYTES = 256L << 20;
+
+  /** The maximum size of an image that is decoded in full: 13.9 million pixels of 8-bit RGB. */
+  static final long MAX_WHOLE_BYTES = 40L << 20;
+
+  /** The maximum size of a reduced image, which is still larger than the inputs of models. */
+  static final long MAX_REDUCED_BYTES = 16L << 20;
 
   /** JPEG's own limit, and ours for PNG. */
   private static final int MAX_SIDE = 65_535;
 
+  /** The codings whose decoders differ. */
+  enum Coding {
+    PNG("PNG"),
+    JPEG("JPEG"),
+    PROGRESSIVE_JPEG("JPEG"),
+    LOSSY_WEBP("WebP"),
+    LOSSLESS_WEBP("WebP");
+
+    private final String format;
+
+    Coding(String format) {
+      this.format = format;
+    }
+  }
+
   /** Parses the header and validates the file's structure, without decoding or copying. */
   static EncodedImage parse(ByteBuffer file) throws ImageException {
-    if (!PngFile.is(file) && !JpegFile.is(file)) {
+    if (!PngFile.is(file) && !JpegFile.is(file) && !WebpFile.is(file)) {
       throw new ImageException(
           MediaFormat.of(file)
               .filter(MediaFormat::isImage)
               .map(MediaFormat::advice)
-              .orElse("neither PNG nor JPEG"));
+              .orElse("neither PNG nor JPEG nor WebP"));
     }
     return walk(file, null);
   }
 
   private static EncodedImage walk(ByteBuffer file, @Nullable ByteBuffer stripped)
       throws ImageException {
+    if (WebpFile.is(file)) {
+      return WebpFile.walk(file, stripped);
+    }
     return PngFile.is(file)
         ? new PngFile(file, stripped).walk()
         : new JpegFile(file, stripped).walk();
   }
 
-  /** ImageIO's name of the format, {@code PNG} or {@code JPEG}. */
+  /** ImageIO's name of the format. */
   String format() {
-    return PngFile.is(file) ? "PNG" : "JPEG";
+    return coding.format;
+  }
+
+  boolean isWebp() {
+    return coding == Coding.LOSSY_WEBP || coding == Coding.LOSSLESS_WEBP;
   }
 
   /** Copies the file without profiles, text and thumbnails, so that the decoder never sees them. */
@@ -54,6 +83,41 @@ record EncodedImage(
 
   long decodedBytes() {
     return (long) width * height * pixelBytes;
+  }
+
+  /** Returns the size of the pixels in every {@code step}th row and column. */
+  long decodedBytes(int step) {
+    return (long) reduce(width, step) * reduce(height, step) * pixelBytes;
+  }
+
+  static int reduce(int side, int step) {
+    return (side + step - 1) / step;
+  }
+
+  /** Returns the factor by which each side shrinks during decoding; 1 if the image fits. */
+  int stepWithin(long bytes) {
+    if (decodedBytes() <= bytes) {
+      return 1;
+    }
+    if (coding == Coding.PROGRESSIVE_JPEG) {
+      return ProgressiveJpeg.STEP;
+    }
+    int step = 2;
+    while (decodedBytes(step) > Math.min(bytes, MAX_REDUCED_BYTES)) {
+      step++;
+    }
+    return step;
+  }
+
+  /** Returns the heap that decoding takes, with the stripped copy of the file. */
+  long workingBytes(int step) {
+    long decoder = 0;
+    if (coding == Coding.PROGRESSIVE_JPEG && step > 1) {
+      decoder = ProgressiveJpeg.workingBytes(this);
+    } else if (isWebp() && WebpPixels.isSmall(this)) {
+      decoder = WebpPixels.workingBytes(this);
+    }
+    return decodedBytes(step) + decoder + file.remaining();
   }
 
   /** Rejects empty or oversized dimensions. */

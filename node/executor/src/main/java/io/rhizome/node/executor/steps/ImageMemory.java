@@ -24,9 +24,14 @@ public final class ImageMemory {
     return (int) Math.min(Integer.MAX_VALUE, (bytes + UNIT - 1) / UNIT);
   }
 
+  /** Returns whether that amount is within the whole budget. */
+  boolean allows(long wanted) {
+    return units(wanted) <= units(bytes);
+  }
+
   /** Reserves memory, blocking until it is free. Throws if the amount exceeds the whole budget. */
   Lease reserve(long wanted) throws ImageException {
-    if (units(wanted) > units(bytes)) {
+    if (!allows(wanted)) {
       throw new ImageException(
           ("decoding takes %d bytes of memory at once, this node has %d for it: send fewer or"
                   + " smaller images")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.steps.EncodedImage.Coding;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,19 +19,19 @@ final class JpegFile {
   private static final int MAX_SCANS = 32;
 
   private static final int SOF0 = 0xc0;
-  private static final int SOF2 = 0xc2;
-  private static final int DHT = 0xc4;
+  static final int SOF2 = 0xc2;
+  static final int DHT = 0xc4;
   private static final int JPG = 0xc8;
   private static final int DAC = 0xcc;
   private static final int SOF15 = 0xcf;
   private static final int RST0 = 0xd0;
   private static final int RST7 = 0xd7;
   private static final int SOI = 0xd8;
-  private static final int EOI = 0xd9;
-  private static final int SOS = 0xda;
+  static final int EOI = 0xd9;
+  static final int SOS = 0xda;
   private static final int APP0 = 0xe0;
   private static final int APP1 = 0xe1;
-  private static final int APP14 = 0xee;
+  static final int APP14 = 0xee;
   private static final int APP15 = 0xef;
   private static final int COM = 0xfe;
   private static final int TEM = 0x01;
@@ -56,7 +57,7 @@ final class JpegFile {
     return EncodedImage.startsWith(file, SIGNATURE);
   }
 
-  private record Frame(int width, int height, int components) {}
+  private record Frame(int width, int height, int components, Coding coding) {}
 
   EncodedImage walk() throws ImageException {
     Frame frame = null;
@@ -91,7 +92,16 @@ final class JpegFile {
       throw new ImageException("a damaged JPEG: it has no image");
     }
     keep(at - 2, at);
-    return new EncodedImage(file, frame.width(), frame.height(), frame.components(), orientation);
+    EncodedImage image =
+        new EncodedImage(
+            file, frame.coding(), frame.width(), frame.height(), frame.components(), orientation);
+    if (image.coding() == Coding.JPEG
+        && scans > 1
+        && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
+      // The decoder would hold all coefficients outside the heap.
+      throw new ImageException("a large JPEG with a scan for each colour: save it again");
+    }
+    return image;
   }
 
   private void keep(int from, int to) {
@@ -129,7 +139,7 @@ final class JpegFile {
       throw new ImageException(
           "a JPEG of %d components, such as CMYK: convert it to RGB".formatted(components));
     }
-    Frame frame = new Frame(unsigned(from + 5, 2), unsigned(from + 3, 2), components);
+    Frame frame = new Frame(unsigned(from + 5, 2), unsigned(from + 3, 2), components, marker == SOF2 ? Coding.PROGRESSIVE_JPEG : Coding.JPEG);
     EncodedImage.requireSize(frame.width(), frame.height(), components);
     return frame;
   }
@@ -152,7 +162,8 @@ final class JpegFile {
     }
   }
 
-  private static boolean isCoded(int second) {
+  /** Returns whether the byte after 0xff belongs to a scan: it is stuffing or a restart marker. */
+  static boolean isCoded(int second) {
     return second == 0 || (second >= RST0 && second <= RST7);
   }
 

@@ -15,33 +15,54 @@ public enum MediaFormat {
   TIFF("TIFF", Kind.OTHER_IMAGE, 0, "II*\0"),
   TIFF_BIG_ENDIAN("TIFF", Kind.OTHER_IMAGE, 0, "MM\0*"),
   ICO("ICO", Kind.OTHER_IMAGE, 0, "\0\0\1\0"),
-  WEBP("WebP", Kind.OTHER_IMAGE, 8, "WEBP"),
+  WEBP("WebP", Kind.IMAGE, 8, "WEBP"),
   AVIF("AVIF", Kind.OTHER_IMAGE, 4, "ftypavi"),
   HEIC("HEIC", Kind.OTHER_IMAGE, 4, "ftyphe"),
   HEIF("HEIC", Kind.OTHER_IMAGE, 4, "ftypmif1"),
   WAV("WAV", Kind.RECORDING, 8, "WAVE"),
   AIFF("AIFF", Kind.RECORDING, 8, "AIF"),
   AU("AU", Kind.RECORDING, 0, ".snd"),
-  MP3("MP3", Kind.OTHER_RECORDING, 0, "ID3"),
-  MP3_WITHOUT_TITLE("MP3", Kind.OTHER_RECORDING, 0, "\u00ff\u00fb"),
-  FLAC("FLAC", Kind.OTHER_RECORDING, 0, "fLaC"),
-  OGG("Ogg", Kind.OTHER_RECORDING, 0, "OggS"),
-  M4A("M4A", Kind.OTHER_RECORDING, 4, "ftypM4A");
+  MP3("MP3", 0, "ID3", "mp3"),
+  // Without tags, a file begins with a frame: of MPEG 1, 2 or 2.5, without a checksum or with one.
+  MP3_1("MP3", 0, "\u00ff\u00fb", "mp3"),
+  MP3_1_CHECKED("MP3", 0, "\u00ff\u00fa", "mp3"),
+  MP3_2("MP3", 0, "\u00ff\u00f3", "mp3"),
+  MP3_2_CHECKED("MP3", 0, "\u00ff\u00f2", "mp3"),
+  MP3_2_5("MP3", 0, "\u00ff\u00e3", "mp3"),
+  MP3_2_5_CHECKED("MP3", 0, "\u00ff\u00e2", "mp3"),
+  AAC("AAC", 0, "\u00ff\u00f1", "aac"),
+  AAC_OF_MPEG_2("AAC", 0, "\u00ff\u00f9", "aac"),
+  FLAC("FLAC", 0, "fLaC", "flac"),
+  OGG("Ogg", 0, "OggS", "ogg"),
+  WEBM("WebM", 0, "\u001aE\u00df\u00a3", "matroska"),
+  /** Recorders write many brands of MP4. Those of images must come earlier in this list. */
+  M4A("M4A", 4, "ftyp", "mov");
 
   private final String text;
   private final Kind kind;
   private final int offset;
   private final String signature;
+  private final String demuxer;
 
-  /** Nodes decode IMAGE and RECORDING. The other kinds are only recognised. */
+  /** Nodes decode all kinds but OTHER_IMAGE, which is only recognised. */
   private enum Kind {
     IMAGE,
     OTHER_IMAGE,
     RECORDING,
-    OTHER_RECORDING
+    COMPRESSED_RECORDING
   }
 
   MediaFormat(String text, Kind kind, int offset, String signature) {
+    this(text, kind, offset, signature, "");
+  }
+
+  /** A recording that {@link Ffmpeg} reads with that demuxer. */
+  MediaFormat(String text, int offset, String signature, String demuxer) {
+    this(text, Kind.COMPRESSED_RECORDING, offset, signature, demuxer);
+  }
+
+  MediaFormat(String text, Kind kind, int offset, String signature, String demuxer) {
+    this.demuxer = demuxer;
     this.text = text;
     this.kind = kind;
     this.offset = offset;
@@ -55,7 +76,7 @@ public enum MediaFormat {
 
   /** True if nodes decode a file of this format. */
   public static boolean isDecoded(ByteBuffer file) {
-    return of(file).filter(f -> f.kind == Kind.IMAGE || f.isDecodedRecording()).isPresent();
+    return of(file).filter(f -> f.kind != Kind.OTHER_IMAGE).isPresent();
   }
 
   private boolean begins(ByteBuffer file) {
@@ -64,12 +85,13 @@ public enum MediaFormat {
         && file.slice(file.position() + offset, bytes.remaining()).equals(bytes);
   }
 
-  /** True for recordings that nodes decode. */
-  public boolean isDecodedRecording() {
-    return kind == Kind.RECORDING;
+  /** Returns ffmpeg's name of a compressed recording's format; empty for other formats. */
+  public Optional<String> demuxer() {
+    return kind == Kind.COMPRESSED_RECORDING ? Optional.of(demuxer) : Optional.empty();
   }
 
-  boolean isImage() {
+  /** True for images, false for recordings. */
+  public boolean isImage() {
     return kind == Kind.IMAGE || kind == Kind.OTHER_IMAGE;
   }
 
@@ -77,9 +99,8 @@ public enum MediaFormat {
   public String advice() {
     return switch (kind) {
       case IMAGE -> "a " + text + " image";
-      case OTHER_IMAGE -> "a " + text + " image; send it as PNG or JPEG";
-      case RECORDING -> "a recording as " + text;
-      case OTHER_RECORDING -> "a recording as " + text + "; convert it: ffmpeg -i FILE a.wav";
+      case OTHER_IMAGE -> ("AI".indexOf(text.charAt(0)) < 0 ? "a " : "an ") + text + " image; send it as PNG or JPEG";
+      case RECORDING, COMPRESSED_RECORDING -> "a recording as " + text;
     };
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import javax.imageio.ImageReadParam;
 import java.awt.image.BufferedImage;
 import java.awt.image.DataBuffer;
 import java.awt.image.IndexColorModel;
@@ -40,44 +41,53 @@ final class Pixels {
   }
 
   /**
-   * Decodes a PNG or JPEG.
+   * Decodes an image.
    *
+   * @param step the factor by which each side shrinks, from {@link EncodedImage#stepWithin}
    * @param rgb whether three channels are wanted, or one
    */
-  static Pixels decode(EncodedImage image, boolean rgb) throws ImageException {
-    BufferedImage decoded;
+  static Pixels decode(EncodedImage image, int step, boolean rgb) throws ImageException {
     try {
-      decoded = read(image);
+      if (image.isWebp()) {
+        return new Pixels(WebpPixels.decode(image, step), null, rgb);
+      }
+      if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
+        return new Pixels(ProgressiveJpeg.decode(image), null, rgb);
+      }
+      BufferedImage decoded = read(image, step, () -> {});
+      int[] palette =
+          decoded.getColorModel() instanceof IndexColorModel colours ? colours(colours) : null;
+      return new Pixels(decoded.getRaster(), palette, rgb);
     } catch (IOException | RuntimeException e) {
-      // ImageIO throws various runtime exceptions for malformed files.
+      // The decoders throw various runtime exceptions for malformed files.
       throw new ImageException("a damaged %s: %s".formatted(image.format(), e.getMessage()), e);
     }
-    Raster raster = decoded.getRaster();
-    int type = raster.getDataBuffer().getDataType();
-    if (raster.getWidth() != image.width()
-        || raster.getHeight() != image.height()
-        || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
-      throw new ImageException("a %s that does not match its header".formatted(image.format()));
-    }
-    int[] palette =
-        decoded.getColorModel() instanceof IndexColorModel colours ? colours(colours) : null;
-    return new Pixels(raster, palette, rgb);
   }
 
-  private static BufferedImage read(EncodedImage image) throws IOException, ImageException {
+  /** Reads every {@code step}th row and column with ImageIO. */
+  static BufferedImage read(EncodedImage image, int step, Runnable beforeRead)
+      throws IOException, ImageException {
     Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
     if (!readers.hasNext()) {
       throw new IOException("this Java runtime has no reader for it (module java.desktop)");
     }
     ImageReader reader = readers.next();
     Warning warning = new Warning();
-    try (var in = new BufferImageInputStream(image.stripped())) {
+    try (var in = new BufferImageInputStream(image.stripped(), beforeRead)) {
       reader.addIIOReadWarningListener((source, text) -> warning.text = text);
       reader.setInput(in, true, true);
-      BufferedImage decoded = reader.read(0);
+      ImageReadParam sampling = reader.getDefaultReadParam();
+      sampling.setSourceSubsampling(step, step, 0, 0);
+      BufferedImage decoded = reader.read(0, sampling);
       if (warning.text != null) {
         // After a warning such as a premature end, the reader invents the missing pixels.
         throw new IOException(warning.text);
+      }
+      int type = decoded.getRaster().getDataBuffer().getDataType();
+      if (decoded.getWidth() != EncodedImage.reduce(image.width(), step)
+          || decoded.getHeight() != EncodedImage.reduce(image.height(), step)
+          || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
+        throw new ImageException("a %s that does not match its header".formatted(image.format()));
       }
       return decoded;
     } finally {

@@ -62,7 +62,7 @@ final class PngFile {
     EncodedImage.requireSize(
         Integer.toUnsignedLong(width), Integer.toUnsignedLong(height), pixelBytes);
     keepData(colour == PALETTE);
-    return new EncodedImage(file, width, height, pixelBytes, orientation);
+    return new EncodedImage(file, EncodedImage.Coding.PNG, width, height, pixelBytes, orientation);
   }
 
   private void keep(ByteBuffer chunk) {

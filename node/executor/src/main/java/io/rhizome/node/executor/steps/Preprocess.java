@@ -13,7 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts PNG or JPEG images to an FP32 input of rank 4. Thread-safe.
+ * Converts PNG, JPEG or WebP images to an FP32 input of rank 4. Thread-safe.
  *
  * <pre>
  * decode(gray|rgb)           first; samples are 0 to 255
@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray or colour, baseline or
  * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
  * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
- * blended, and of 16 bits the upper 8 count.
+ * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is
+ * reduced while it is decoded.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
@@ -41,7 +42,12 @@ public final class Preprocess {
   private static final long MAX_REQUEST_BYTES = 16L << 20;
 
   /** The maximum total size of a request's decoded images, which are decoded one at a time. */
-  private static final long MAX_DECODED_BYTES = 256L << 20;
+  private static final long MAX_DECODED_BYTES = EncodedImage.MAX_DECODED_BYTES;
+
+  /** The limits for one decoded image. A request takes the first for which the node has memory. */
+  private static final long[] IMAGE_BYTES = {
+    EncodedImage.MAX_WHOLE_BYTES, EncodedImage.MAX_REDUCED_BYTES, 4L << 20
+  };
 
   private static final int MAX_IMAGES = 256;
 
@@ -140,14 +146,15 @@ public final class Preprocess {
     }
     List<ImageSize> sizes = parsed.stream().map(ImageSize::of).toList();
     ImageSize seen = seen(sizes);
-    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen));
+    long imageBytes = imageBytes(parsed, seen, memory);
+    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen, imageBytes));
     boolean good = false;
     try {
       ByteBuffer elements = ByteBuffer.allocate((int) (images.size() * elementBytes(seen)));
       elements.order(ByteOrder.LITTLE_ENDIAN);
       for (int i = 0; i < parsed.size(); i++) {
         ImageSize scaled = scaling.scaled(sizes.get(i));
-        put(scaled(i, parsed.get(i), scaled), scaled, parsed.get(i).orientation(), elements);
+        put(scaled(i, parsed.get(i), imageBytes, scaled), scaled, parsed.get(i).orientation(), elements);
       }
       lease.keep(elements.capacity());
       good = true;
@@ -181,14 +188,24 @@ public final class Preprocess {
     return first;
   }
 
+  private long imageBytes(List<EncodedImage> images, ImageSize seen, ImageMemory memory)
+      throws ImageException {
+    for (long bytes : IMAGE_BYTES) {
+      if (memory.allows(peakBytes(images, seen, bytes))) {
+        return bytes;
+      }
+    }
+    return IMAGE_BYTES[IMAGE_BYTES.length - 1];
+  }
+
   /** Returns the peak memory: the tensor plus the working memory of the largest image. */
-  private long peakBytes(List<EncodedImage> images, ImageSize seen) throws ImageException {
+  private long peakBytes(List<EncodedImage> images, ImageSize seen, long imageBytes) throws ImageException {
     long all = 0;
     long most = 0;
     for (EncodedImage image : images) {
       all += image.decodedBytes();
       long scaled = elementBytes(scaling.scaled(ImageSize.of(image)));
-      most = Math.max(most, image.decodedBytes() + image.file().remaining() + scaled);
+      most = Math.max(most, image.workingBytes(image.stepWithin(imageBytes)) + scaled);
     }
     if (all > MAX_DECODED_BYTES) {
       throw new ImageException(
@@ -207,9 +224,9 @@ public final class Preprocess {
   }
 
   /** Decodes and scales an image in its stored orientation. {@code size} is the upright size. */
-  private float[][] scaled(int index, EncodedImage image, ImageSize size) throws ImageException {
+  private float[][] scaled(int index, EncodedImage image, long imageBytes, ImageSize size) throws ImageException {
     try {
-      Pixels pixels = Pixels.decode(image, rgb);
+      Pixels pixels = Pixels.decode(image, image.stepWithin(imageBytes), rgb);
       return image.orientation().swapsSides()
           ? Resampling.resize(pixels, size.width(), size.height(), scaling.filter())
           : Resampling.resize(pixels, size.height(), size.width(), scaling.filter());

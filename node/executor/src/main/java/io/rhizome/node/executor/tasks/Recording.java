@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import io.rhizome.node.executor.steps.Ffmpeg;
 import io.rhizome.node.executor.steps.MediaFormat;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -24,7 +25,7 @@ public final class Recording {
   private Recording() {}
 
   /**
-   * Reads a WAV, AIFF or AU file and averages its channels.
+   * Reads a recording and averages its channels. Compressed formats need {@link Ffmpeg}. Blocks.
    *
    * @param rate the result's sample rate in Hz
    * @param maxSeconds the maximum duration
@@ -32,9 +33,40 @@ public final class Recording {
    */
   public static float[] read(ByteBuffer file, int rate, int maxSeconds) {
     // Java's readers would also accept MIDI and could synthesize hours of audio.
-    if (MediaFormat.of(file).filter(MediaFormat::isDecodedRecording).isEmpty()) {
-      throw unknown(null);
+    MediaFormat format =
+        MediaFormat.of(file).filter(found -> !found.isImage()).orElseThrow(() -> unknown(null));
+    return format.demuxer().isPresent()
+        ? readCompressed(file, format, rate, maxSeconds)
+        : readPlain(file, rate, maxSeconds);
+  }
+
+  private static float[] readCompressed(
+      ByteBuffer file, MediaFormat format, int rate, int maxSeconds) {
+    // Codecs pad a recording to whole frames, so one of the longest duration is a little longer.
+    byte[] data = new byte[(maxSeconds * rate + rate / 4) * Float.BYTES];
+    // By default, ffmpeg mixes channels to more than their average.
+    String options = "-map 0:a:0 -ac 1 -rematrix_maxval 1 -ar " + rate + " -f f32le";
+    int bytes;
+    try {
+      bytes = Ffmpeg.INSTALLED.convert(file, format.demuxer().orElseThrow(), options, data);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(format.advice() + ": " + e.getMessage(), e);
     }
+    if (bytes == data.length) {
+      throw new IllegalArgumentException(
+          "a recording of more than the %d s that are allowed: send it in parts"
+              .formatted(maxSeconds));
+    }
+    if (bytes < Float.BYTES) {
+      throw new IllegalArgumentException("a recording without sound");
+    }
+    AudioFormat floats =
+        new AudioFormat(
+            AudioFormat.Encoding.PCM_FLOAT, rate, Float.SIZE, 1, Float.BYTES, rate, false);
+    return mono(ByteBuffer.wrap(data), Math.min(bytes / Float.BYTES, maxSeconds * rate), floats);
+  }
+
+  private static float[] readPlain(ByteBuffer file, int rate, int maxSeconds) {
     byte[] bytes = new byte[file.remaining()];
     file.duplicate().get(bytes);
     try (AudioInputStream sound =
@@ -62,7 +94,7 @@ public final class Recording {
 
   private static IllegalArgumentException unknown(@Nullable Exception cause) {
     return new IllegalArgumentException(
-        "neither WAV, AIFF nor AU; convert it: ffmpeg -i FILE a.wav", cause);
+        "neither WAV, AIFF nor AU, nor MP3, M4A, AAC, Ogg, FLAC or WebM; convert it: ffmpeg -i FILE a.wav", cause);
   }
 
   /**

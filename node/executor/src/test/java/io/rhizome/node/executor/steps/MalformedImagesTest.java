@@ -22,7 +22,7 @@ class MalformedImagesTest {
   void refusesAPngBombByItsHeaderNamingTheLimit() {
     byte[] bomb = Images.png(Images.ihdr(SIDE, SIDE, 8, 2), Images.idat(1 << 20), Images.iend());
 
-    refuses(bomb, "image 0", "50000 by 50000 pixels", "7500000000", "41943040", "smaller");
+    refuses(bomb, "image 0", "50000 by 50000 pixels", "7500000000", "268435456", "smaller");
     refuses(
         Images.png(Images.ihdr(-1, -1, 16, 6), Images.idat(1), Images.iend()),
         "4294967295 by 4294967295 pixels",
@@ -36,7 +36,7 @@ class MalformedImagesTest {
     int frame = indexOf(bomb, 0xff, 0xc0);
     Arrays.fill(bomb, frame + 5, frame + 9, (byte) 0xff);
 
-    refuses(bomb, "65535 by 65535 pixels", "41943040");
+    refuses(bomb, "65535 by 65535 pixels", "268435456");
   }
 
   @Test
@@ -146,7 +146,7 @@ class MalformedImagesTest {
 
     assertThatThrownBy(() -> Images.decode(List.of(good, good, new byte[9]), "rgb", 4, 4))
         .isInstanceOf(ImageException.class)
-        .hasMessage("image 2: neither PNG nor JPEG");
+        .hasMessage("image 2: neither PNG nor JPEG nor WebP");
   }
 
   @Test

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.steps;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import io.rhizome.node.executor.tasks.Recording;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FfmpegTest {
+  private static final int RATE = 16_000;
+
+  @TempDir Path directory;
+
+  static boolean isInstalled() throws InterruptedException {
+    try {
+      return new ProcessBuilder("ffmpeg", "-version").start().waitFor() == 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a.mp3, -ar 44100",
+    "a.mp3, -ar 16000 -id3v2_version 0",
+    "a.m4a, -ar 44100",
+    "a.mp4, -ar 48000 -movflags frag_keyframe+empty_moov",
+    "a.aac, -ar 44100",
+    "a.opus, -ar 48000",
+    "a.flac, -ar 96000",
+    "a.webm, -ar 48000 -live 1"
+  })
+  void decodesAStereoTone(String name, String options) throws Exception {
+    float[] samples = Recording.read(tone(name, options, 1), RATE, 1);
+
+    assertThat(samples.length).isCloseTo(RATE, within(400));
+    double power = IntStream.range(4_000, 12_000).mapToDouble(i -> samples[i] * samples[i]).sum();
+    assertThat(Math.sqrt(2 * power / 8_000)).isCloseTo(0.5, within(0.04));
+    assertThat(IntStream.range(4_000, 12_000).filter(i -> samples[i] < 0 && samples[i + 1] >= 0))
+        .hasSizeBetween(219, 221);
+  }
+
+  @Test
+  void refusesALongOrDamagedRecording() throws Exception {
+    ByteBuffer file = tone("a.flac", "-ar 8000", 30);
+    assertThatThrownBy(() -> Recording.read(file, RATE, 2)).hasMessageContaining("the 2 s");
+    ByteBuffer damaged = ByteBuffer.wrap("OggS and no more".getBytes(StandardCharsets.US_ASCII));
+    assertThatThrownBy(() -> Recording.read(damaged, RATE, 2))
+        .hasMessageStartingWith("a recording as Ogg: ffmpeg cannot decode it");
+  }
+
+  @Test
+  void namesTheProgramIfItIsMissing() {
+    assertThatThrownBy(() -> convert(Duration.ofMinutes(1)))
+        .hasMessageContaining("needs the program ffmpeg");
+  }
+
+  @Test
+  void endsAProcessThatHangs() throws Exception {
+    writeProgram("exec tail -f /dev/null");
+
+    assertThatThrownBy(() -> convert(Duration.ofMillis(50)))
+        .hasMessageContaining("did not decode it within");
+  }
+
+  @Test
+  void fixesFormatAndProtocolAndDeletesTheFile() throws Exception {
+    writeProgram("echo \"$@\"; exec yes");
+
+    String output = convert(Duration.ofMinutes(1));
+
+    assertThat(output).contains("-protocol_whitelist file -f mp3 -i file:/");
+    assertThat(Path.of(output.replaceFirst("(?s).* file:(\\S+).*", "$1"))).doesNotExist();
+  }
+
+  private void writeProgram(String script) throws IOException {
+    Path program = Files.writeString(directory.resolve("ffmpeg"), "#!/bin/sh\n" + script + "\n");
+    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  private String convert(Duration limit) throws IOException {
+    byte[] output = new byte[1_000];
+    new Ffmpeg(directory.resolve("ffmpeg").toString(), limit)
+        .convert(ByteBuffer.allocate(1), "mp3", "-f f32le", output);
+    return new String(output, StandardCharsets.UTF_8);
+  }
+
+  /** Encodes 440 Hz at half of the full amplitude, in two channels. */
+  private ByteBuffer tone(String name, String options, int seconds) throws Exception {
+    assumeTrue(isInstalled(), "ffmpeg is not installed");
+    String source = "aevalsrc=0.5*sin(880*PI*t)|0.5*sin(880*PI*t):d=" + seconds;
+    List<String> command =
+        new ArrayList<>(List.of("ffmpeg", "-nostdin", "-v", "quiet", "-f", "lavfi", "-i", source));
+    command.addAll(List.of(options.split(" ")));
+    command.add(directory.resolve(name).toString());
+    assertThat(new ProcessBuilder(command).start().waitFor()).isZero();
+    return ByteBuffer.wrap(Files.readAllBytes(directory.resolve(name)));
+  }
+}
