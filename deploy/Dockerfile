@@ -19,8 +19,11 @@ COPY . /opt/rhizome
 # Unpack the engine and create the class archive at build time. Both are read-only at run time.
 ENV DJL_CACHE_DIR=/opt/rhizome/engines
 RUN /opt/rhizome/bin/rhizome prepare \
+  && ln "$DJL_CACHE_DIR"/tokenizers/*/libtokenizers.so "$DJL_CACHE_DIR" \
   && chmod -R a+rX,go-w "$DJL_CACHE_DIR" \
   && ln -s /opt/rhizome/bin/rhizome /usr/local/bin/rhizome
+# With a GPU, DJL would unpack the tokenizer again, into a directory for that GPU.
+ENV RUST_LIBRARY_PATH=/opt/rhizome/engines/libtokenizers.so
 
 USER rhizome
 VOLUME /data

@@ -21,6 +21,10 @@
       <source>../../deploy/systemd/rhizome@.service</source>
       <outputDirectory>systemd</outputDirectory>
     </file>
+    <file>
+      <source>../../deploy/systemd/gpu.conf</source>
+      <outputDirectory>systemd</outputDirectory>
+    </file>
   </files>
   <dependencySets>
     <dependencySet>

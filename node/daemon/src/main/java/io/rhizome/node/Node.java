@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import java.util.concurrent.CompletionStage;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
@@ -60,6 +61,7 @@ public final class Node implements AutoCloseable {
   private final ApiServer api;
   private final RestServer rest;
   private final RevocationNotice revocation = new RevocationNotice(this::publishReadiness);
+  private final CompletionStage<String> gpuLoss;
   private volatile boolean ready;
 
   /**
@@ -87,6 +89,7 @@ public final class Node implements AutoCloseable {
     PrivateDirectory.create(config.data().resolve("jobs"));
     LocalExecutor executor =
         shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
+    gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown);
     policy = new PolicyWiring(cluster);
     // Models open before gossip starts, because gossip advertises them.
@@ -264,6 +267,11 @@ public final class Node implements AutoCloseable {
   /** The methods and paths that the HTTP port answers, those of all features included. */
   public List<String> httpOperations() {
     return rest.operations();
+  }
+
+  /** Completes with the cause if a GPU has become unusable until the process restarts. */
+  public CompletionStage<String> gpuLoss() {
+    return gpuLoss;
   }
 
   /**

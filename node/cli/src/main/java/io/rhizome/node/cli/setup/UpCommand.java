@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,9 +81,10 @@ public final class UpCommand implements Callable<Integer> {
     Node node = Node.start(report.config());
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "rhizome-stop"));
     out.println(readyLine(node));
-    // The node runs on its own threads. Block until a signal ends the process.
-    new CountDownLatch(1).await();
-    return 0;
+    // The node runs on its own threads. Block until a signal ends the process, or a GPU is lost.
+    String cause = node.gpuLoss().toCompletableFuture().get();
+    log.error("stopping, because the GPU is unusable until the node is started again: {}", cause);
+    return ExitStatus.FAILED;
   }
 
   private Path file() {
@@ -142,7 +142,7 @@ public final class UpCommand implements Callable<Integer> {
 
   /** Runs as the shutdown hook; a signal would otherwise end the process with 128 + its number. */
   private static void stop(Node node) {
-    int status = 0;
+    int status = node.gpuLoss().toCompletableFuture().isDone() ? ExitStatus.FAILED : 0;
     haltLater();
     try {
       log.info("draining, for at most {} s", DRAIN_LIMIT.toSeconds());

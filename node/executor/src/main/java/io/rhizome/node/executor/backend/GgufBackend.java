@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import java.util.Map;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -53,19 +54,22 @@ public final class GgufBackend implements Backend {
     command.add(findProgram().orElseThrow(this::notInstalled).toString());
     add(command, "--model", ModelFiles.find(manifest, directory, ".gguf"));
     add(command, "--alias", manifest.name());
-    command.addAll(arguments(options, device));
+    command.addAll(arguments(options, device, System.getenv()));
     return LlamaSupervisor.start(
         manifest.name(), command, options.contextTokens(), options.parallel());
   }
 
-  static List<String> arguments(GgufOptions options, Device device) {
+  static List<String> arguments(GgufOptions options, Device device, Map<String, String> environment) {
     List<String> words = new ArrayList<>(List.of("--jinja"));
     // The prompt cache would otherwise grow by 8 GiB after the load.
     add(words, "--cache-ram", 0);
     add(words, "--ctx-size", options.totalTokens());
     add(words, "--parallel", options.parallel());
     add(words, "--threads-http", HTTP_THREADS);
-    add(words, "--device", device.isGpu() ? "CUDA" + device.gpu() : "none");
+    // With this variable, the operator names a GPU that the node does not see, such as Vulkan0.
+    if (device.isGpu() || !environment.containsKey("LLAMA_ARG_DEVICE")) {
+      add(words, "--device", device.isGpu() ? "CUDA" + device.gpu() : "none");
+    }
     if (options.threads() > 0) {
       add(words, "--threads", options.threads());
     }

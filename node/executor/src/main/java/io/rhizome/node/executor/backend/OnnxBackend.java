@@ -91,7 +91,7 @@ public final class OnnxBackend implements Backend {
         requireDeclared("input", manifest.inputs(), inputs);
         requireDeclared("output", manifest.outputs(), session.getOutputInfo());
         good = true;
-        return new OnnxModel(started, session, inputs, manifest);
+        return new OnnxModel(started, session, inputs, manifest, device);
       } finally {
         if (!good) {
           session.close();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import io.rhizome.node.executor.devices.Device;
 import ai.onnxruntime.NodeInfo;
 import ai.onnxruntime.OnnxJavaType;
 import ai.onnxruntime.OnnxTensor;
@@ -37,6 +38,8 @@ final class OnnxModel implements LoadedModel {
 
   private final OrtEnvironment environment;
   private final OrtSession session;
+  private final Device device;
+  private final ArenaShrinking shrinking = new ArenaShrinking();
   private final Map<String, NodeInfo> inputs;
   private final Set<String> outputs = new LinkedHashSet<>();
 
@@ -49,7 +52,9 @@ final class OnnxModel implements LoadedModel {
       OrtEnvironment environment,
       OrtSession session,
       Map<String, NodeInfo> inputs,
-      Manifest manifest) {
+      Manifest manifest,
+      Device device) {
+    this.device = device;
     this.environment = environment;
     this.session = session;
     this.inputs = inputs;
@@ -72,7 +77,7 @@ final class OnnxModel implements LoadedModel {
         Tensor input = inputs.get(i);
         arguments.put(input.name(), OnnxTensors.create(environment, input, copies.get(i)));
       }
-      try (OrtSession.Result result = call(arguments, stop)) {
+      try (OrtSession.Result result = call(arguments, shrinks(inputs), stop)) {
         requireFitsInHeap(result);
         List<Tensor> tensors = new ArrayList<>(outputs.size());
         for (Map.Entry<String, OnnxValue> output : result) {
@@ -87,10 +92,18 @@ final class OnnxModel implements LoadedModel {
     }
   }
 
+  private boolean shrinks(List<Tensor> inputs) {
+    return device.isGpu()
+        && shrinking.isDueAfter(inputs.stream().mapToLong(input -> input.data().remaining()).sum());
+  }
+
   /** The runtime looks for an abort before each operator. */
-  private OrtSession.Result call(Map<String, OnnxTensor> arguments, StopSignal stop)
+  private OrtSession.Result call(Map<String, OnnxTensor> arguments, boolean shrink, StopSignal stop)
       throws OrtException {
     try (OrtSession.RunOptions options = new OrtSession.RunOptions()) {
+      if (shrink) {
+        options.addRunConfigEntry("memory.enable_memory_arena_shrinkage", device.toString());
+      }
       stop.setAbort(() -> abort(options));
       try {
         return session.run(arguments, outputs, options);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import ai.djl.Model;
 import ai.djl.engine.EngineException;
 import ai.djl.ndarray.NDArray;
@@ -29,6 +31,8 @@ final class TorchModel implements LoadedModel {
   // threads share one block. Each call has an NDManager that frees its arrays, and closes its
   // IValues explicitly. The Model must stay referenced: BaseModel.finalize() closes the native
   // module.
+
+  private static final Logger log = LoggerFactory.getLogger(TorchModel.class);
 
   private final Model model;
   private final PtSymbolBlock block;
@@ -129,7 +133,16 @@ final class TorchModel implements LoadedModel {
 
   @Override
   public void close() {
+    boolean onGpu = model.getNDManager().getDevice().isGpu();
     model.close();
+    if (onGpu) {
+      // PyTorch keeps freed blocks for itself, and the driver counts them as used.
+      try {
+        JniUtils.emptyCudaCache();
+      } catch (EngineException e) {
+        log.warn("PyTorch did not free its GPU memory: {}", TorchErrors.brief(e));
+      }
+    }
     NativeMemory.trim();
   }
 }

@@ -45,7 +45,7 @@ public record DeviceChoice(@Nullable Device device) {
       if (device.gpu() >= gpus.size()) {
         throw new IllegalArgumentException(
             gpus.isEmpty()
-                ? "this machine shows no NVIDIA GPU: nvidia-smi lists none, or is not installed"
+                ? "this machine shows no NVIDIA GPU: nvidia-smi lists none with memory of its own, or is not installed"
                 : "this machine has no %s; its GPUs are %s"
                     .formatted(
                         device,

@@ -7,7 +7,7 @@ package io.rhizome.node.executor.devices;
  * @param uuid NVIDIA's id, stable across restarts
  * @param name the product name
  * @param totalBytes the memory size
- * @param usedBytes the memory used by all processes
+ * @param usedBytes the memory used by all processes and the driver
  * @param busyPercent the utilisation over the last second; -1 if unknown
  */
 public record Gpu(String uuid, String name, long totalBytes, long usedBytes, int busyPercent) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.devices;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,27 +20,38 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queries GPUs with the driver's {@code nvidia-smi}. Numbers them as CUDA does: in PCI bus order,
- * which the launcher configures, and filtered by {@code CUDA_VISIBLE_DEVICES}.
+ * which the launcher configures, and filtered by {@code CUDA_VISIBLE_DEVICES}. Not thread-safe.
  */
 final class NvidiaSmi {
   private static final String PROGRAM = "nvidia-smi";
+
+  /** WSL keeps the program here. Services do not have this directory on their {@code PATH}. */
+  private static final String WSL_DIRECTORY = "/usr/lib/wsl/lib";
+
+  private static final Logger log = LoggerFactory.getLogger(NvidiaSmi.class);
   private static final long LIMIT_SECONDS = 20;
 
-  /** Matches UUID, total MiB, used MiB, utilisation (not reported by all GPUs) and name. */
+  /** Matches UUID, total MiB, free MiB, utilisation (not reported by all GPUs) and name. */
   private static final Pattern LINE =
       Pattern.compile("(GPU-[^, ]+), (\\d{1,9}), (\\d{1,9}), ([^,]*), (.*)");
 
   private final Path program;
   private final Map<String, String> environment;
+  private boolean firstRead = true;
 
   private NvidiaSmi(Path program, Map<String, String> environment) {
     this.program = program;
     this.environment = environment;
   }
 
-  /** Finds the program on the {@code PATH}. Returns empty if no driver is installed. */
+  /** Finds the program on the {@code PATH} or in WSL. Returns empty if no driver is installed. */
   static Optional<NvidiaSmi> find(Map<String, String> environment) {
-    return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
+    String path = environment.get("PATH");
+    return path == null ? Optional.empty() : find(path + File.pathSeparator + WSL_DIRECTORY, environment);
+  }
+
+  private static Optional<NvidiaSmi> find(String directories, Map<String, String> environment) {
+    return Stream.of(directories.split(File.pathSeparator, -1))
         .filter(directory -> !directory.isEmpty())
         .map(directory -> Path.of(directory, PROGRAM))
         .filter(Files::isExecutable)
@@ -51,7 +64,7 @@ final class NvidiaSmi {
     Process process =
         new ProcessBuilder(
                 program.toString(),
-                "--query-gpu=uuid,memory.total,memory.used,utilization.gpu,name",
+                "--query-gpu=uuid,memory.total,memory.free,utilization.gpu,name",
                 "--format=csv,noheader,nounits")
             .redirectErrorStream(true)
             .start();
@@ -64,25 +77,44 @@ final class NvidiaSmi {
       if (process.exitValue() != 0) {
         throw new IOException(program + " fails: " + output.strip());
       }
+      if (firstRead) {
+        firstRead = false;
+        for (String gpu : skipped(output)) {
+          log.warn("a GPU is not used, because {} reports no memory for it: {}", PROGRAM, gpu);
+        }
+      }
       return visible(parse(output), environment.get("CUDA_VISIBLE_DEVICES"));
     } finally {
       process.destroyForcibly();
     }
   }
 
-  /** Parses the output, skipping GPUs that do not report their memory. */
+  /** Returns the lines of GPUs that {@link #parse} skips. */
+  static List<String> skipped(String output) {
+    return output
+        .lines()
+        .map(String::strip)
+        .filter(line -> line.startsWith("GPU-") && !LINE.matcher(line).matches())
+        .toList();
+  }
+
+  /**
+   * Parses the output, skipping GPUs that do not report their memory. The driver reserves several
+   * hundred MiB that it reports as neither used nor free, so all that is not free counts as used.
+   */
   static List<Gpu> parse(String output) {
     List<Gpu> gpus = new ArrayList<>();
     for (String line : output.lines().toList()) {
       Matcher fields = LINE.matcher(line.strip());
       if (fields.matches()) {
+        long total = Long.parseLong(fields.group(2)) << 20;
+        long free = Long.parseLong(fields.group(3)) << 20;
         String busy = fields.group(4);
         gpus.add(
             new Gpu(
                 fields.group(1),
                 fields.group(5),
-                Long.parseLong(fields.group(2)) << 20,
-                Long.parseLong(fields.group(3)) << 20,
+total, total - free,
                 busy.matches("\\d{1,3}") ? Integer.parseInt(busy) : -1));
       }
     }

@@ -26,6 +26,18 @@ final class FreeMemory {
 
   private static final long SMALL_MODEL_BYTES = 32 << 20;
 
+  /** Above {@code memory.high}, the kernel slows a process down until it is of no use. */
+  private static final GroupNames VERSION_2 =
+      new GroupNames(List.of("memory.max", "memory.high"), "memory.current", "file", "shmem");
+
+  /** Like the usage, the totals include child groups. */
+  private static final GroupNames VERSION_1 =
+      new GroupNames(
+          List.of("memory.limit_in_bytes"), "memory.usage_in_bytes", "total_cache", "total_shmem");
+
+  /** The names of a cgroup's files, and of two keys in its {@code memory.stat}. */
+  private record GroupNames(List<String> limits, String usage, String cache, String shared) {}
+
   private final Path proc;
   private final Path groups;
 
@@ -92,20 +104,9 @@ final class FreeMemory {
     for (String line : lines(proc.resolve("self/cgroup"))) {
       String[] parts = line.split(":", 3);
       if (parts.length == 3 && parts[1].isEmpty()) {
-        least =
-            Math.min(
-                least, left(groups, parts[2], "memory.max", "memory.current", "file", lessUsed));
+        least = Math.min(least, left(groups, parts[2], VERSION_2, lessUsed));
       } else if (parts.length == 3 && List.of(parts[1].split(",")).contains("memory")) {
-        least =
-            Math.min(
-                least,
-                left(
-                    groups.resolve("memory"),
-                    parts[2],
-                    "memory.limit_in_bytes",
-                    "memory.usage_in_bytes",
-                    "cache",
-                    lessUsed));
+        least = Math.min(least, left(groups.resolve("memory"), parts[2], VERSION_1, lessUsed));
       }
     }
     return least;
@@ -116,20 +117,23 @@ final class FreeMemory {
    * free.
    */
   private static long left(
-      Path root, String group, String limit, String usage, String files, boolean lessUsed) {
+      Path root, String group, GroupNames names, boolean lessUsed) {
     long least = UNLIMITED;
     Path end = root.resolve(group.substring(1)).normalize();
     // In a container, the path may belong to another cgroup namespace. Use only the root then.
     for (Path at = Files.isDirectory(end) ? end : root;
         at != null && at.startsWith(root);
         at = at.getParent()) {
-      long most = number(at.resolve(limit));
+      long most = UNLIMITED;
+      for (String limit : names.limits()) {
+        most = Math.min(most, number(at.resolve(limit)));
+      }
       if (!lessUsed) {
         least = Math.min(least, most);
       } else if (most != UNLIMITED) {
         SortedMap<String, Long> use = values(at.resolve("memory.stat"));
-        long freeable = use.getOrDefault(files, 0L) - use.getOrDefault("shmem", 0L);
-        least = Math.min(least, Math.max(0, most - number(at.resolve(usage)) + freeable));
+        long freeable = use.getOrDefault(names.cache(), 0L) - use.getOrDefault(names.shared(), 0L);
+        least = Math.min(least, Math.max(0, most - number(at.resolve(names.usage())) + freeable));
       }
     }
     return least;

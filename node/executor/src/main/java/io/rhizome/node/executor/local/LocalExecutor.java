@@ -78,6 +78,7 @@ public final class LocalExecutor implements Executor {
   private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
   private final AtomicInteger inFlight = new AtomicInteger();
+  private final CompletableFuture<String> gpuLoss = new CompletableFuture<>();
   private volatile boolean closed;
 
   /** A model that is being loaded or is loaded. */
@@ -182,6 +183,11 @@ public final class LocalExecutor implements Executor {
     return backends.stream().filter(Backend::isAvailable).map(Backend::name).toList();
   }
 
+  /** Completes with the cause if a GPU has become unusable until the process restarts. */
+  public CompletionStage<String> gpuLoss() {
+    return gpuLoss;
+  }
+
   @Override
   public List<Gpu> gpus() {
     return gpus.latest();
@@ -230,6 +236,10 @@ public final class LocalExecutor implements Executor {
     boolean good = false;
     try {
       model = backend.load(manifest, directory, device);
+      if (device.isGpu() && !(model instanceof ModelServer)) {
+        String place = "model '%s' on %s: ".formatted(manifest.name(), device);
+        model = new WatchedGpuModel(model, error -> gpuLoss.complete(place + error));
+      }
       boolean inline = backend.runsInline() && steps.isEmpty();
       ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device, working);
       if (!(model instanceof ModelServer)) {

@@ -20,11 +20,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class GgufBackendTest {
   @Test
+  void leavesTheDeviceToLlamaCppIfItsVariableNamesOne() throws Exception {
+    GgufOptions options = GgufOptions.of(Map.of());
+    Map<String, String> environment = Map.of("LLAMA_ARG_DEVICE", "Vulkan0");
+
+    assertThat(GgufBackend.arguments(options, Device.CPU, environment)).doesNotContain("--device");
+    assertThat(GgufBackend.arguments(options, new Device(0), environment))
+        .containsSequence("--device", "CUDA0");
+  }
+
+  @Test
   void givesEachParallelRequestTheWholeContext() throws Exception {
     GgufOptions options =
         GgufOptions.of(Map.of("context", "1024", "parallel", "3", "threads", "5"));
 
-    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1))))
+    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), Map.of())))
         .contains("--ctx-size 3072", "--parallel 3", "--threads 5", "--device CUDA1");
   }
 
@@ -96,7 +106,7 @@ class GgufBackendTest {
     Map<String, String> environment = new HashMap<>();
     LlamaEnvironment.prepare(environment, "k");
 
-    assertThat(GgufBackend.arguments(GgufOptions.of(Map.of()), Device.CPU))
+    assertThat(GgufBackend.arguments(GgufOptions.of(Map.of()), Device.CPU, Map.of()))
         .doesNotContain("--no-mmap", "--load-mode");
     assertThat(environment)
         .containsEntry("LLAMA_ARG_NO_MMAP", "1")

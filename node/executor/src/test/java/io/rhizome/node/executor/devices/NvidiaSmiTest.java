@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NvidiaSmiTest {
   private static final String OUTPUT =
       """
-      GPU-2ac434d3-1aca-57a0-597d-1d2effdba9f3, 24576, 1050, 37, NVIDIA GeForce RTX 3090
+      GPU-2ac434d3-1aca-57a0-597d-1d2effdba9f3, 24576, 23526, 37, NVIDIA GeForce RTX 3090
       GPU-cd9ee947-34d2-d0fe-93e0-2195b3f2fd52, 81920, 40960, [N/A], NVIDIA H100, PCIe
       GPU-67051dc2-cce1-4acf-d254-e76d938eda30, [N/A], [N/A], 0, NVIDIA GB10
       """;
@@ -41,6 +41,7 @@ class NvidiaSmiTest {
   @Test
   void readsGpusWithMemoryOfTheirOwn() {
     assertThat(NvidiaSmi.parse(OUTPUT)).containsExactly(RTX, H100);
+    assertThat(NvidiaSmi.skipped(OUTPUT)).singleElement().asString().endsWith("NVIDIA GB10");
     assertThat(NvidiaSmi.parse("No devices were found\n")).isEmpty();
   }
 
@@ -58,7 +59,7 @@ class NvidiaSmiTest {
 
   @Test
   void asksTheProgramOnThePath() throws Exception {
-    write("printf 'GPU-1, 8192, 512, 3, NVIDIA L4\\n'");
+    write("case $1 in *memory.total,memory.free,*) ;; *) exit 2 ;; esac; printf 'GPU-1, 8192, 7680, 3, NVIDIA L4\\n'");
 
     assertThat(find().read()).containsExactly(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 29, 3));
   }

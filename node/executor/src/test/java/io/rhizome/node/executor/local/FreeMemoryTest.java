@@ -69,6 +69,22 @@ class FreeMemoryTest {
     write("cgroup/memory/node/memory.usage_in_bytes", 400 * MIB + "\n");
 
     assertThat(memory.bytes()).isEqualTo(100 * MIB);
+
+    write(
+        "cgroup/memory/node/memory.stat",
+        "cache 0\nshmem 0\ntotal_cache " + 80 * MIB + "\ntotal_shmem " + 30 * MIB + "\n");
+    assertThat(memory.bytes()).isEqualTo(150 * MIB);
+  }
+
+  @Test
+  void staysBelowTheLimitAtWhichTheKernelThrottles() throws IOException {
+    write("proc/self/cgroup", "0::/\n");
+    write("cgroup/memory.max", "max\n");
+    write("cgroup/memory.high", 700 * MIB + "\n");
+    write("cgroup/memory.current", 600 * MIB + "\n");
+
+    assertThat(memory.bytes()).isEqualTo(100 * MIB);
+    assertThat(memory.totalBytes()).isEqualTo(700 * MIB);
   }
 
   @Test

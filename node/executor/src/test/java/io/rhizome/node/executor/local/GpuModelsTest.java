@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
@@ -39,6 +42,7 @@ class GpuModelsTest {
 
   @TempDir Path directory;
   private LocalExecutor executor;
+  private volatile @Nullable String error;
 
   /** Takes 100 MiB of the GPU for each model. */
   private final class CudaEngine implements Backend {
@@ -56,7 +60,12 @@ class GpuModelsTest {
     public LoadedModel load(Manifest manifest, Path files, Device device) {
       assertThat(device).isEqualTo(GPU);
       use(1_100);
-      return inputs -> List.of(floats("y", List.of(1L), 1));
+      return inputs -> {
+        if (error != null) {
+          throw new InferenceException(Code.MODEL_FAILED, "failed", new RuntimeException(error));
+        }
+        return List.of(floats("y", List.of(1L), 1));
+      };
     }
   }
 
@@ -81,7 +90,7 @@ class GpuModelsTest {
   /** Sets the used memory of the 8 GiB GPU. */
   private void use(int mib) {
     try {
-      Files.writeString(directory.resolve("gpus"), "GPU-1, 8192, " + mib + ", 7, NVIDIA L4\n");
+      Files.writeString(directory.resolve("gpus"), "GPU-1, 8192, " + (8_192 - mib) + ", 7, NVIDIA L4\n");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -122,9 +131,29 @@ class GpuModelsTest {
   @Test
   void refusesAModelThatTheGpuHasNoRoomFor() {
     assertThatThrownBy(() -> await(executor.load(MODEL, model("cuda", 7_000), directory, GPU)))
-        .hasMessageContaining("takes about 7700 MiB of memory, but gpu:0 has 6680 MiB left")
+        .hasMessageContaining("takes about 7700 MiB of memory, but gpu:0 has 6168 MiB left")
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.OUT_OF_MEMORY);
+  }
+
+  /** The messages are those of PyTorch 2.7 and of ONNX Runtime's CUDA provider. */
+  @ParameterizedTest
+  @CsvSource({
+    "true, CUDA error: device-side assert triggered",
+    "true, CUDA failure 700: an illegal memory access was encountered ; GPU=0",
+    "true, CUDA error cudaErrorLaunchFailure:unspecified launch failure",
+    "false, CUDA out of memory. Tried to allocate 20.00 MiB",
+    "false, index out of range in self"
+  })
+  void reportsAnErrorAfterWhichTheGpuStaysUnusable(boolean lost, String message) throws Exception {
+    await(executor.load(MODEL, model("cuda", 50), directory, GPU));
+    error = message;
+
+    var answer =
+        ModelFixtures.infer(executor, ModelFixtures.request(MODEL, floats("x", List.of(1L), 1)));
+
+    assertThat(answer.failure().code()).isEqualTo(Code.MODEL_FAILED);
+    assertThat(executor.gpuLoss().toCompletableFuture().isDone()).isEqualTo(lost);
   }
 
   @Test
