@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.manifest;
 
+import java.util.SortedMap;
+import java.util.TreeMap;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OnnxFile {
   private static final int MODEL_GRAPH = 7;
+  private static final int MODEL_METADATA = 14;
   private static final int GRAPH_NODE = 1;
   private static final int GRAPH_INITIALIZER = 5;
   private static final int GRAPH_INPUT = 11;
@@ -58,6 +61,9 @@ public final class OnnxFile {
   /** The estimated memory of a name or dimension besides its characters. */
   private static final int ENTRY_BYTES = 128;
 
+  /** The names of 4,500 classes have 100 KB. Metadata beyond this limit is skipped. */
+  private static final int MAX_METADATA_BYTES = 512 << 10;
+
   /** Stands for any size in a shape. */
   private static final long ANY = -1;
 
@@ -65,6 +71,8 @@ public final class OnnxFile {
   private final List<Value> graphOutputs = new ArrayList<>();
   private final Set<String> weights = new HashSet<>();
   private final SortedSet<String> externalFiles = new TreeSet<>();
+  private final SortedMap<String, String> metadata = new TreeMap<>();
+  private int metadataBytes;
   private int nestedGraphs;
   private long keptBytes;
 
@@ -139,6 +147,11 @@ public final class OnnxFile {
     return externalFiles;
   }
 
+  /** The texts that the exporter has added to the model, by their keys. */
+  public SortedMap<String, String> metadata() {
+    return metadata;
+  }
+
   private static List<TensorSpec> specs(String what, List<Value> values) {
     List<TensorSpec> specs = new ArrayList<>();
     for (Value value : values) {
@@ -201,6 +214,11 @@ public final class OnnxFile {
   private void readModel(int field, CodedInputStream in) throws IOException {
     if (field == MODEL_GRAPH) {
       fields(in, this::readGraph);
+    } else if (field == MODEL_METADATA
+        && in.getBytesUntilLimit() <= MAX_METADATA_BYTES - metadataBytes - ENTRY_BYTES) {
+      metadataBytes += in.getBytesUntilLimit() + ENTRY_BYTES;
+      String[] entry = entry(in, MAX_METADATA_BYTES);
+      metadata.put(entry[0], entry[1]);
     }
   }
 
@@ -275,15 +293,20 @@ public final class OnnxFile {
   }
 
   /** Reads an entry: a key in field 1, its value in field 2. */
-  private void readExternalData(CodedInputStream in) throws IOException {
+  private static String[] entry(CodedInputStream in, int maxBytes) throws IOException {
     String[] entry = {"", ""};
     fields(
         in,
         (field, content) -> {
           if (field == 1 || field == 2) {
-            entry[field - 1] = text(content);
+            entry[field - 1] = text(content, maxBytes);
           }
         });
+    return entry;
+  }
+
+  private void readExternalData(CodedInputStream in) throws IOException {
+    String[] entry = entry(in, MAX_TEXT_BYTES);
     if (entry[0].equals(LOCATION) && !externalFiles.contains(entry[1])) {
       if (!isInDirectory(entry[1])) {
         throw new UnusableException(
@@ -391,8 +414,12 @@ public final class OnnxFile {
   }
 
   private static String text(CodedInputStream in) throws IOException {
+    return text(in, MAX_TEXT_BYTES);
+  }
+
+  private static String text(CodedInputStream in, int maxBytes) throws IOException {
     int bytes = in.getBytesUntilLimit();
-    if (bytes > MAX_TEXT_BYTES) {
+    if (bytes > maxBytes) {
       throw new UnusableException("a name has " + bytes + " bytes");
     }
     return new String(in.readRawBytes(bytes), StandardCharsets.UTF_8);

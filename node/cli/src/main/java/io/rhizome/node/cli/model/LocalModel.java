@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.client.ModelBundle;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
@@ -63,13 +64,15 @@ record LocalModel(
       return readGguf(file);
     }
     ModelBundle model;
+    TaskFiles repository = repository(file);
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
+      repository = repository.forOnnx(OnnxFile.read(file).metadata());
     }
     return new LocalModel(
-        model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository(file));
+        model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository);
   }
 
   /**

@@ -26,6 +26,9 @@ final class DetectionReply implements Reply {
   /** Hundreds of detections fit. The limit bounds their JSON tree, which no budget covers. */
   private static final int MAX_ANSWER_BYTES = 256 << 10;
 
+  /** Frigate has room for this many, and its detector ends if it gets more. */
+  private static final int MAX_PREDICTIONS = 20;
+
   private static final ServingError NO_DETECTOR =
       new ServingError(
           ErrorCode.INVALID,
@@ -73,7 +76,8 @@ final class DetectionReply implements Reply {
     ArrayNode predictions = found.putArray("predictions");
     for (JsonNode detection : detections) {
       JsonNode box = detection.path("box");
-      if (box.isObject() && detection.path("score").asDouble() >= minConfidence) {
+      // Detections are sorted by their score.
+      if (predictions.size() < MAX_PREDICTIONS && box.isObject() && detection.path("score").asDouble() >= minConfidence) {
         predictions
             .addObject()
             .put("label", detection.path("label").asText())

@@ -51,6 +51,15 @@ class VisionEndpointTest {
   }
 
   @Test
+  void returnsNoMoreDetectionsThanFrigateHasRoomFor() throws Exception {
+    String crowd = Collections.nCopies(21, "{\"score\":0.9,\"box\":{}}").toString();
+
+    JsonNode answer = RestFixture.json(post("/v1/vision/custom/eye", "image", crowd));
+
+    assertThat(answer.path("predictions")).hasSize(20);
+  }
+
+  @Test
   void reportsErrorsInDeepStacksFormat() throws Exception {
     assertRefused(post("/v1/vision/detection", "image", THINGS), 404, "detection");
     assertRefused(post("/v1/vision/custom/eye", "picture", THINGS), 400, "'image'");

@@ -49,7 +49,11 @@ public final class Preprocess {
     EncodedImage.MAX_WHOLE_BYTES, EncodedImage.MAX_REDUCED_BYTES, 4L << 20
   };
 
-  private static final int MAX_IMAGES = 256;
+  /** The maximum tensor size of a letterbox: 1,920 by 1,088 pixels in colour. */
+  private static final long MAX_LETTERBOX_BYTES = 24L << 20;
+
+  /** The maximum number of images in a request. */
+  public static final int MAX_IMAGES = 256;
 
   private final boolean rgb;
   private final Scaling scaling;
@@ -101,6 +105,27 @@ public final class Preprocess {
     return compiled;
   }
 
+  /**
+   * Returns steps that fit an image into a frame, with channels first and samples from 0 to 1.
+   * Throws {@link IllegalArgumentException} if the frame is too large.
+   */
+  public static Preprocess letterbox(Letterbox box, boolean rgb) {
+    Compiler compiler = new Compiler();
+    List<ProcessingStep> steps =
+        ProcessingStep.parseAll("decode(%s) scale(1/255)".formatted(rgb ? "rgb" : "gray"));
+    for (int i = 0; i < steps.size(); i++) {
+      compiler.add(i, steps.get(i), false);
+    }
+    Preprocess compiled = new Preprocess(compiler, Scaling.of(box));
+    ImageSize frame = compiled.scaling.maxSize();
+    if (compiled.elementBytes(frame) > MAX_LETTERBOX_BYTES) {
+      throw new IllegalArgumentException(
+          "its input has %s, at most 2 million pixels are allowed; export it with a smaller imgsz"
+              .formatted(frame));
+    }
+    return compiled;
+  }
+
   /** Returns whether all images are converted to the same size. */
   public boolean isSizeFixed() {
     return scaling.isFixed();
@@ -136,13 +161,19 @@ public final class Preprocess {
    * @throws ImageException with the zero-based index of the rejected image and the reason
    */
   public DecodedImages decode(List<ByteBuffer> images, ImageMemory memory) throws ImageException {
+    return decode(images, 0, memory);
+  }
+
+  /** Decodes a part of a request. Errors count its images from {@code first}. */
+  public DecodedImages decode(List<ByteBuffer> images, int first, ImageMemory memory)
+      throws ImageException {
     if (images.size() > maxImages()) {
       throw new ImageException(
           "%d images; at most %d per request are allowed".formatted(images.size(), maxImages()));
     }
     List<EncodedImage> parsed = new ArrayList<>(images.size());
     for (int i = 0; i < images.size(); i++) {
-      parsed.add(parse(i, images.get(i)));
+      parsed.add(parse(first + i, images.get(i)));
     }
     List<ImageSize> sizes = parsed.stream().map(ImageSize::of).toList();
     ImageSize seen = seen(sizes);
@@ -154,7 +185,7 @@ public final class Preprocess {
       elements.order(ByteOrder.LITTLE_ENDIAN);
       for (int i = 0; i < parsed.size(); i++) {
         ImageSize scaled = scaling.scaled(sizes.get(i));
-        put(scaled(i, parsed.get(i), imageBytes, scaled), scaled, parsed.get(i).orientation(), elements);
+        put(scaled(first + i, parsed.get(i), imageBytes, scaled), scaled, parsed.get(i).orientation(), elements);
       }
       lease.keep(elements.capacity());
       good = true;
@@ -171,7 +202,7 @@ public final class Preprocess {
     ImageSize first = scaling.maxSize();
     for (int i = 0; i < images.size(); i++) {
       ImageSize scaled = scaling.scaled(images.get(i));
-      if (elementBytes(scaled) > MAX_REQUEST_BYTES) {
+      if (scaling.letterbox() == null && elementBytes(scaled) > MAX_REQUEST_BYTES) {
         throw new ImageException(
                 images.get(i) + ", which is too long and narrow for this model: crop it")
             .ofImage(i);
@@ -228,8 +259,8 @@ public final class Preprocess {
     try {
       Pixels pixels = Pixels.decode(image, image.stepWithin(imageBytes), rgb);
       return image.orientation().swapsSides()
-          ? Resampling.resize(pixels, size.width(), size.height(), scaling.filter())
-          : Resampling.resize(pixels, size.height(), size.width(), scaling.filter());
+          ? scaling.apply(pixels, size.width(), size.height())
+          : scaling.apply(pixels, size.height(), size.width());
     } catch (ImageException e) {
       throw e.ofImage(index);
     }
@@ -244,10 +275,13 @@ public final class Preprocess {
     for (int o = 0; o < outer; o++) {
       for (int row = top; row < top + seen.height(); row++) {
         for (int column = left; column < left + seen.width(); column++) {
+          boolean inside =
+              row >= 0 && row < scaled.height() && column >= 0 && column < scaled.width();
           int pixel =
               saved.savedPixel(row * scaled.width() + column, scaled.height(), scaled.width());
           for (int c = o; c < o + inner; c++) {
-            into.putFloat((float) (channels[c][pixel] * factors[c] + offsets[c]));
+            float sample = inside ? channels[c][pixel] : Letterbox.GRAY;
+            into.putFloat((float) (sample * factors[c] + offsets[c]));
           }
         }
       }

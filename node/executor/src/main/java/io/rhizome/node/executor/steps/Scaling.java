@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param shortest the length of the shorter side if the aspect ratio is kept
  * @param longest the limit for the longer side in that case; 0 for none
  * @param crop the size of the centre crop; null for none
+ * @param letterbox the frame that the image is fitted into, of that height and width; null for none
  */
 record Scaling(
-    int height, int width, int shortest, int longest, Filter filter, @Nullable ImageSize crop) {
+    int height, int width, int shortest, int longest, Filter filter, @Nullable ImageSize crop, @Nullable Letterbox letterbox) {
   private static final int MAX_SIDE = 1_024;
   private static final int MAX_LONGEST = 2_048;
 
@@ -23,18 +24,22 @@ record Scaling(
     int sides = sides(arguments);
     if (sides == 1) {
       int shortest = arguments.integer(0, "shortest", 1, MAX_SIDE);
-      return new Scaling(0, 0, shortest, 0, filter(arguments, 1), null);
+      return new Scaling(0, 0, shortest, 0, filter(arguments, 1), null, null);
     }
     int height = arguments.integer(0, "height", 1, MAX_SIDE);
     int width = arguments.integer(1, "width", 1, MAX_SIDE);
-    return new Scaling(height, width, 0, 0, filter(arguments, 2), null);
+    return new Scaling(height, width, 0, 0, filter(arguments, 2), null, null);
   }
 
   /** Reads {@code fit(SHORTEST,LONGEST[,FILTER])}. */
   static Scaling fit(StepArguments arguments) {
     int shortest = arguments.integer(0, "shortest", 1, MAX_SIDE);
     int longest = arguments.integer(1, "longest", shortest, MAX_LONGEST);
-    return new Scaling(0, 0, shortest, longest, filter(arguments, 2), null);
+    return new Scaling(0, 0, shortest, longest, filter(arguments, 2), null, null);
+  }
+
+  static Scaling of(Letterbox box) {
+    return new Scaling(box.height(), box.width(), 0, 0, Filter.BILINEAR, null, box);
   }
 
   /** The number of sides before the filter. */
@@ -60,16 +65,19 @@ record Scaling(
     }
     int rows = arguments.integer(0, "height", 1, Math.max(shortest, height));
     int columns = arguments.integer(1, "width", 1, Math.max(shortest, width));
-    return new Scaling(height, width, shortest, longest, filter, new ImageSize(rows, columns));
+    return new Scaling(height, width, shortest, longest, filter, new ImageSize(rows, columns), null);
   }
 
   /** Returns whether all images end up with the same size. */
   boolean isFixed() {
-    return height > 0 || crop != null;
+    return letterbox == null ? height > 0 || crop != null : letterbox.stride() == 0;
   }
 
   /** The size that an image is scaled to. */
   ImageSize scaled(ImageSize image) {
+    if (letterbox != null) {
+      return letterbox.scaled(image);
+    }
     if (height > 0) {
       return new ImageSize(height, width);
     }
@@ -84,8 +92,18 @@ record Scaling(
     return image.height() < image.width() ? new ImageSize(side, other) : new ImageSize(other, side);
   }
 
-  /** Returns the size of a scaled image after cropping. */
+  /** Returns the image at that size: {@code [channel][y * width + x]}, 0 to 255. */
+  float[][] apply(Pixels image, int rows, int columns) {
+    return letterbox == null
+        ? Resampling.resize(image, rows, columns, filter)
+        : NeighbourResampling.resize(image, rows, columns);
+  }
+
+  /** Returns the size of a scaled image after cropping or padding. */
   ImageSize croppedSize(ImageSize scaled) {
+    if (letterbox != null) {
+      return letterbox.frame(scaled);
+    }
     return crop == null ? scaled : crop;
   }
 

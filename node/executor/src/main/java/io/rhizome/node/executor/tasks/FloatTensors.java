@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import io.rhizome.node.executor.SmallFloat;
+import java.util.function.IntToDoubleFunction;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
@@ -17,6 +19,23 @@ final class FloatTensors {
   /** The elements of a tensor, row by row. */
   static FloatBuffer elements(Tensor tensor) {
     return tensor.data().slice().order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
+  }
+
+  /** The elements of an FP32 or FP16 tensor, by their index. */
+  static IntToDoubleFunction reader(Tensor tensor) {
+    ByteBuffer data = tensor.data().slice().order(ByteOrder.LITTLE_ENDIAN);
+    return tensor.datatype() == Datatype.FP16
+        ? i -> SmallFloat.FP16.decode(data.getShort(i * Short.BYTES))
+        : i -> data.getFloat(i * Float.BYTES);
+  }
+
+  /** Converts FP32 elements to FP16 in place, and returns the half of the buffer that has them. */
+  static ByteBuffer halve(ByteBuffer elements) {
+    int count = elements.limit() / Float.BYTES;
+    for (int i = 0; i < count; i++) {
+      elements.putShort(i * Short.BYTES, SmallFloat.FP16.encode(elements.getFloat(i * Float.BYTES)));
+    }
+    return elements.limit(count * Short.BYTES);
   }
 
   /** Copies one row of {@code length} elements. */

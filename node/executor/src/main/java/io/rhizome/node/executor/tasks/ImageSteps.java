@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import java.nio.ByteBuffer;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -29,7 +30,7 @@ public final class ImageSteps implements ModelTask {
               "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR42mNgAAAAAgAB5Sfe/AAAAABJRU5E"
                   + "rkJggg==");
 
-  private static final String IMAGE = "image";
+  static final String IMAGE = "image";
 
   /** The tensor bytes of one model call: six colour images of 224 by 224 pixels. */
   private static final long BYTES_PER_CALL = 4 << 20;
@@ -62,9 +63,11 @@ public final class ImageSteps implements ModelTask {
   }
 
   private static ImageSteps of(Manifest manifest, List<ProcessingStep> steps, ImageMemory memory) {
-    TensorSpec input = manifest.inputs().get(0);
-    return new ImageSteps(
-        manifest.clientInputs().get(0), input, Preprocess.compile(steps, input), memory);
+    return of(manifest, Preprocess.compile(steps, manifest.inputs().get(0)), memory);
+  }
+
+  static ImageSteps of(Manifest manifest, Preprocess steps, ImageMemory memory) {
+    return new ImageSteps(manifest.clientInputs().get(0), manifest.inputs().get(0), steps, memory);
   }
 
   /** The encoded input of a task; {@link IllegalArgumentException} if the model takes no images. */
@@ -83,14 +86,24 @@ public final class ImageSteps implements ModelTask {
 
   /** Converts the model's outputs, given the original image sizes. */
   @FunctionalInterface
-  interface Answer {
-    List<Tensor> of(List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
+  interface Answer<T> {
+    T of(List<ImageSize> sizes, List<Tensor> outputs) throws InferenceException;
   }
 
   /** Decodes the images, runs the model and converts its outputs. */
-  List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer answer) throws InferenceException {
-    try (DecodedImages images = steps.decode(ByteStrings.elements(inputs.get(0)), memory)) {
-      Tensor pixels = new Tensor(input.name(), Datatype.FP32, images.shape(), images.elements());
+  List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer<List<Tensor>> answer) throws InferenceException {
+    return run(ByteStrings.elements(inputs.get(0)), 0, model, answer);
+  }
+
+  /** Does the same for a part of a request, which begins with the image of index {@code first}. */
+  <T> T run(List<ByteBuffer> files, int first, ModelCalls model, Answer<T> answer)
+      throws InferenceException {
+    try (DecodedImages images = steps.decode(files, first, memory)) {
+      ByteBuffer elements =
+          input.datatype() == Datatype.FP16
+              ? FloatTensors.halve(images.elements())
+              : images.elements();
+      Tensor pixels = new Tensor(input.name(), input.datatype(), images.shape(), elements);
       return answer.of(images.sizes(), model.run(List.of(pixels)));
     } catch (ImageException e) {
       String message = "input '" + encoded.name() + "': " + e.getMessage();

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
@@ -33,16 +31,10 @@ final class ObjectDetection implements ModelTask {
   /** Proposals below this score are mostly wrong. */
   private static final double MIN_SCORE = 0.3;
 
-  private static final ObjectMapper JSON = new ObjectMapper();
-
   private final ImageSteps images;
   private final List<String> labels;
   private final int scores;
   private final int boxes;
-
-  /** A detected object. The box is its centre, width and height as fractions of the image. */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  private record Detection(String label, double score, float[] box) {}
 
   private ObjectDetection(ImageSteps images, List<String> labels, int scores, int boxes) {
     this.images = images;
@@ -86,47 +78,27 @@ final class ObjectDetection implements ModelTask {
     FloatBuffer coordinates = FloatTensors.elements(boxes);
     List<String> answers = new ArrayList<>();
     for (int image = 0; image < sizes.size(); image++) {
-      List<Detection> detections = new ArrayList<>();
+      List<DetectedObject> detections = new ArrayList<>();
       for (int i = 0; i < proposals; i++) {
         int row = image * proposals + i;
-        Detection detection =
+        DetectedObject detection =
             likeliest(FloatTensors.row(rows, row, classes), FloatTensors.row(coordinates, row, 4));
-        if (detection.score >= MIN_SCORE) {
+        if (detection.score() >= MIN_SCORE) {
           detections.add(detection);
         }
       }
-      detections.sort(Comparator.comparingDouble((Detection detection) -> -detection.score));
-      answers.add(json(detections, sizes.get(image)));
+      detections.sort(Comparator.comparingDouble((DetectedObject detection) -> -detection.score()));
+      answers.add(DetectedObject.toJson(detections, sizes.get(image)));
     }
     return ByteStrings.ofTexts(TaskOutputs.DETECTIONS, List.of((long) sizes.size()), answers);
   }
 
   /** Picks the best label. If there are more scores than labels, the last means "no object". */
-  private Detection likeliest(float[] row, float[] box) {
+  private DetectedObject likeliest(float[] row, float[] box) {
     boolean hasNoObjectClass = row.length > labels.size();
     double[] probabilities = (hasNoObjectClass ? Scale.SOFTMAX : Scale.SIGMOID).apply(row);
     int best = FloatTensors.highest(row, Math.min(labels.size(), row.length));
-    return new Detection(labels.get(best), probabilities[best], box);
-  }
-
-  private static String json(List<Detection> detections, ImageSize size) {
-    ArrayNode list = JSON.createArrayNode();
-    for (Detection detection : detections) {
-      float[] box = detection.box;
-      list.addObject()
-          .put("label", detection.label)
-          .put("score", Math.round(1e6 * detection.score) / 1e6)
-          .putObject("box")
-          .put("xmin", pixel(box[0] - box[2] / 2, size.width()))
-          .put("ymin", pixel(box[1] - box[3] / 2, size.height()))
-          .put("xmax", pixel(box[0] + box[2] / 2, size.width()))
-          .put("ymax", pixel(box[1] + box[3] / 2, size.height()));
-    }
-    return list.toString();
-  }
-
-  private static int pixel(float share, int side) {
-    return Math.round(Math.max(0, Math.min(1, share)) * side);
+    return new DetectedObject(labels.get(best), probabilities[best], box[0] - box[2] / 2, box[1] - box[3] / 2, box[0] + box[2] / 2, box[1] + box[3] / 2);
   }
 
   @Override

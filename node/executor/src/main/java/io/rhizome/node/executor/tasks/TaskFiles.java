@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
+import java.util.Map;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -69,6 +70,20 @@ public final class TaskFiles {
       }
     }
     return new TaskFiles(files, true);
+  }
+
+  /**
+   * Returns the files for an ONNX file with that metadata. If it is a YOLO export, a temporary file
+   * with the metadata takes the place of these files until the process ends.
+   */
+  public TaskFiles forOnnx(SortedMap<String, String> metadata) throws IOException {
+    if (!metadata.containsKey("names") || !metadata.containsKey("stride")) {
+      return this;
+    }
+    Path file = Files.createTempFile("rhizome-", ".json");
+    file.toFile().deleteOnExit();
+    JSON.writeValue(file.toFile(), metadata);
+    return new TaskFiles(new TreeMap<>(Map.of(YoloDetection.FILE, file)), strict);
   }
 
   /** The files of a model. */

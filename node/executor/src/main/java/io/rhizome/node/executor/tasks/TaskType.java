@@ -20,6 +20,14 @@ import java.util.TreeSet;
  */
 @SuppressWarnings("ImmutableEnumChecker") // Unmodifiable lists, and functions without state.
 public enum TaskType {
+  /** Does the same as {@link #OBJECT_DETECTION} for a YOLO file, which describes itself. */
+  YOLO_DETECTION(
+      "object-detection",
+      files -> files.has(YoloDetection.FILE),
+      List.of(YoloDetection.FILE),
+      YoloDetection::describe,
+      YoloDetection::new),
+
   /** Gives a text one number. The hub counts such models as classifiers. */
   TEXT_REGRESSION(
       "text-regression",
@@ -216,13 +224,14 @@ public enum TaskType {
    */
   public static ModelTask load(TaskSpec task, Manifest manifest, Path directory, ImageMemory memory)
       throws IOException {
+    TaskFiles files = TaskFiles.of(manifest, directory);
     for (TaskType type : values()) {
-      if (type.id.equals(task.name())) {
-        return type.loader.load(TaskFiles.of(manifest, directory), manifest, memory);
+      if (type.id.equals(task.name()) && (type != YOLO_DETECTION || type.fits.test(files))) {
+        return type.loader.load(files, manifest, memory);
       }
     }
     throw new IllegalArgumentException(
         "unknown task '%s'; this release has %s"
-            .formatted(task.name(), Arrays.stream(values()).map(TaskType::id).toList()));
+            .formatted(task.name(), Arrays.stream(values()).map(TaskType::id).distinct().toList()));
   }
 }

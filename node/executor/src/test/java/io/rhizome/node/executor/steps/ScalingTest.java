@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ScalingTest {
   @Test
   void fitKeepsTheLongestSideWithinItsLimit() {
-    Scaling fit = new Scaling(0, 0, 800, 1_333, Filter.BILINEAR, null);
+    Scaling fit = new Scaling(0, 0, 800, 1_333, Filter.BILINEAR, null, null);
 
     assertThat(fit.scaled(new ImageSize(600, 800))).isEqualTo(new ImageSize(800, 1_066));
     assertThat(fit.scaled(new ImageSize(1_080, 1_920))).isEqualTo(new ImageSize(750, 1_333));

@@ -39,7 +39,7 @@ record TestRepository(Path folder, String inputs, String outputs) {
     Path stored = Files.createTempDirectory(folder, "stored");
     TaskType type =
         Stream.of(TaskType.values())
-            .filter(t -> t.id().equals(task.name()))
+            .filter(t -> t.id().equals(task.name()) && t != TaskType.YOLO_DETECTION)
             .findAny()
             .orElseThrow();
     List<Manifest.File> files = new ArrayList<>();

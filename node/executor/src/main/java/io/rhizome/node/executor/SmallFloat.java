@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.json;
+package io.rhizome.node.executor;
 
 /** The floating-point numbers of 16 bits: a sign, an exponent and a fraction, as in IEEE 754. */
-enum SmallFloat {
+public enum SmallFloat {
   FP16(5, 10),
   BF16(8, 7);
 
@@ -17,7 +17,7 @@ enum SmallFloat {
   }
 
   /** Rounds to the nearest value, ties to even. Values out of range become infinite. */
-  short encode(double value) {
+  public short encode(double value) {
     int sign = Double.doubleToRawLongBits(value) < 0 ? 0x8000 : 0;
     if (Double.isNaN(value)) {
       return (short) (infinity | (1 << (fractionBits - 1)));
@@ -34,11 +34,13 @@ enum SmallFloat {
     return (short) (sign | Math.min(bits, infinity));
   }
 
-  float largest() {
+  /** Returns the largest finite value. */
+  public float largest() {
     return decode((short) (infinity - 1));
   }
 
-  float decode(short encoded) {
+  /** Returns the exact value of these bits. */
+  public float decode(short encoded) {
     int bits = encoded & 0x7fff;
     int fraction = bits & ((1 << fractionBits) - 1);
     float value;
