@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
-import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.client.ModelBundle;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ConversionAdvice;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.ModelFile;

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.executor.ByteStrings;
@@ -25,10 +26,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import javax.imageio.ImageIO;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads the files of make_yolo.py as a push does, and runs them as a node does. */
 class YoloPushTest {
@@ -76,7 +77,17 @@ class YoloPushTest {
       files.add(new Manifest.File(file.getKey(), 1, Digest.sha256(new byte[0])));
     }
     Manifest manifest =
-        new Manifest(name, 1, "onnx", files, model.inputs(), model.outputs(), new TreeMap<>(), List.of(), List.of(), task.spec());
+        new Manifest(
+            name,
+            1,
+            "onnx",
+            files,
+            model.inputs(),
+            model.outputs(),
+            new TreeMap<>(),
+            List.of(),
+            List.of(),
+            task.spec());
     OnnxBackend backend = new OnnxBackend(null);
     backend.start();
     LoadedModel loaded = backend.load(manifest, stored, Device.CPU);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.json;
 
-import io.rhizome.node.executor.SmallFloat;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.api.RefusedException;
+import io.rhizome.node.executor.SmallFloat;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.store.Datatype;

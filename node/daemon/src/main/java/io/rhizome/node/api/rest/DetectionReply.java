@@ -77,7 +77,9 @@ final class DetectionReply implements Reply {
     for (JsonNode detection : detections) {
       JsonNode box = detection.path("box");
       // Detections are sorted by their score.
-      if (predictions.size() < MAX_PREDICTIONS && box.isObject() && detection.path("score").asDouble() >= minConfidence) {
+      if (predictions.size() < MAX_PREDICTIONS
+          && box.isObject()
+          && detection.path("score").asDouble() >= minConfidence) {
         predictions
             .addObject()
             .put("label", detection.path("label").asText())

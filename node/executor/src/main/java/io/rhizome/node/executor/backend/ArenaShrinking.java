@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-
 /**
  * Decides after which calls an ONNX model gives its unused GPU memory back. Doing so after each
  * call would be slow, and never doing so keeps the memory of the largest call. Thread-safe.

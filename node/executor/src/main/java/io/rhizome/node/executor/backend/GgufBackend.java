@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import java.util.Map;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -12,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +59,8 @@ public final class GgufBackend implements Backend {
         manifest.name(), command, options.contextTokens(), options.parallel());
   }
 
-  static List<String> arguments(GgufOptions options, Device device, Map<String, String> environment) {
+  static List<String> arguments(
+      GgufOptions options, Device device, Map<String, String> environment) {
     List<String> words = new ArrayList<>(List.of("--jinja"));
     // The prompt cache would otherwise grow by 8 GiB after the load.
     add(words, "--cache-ram", 0);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
-import io.rhizome.node.executor.devices.Device;
 import ai.onnxruntime.NodeInfo;
 import ai.onnxruntime.OnnxJavaType;
 import ai.onnxruntime.OnnxTensor;
@@ -15,6 +14,7 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;

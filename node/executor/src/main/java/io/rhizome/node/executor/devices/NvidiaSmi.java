@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.devices;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Queries GPUs with the driver's {@code nvidia-smi}. Numbers them as CUDA does: in PCI bus order,
@@ -47,7 +47,9 @@ final class NvidiaSmi {
   /** Finds the program on the {@code PATH} or in WSL. Returns empty if no driver is installed. */
   static Optional<NvidiaSmi> find(Map<String, String> environment) {
     String path = environment.get("PATH");
-    return path == null ? Optional.empty() : find(path + File.pathSeparator + WSL_DIRECTORY, environment);
+    return path == null
+        ? Optional.empty()
+        : find(path + File.pathSeparator + WSL_DIRECTORY, environment);
   }
 
   private static Optional<NvidiaSmi> find(String directories, Map<String, String> environment) {
@@ -114,7 +116,8 @@ final class NvidiaSmi {
             new Gpu(
                 fields.group(1),
                 fields.group(5),
-total, total - free,
+                total,
+                total - free,
                 busy.matches("\\d{1,3}") ? Integer.parseInt(busy) : -1));
       }
     }

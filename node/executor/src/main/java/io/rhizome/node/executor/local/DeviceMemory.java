@@ -16,7 +16,10 @@ final class DeviceMemory {
   /** Memory reserved for running requests. */
   private static final long RESERVE_BYTES = 64 << 20;
 
-  /** GPU memory reserved for running requests and for CUDA's code and state. llama.cpp keeps as much free, and moves layers to the CPU for it. */
+  /**
+   * GPU memory reserved for running requests and for CUDA's code and state. llama.cpp keeps as much
+   * free, and moves layers to the CPU for it.
+   */
   static final long GPU_RESERVE_BYTES = 1L << 30;
 
   private final FreeMemory machine = new FreeMemory();

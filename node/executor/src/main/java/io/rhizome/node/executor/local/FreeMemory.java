@@ -116,8 +116,7 @@ final class FreeMemory {
    * Returns the smallest limit or headroom of a cgroup and its ancestors. The page cache counts as
    * free.
    */
-  private static long left(
-      Path root, String group, GroupNames names, boolean lessUsed) {
+  private static long left(Path root, String group, GroupNames names, boolean lessUsed) {
     long least = UNLIMITED;
     Path end = root.resolve(group.substring(1)).normalize();
     // In a container, the path may belong to another cgroup namespace. Use only the root then.

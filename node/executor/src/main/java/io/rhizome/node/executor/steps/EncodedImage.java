@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param orientation the transform that makes the image upright
  */
 record EncodedImage(
-    ByteBuffer file, Coding coding, int width, int height, int pixelBytes, Orientation orientation) {
+    ByteBuffer file,
+    Coding coding,
+    int width,
+    int height,
+    int pixelBytes,
+    Orientation orientation) {
   /** The maximum size of all pixels of an image: 89 million of 8-bit RGB. */
   static final long MAX_DECODED_BYTES = 256L << 20;
 

@@ -139,7 +139,12 @@ final class JpegFile {
       throw new ImageException(
           "a JPEG of %d components, such as CMYK: convert it to RGB".formatted(components));
     }
-    Frame frame = new Frame(unsigned(from + 5, 2), unsigned(from + 3, 2), components, marker == SOF2 ? Coding.PROGRESSIVE_JPEG : Coding.JPEG);
+    Frame frame =
+        new Frame(
+            unsigned(from + 5, 2),
+            unsigned(from + 3, 2),
+            components,
+            marker == SOF2 ? Coding.PROGRESSIVE_JPEG : Coding.JPEG);
     EncodedImage.requireSize(frame.width(), frame.height(), components);
     return frame;
   }

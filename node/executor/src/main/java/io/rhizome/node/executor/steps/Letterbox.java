@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-
 /**
  * Fits a whole image into a frame, keeps its aspect ratio, and centres it on gray.
  *

@@ -99,7 +99,10 @@ public enum MediaFormat {
   public String advice() {
     return switch (kind) {
       case IMAGE -> "a " + text + " image";
-      case OTHER_IMAGE -> ("AI".indexOf(text.charAt(0)) < 0 ? "a " : "an ") + text + " image; send it as PNG or JPEG";
+      case OTHER_IMAGE ->
+          ("AI".indexOf(text.charAt(0)) < 0 ? "a " : "an ")
+              + text
+              + " image; send it as PNG or JPEG";
       case RECORDING, COMPRESSED_RECORDING -> "a recording as " + text;
     };
   }

@@ -27,12 +27,12 @@ final class NeighbourResampling {
 
     /** Interpolates within a row. The result has 7 binary places. */
     int across(float[] row) {
-      return ((int) row[first] * (ONE - weight) + (int) row[second] * weight) >> 4;
+      return (((int) row[first]) * (ONE - weight) + ((int) row[second]) * weight) >> 4;
     }
 
     /** Interpolates between two results of {@link #across}, and rounds to a whole number. */
     int down(int upper, int lower) {
-      return ((upper * (ONE - weight) >> 16) + (lower * weight >> 16) + 2) >> 2;
+      return (((upper * (ONE - weight)) >> 16) + ((lower * weight) >> 16) + 2) >> 2;
     }
   }
 

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray or colour, baseline or
  * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
  * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
- * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is
- * reduced while it is decoded.
+ * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is reduced
+ * while it is decoded.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
@@ -185,7 +185,11 @@ public final class Preprocess {
       elements.order(ByteOrder.LITTLE_ENDIAN);
       for (int i = 0; i < parsed.size(); i++) {
         ImageSize scaled = scaling.scaled(sizes.get(i));
-        put(scaled(first + i, parsed.get(i), imageBytes, scaled), scaled, parsed.get(i).orientation(), elements);
+        put(
+            scaled(first + i, parsed.get(i), imageBytes, scaled),
+            scaled,
+            parsed.get(i).orientation(),
+            elements);
       }
       lease.keep(elements.capacity());
       good = true;
@@ -230,7 +234,8 @@ public final class Preprocess {
   }
 
   /** Returns the peak memory: the tensor plus the working memory of the largest image. */
-  private long peakBytes(List<EncodedImage> images, ImageSize seen, long imageBytes) throws ImageException {
+  private long peakBytes(List<EncodedImage> images, ImageSize seen, long imageBytes)
+      throws ImageException {
     long all = 0;
     long most = 0;
     for (EncodedImage image : images) {
@@ -255,7 +260,8 @@ public final class Preprocess {
   }
 
   /** Decodes and scales an image in its stored orientation. {@code size} is the upright size. */
-  private float[][] scaled(int index, EncodedImage image, long imageBytes, ImageSize size) throws ImageException {
+  private float[][] scaled(int index, EncodedImage image, long imageBytes, ImageSize size)
+      throws ImageException {
     try {
       Pixels pixels = Pixels.decode(image, image.stepWithin(imageBytes), rgb);
       return image.orientation().swapsSides()

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import static io.rhizome.node.executor.steps.EncodedImage.reduce;
+
 import java.awt.image.DataBuffer;
 import java.awt.image.Raster;
 import java.awt.image.WritableRaster;

@@ -15,7 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param letterbox the frame that the image is fitted into, of that height and width; null for none
  */
 record Scaling(
-    int height, int width, int shortest, int longest, Filter filter, @Nullable ImageSize crop, @Nullable Letterbox letterbox) {
+    int height,
+    int width,
+    int shortest,
+    int longest,
+    Filter filter,
+    @Nullable ImageSize crop,
+    @Nullable Letterbox letterbox) {
   private static final int MAX_SIDE = 1_024;
   private static final int MAX_LONGEST = 2_048;
 
@@ -65,7 +71,8 @@ record Scaling(
     }
     int rows = arguments.integer(0, "height", 1, Math.max(shortest, height));
     int columns = arguments.integer(1, "width", 1, Math.max(shortest, width));
-    return new Scaling(height, width, shortest, longest, filter, new ImageSize(rows, columns), null);
+    return new Scaling(
+        height, width, shortest, longest, filter, new ImageSize(rows, columns), null);
   }
 
   /** Returns whether all images end up with the same size. */

@@ -48,7 +48,8 @@ final class WebpFile {
       } else if (type.equals("EXIF")) {
         ByteBuffer exif = in.slice(at + CHUNK_HEADER_BYTES, length);
         orientation =
-            Orientation.ofExif(exif.position(EncodedImage.startsWith(exif, EXIF) ? EXIF.length : 0));
+            Orientation.ofExif(
+                exif.position(EncodedImage.startsWith(exif, EXIF) ? EXIF.length : 0));
       }
       // The chunks of an animation's frame follow its header.
       at += CHUNK_HEADER_BYTES + (type.equals("ANMF") ? FRAME_HEADER_BYTES : length + length % 2);

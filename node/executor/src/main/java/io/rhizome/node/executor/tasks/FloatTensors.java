@@ -2,7 +2,6 @@
 package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.SmallFloat;
-import java.util.function.IntToDoubleFunction;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.TensorSpec;
@@ -11,6 +10,7 @@ import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.List;
 import java.util.function.DoubleUnaryOperator;
+import java.util.function.IntToDoubleFunction;
 
 /** Reads and writes FP32 tensors. */
 final class FloatTensors {
@@ -33,7 +33,8 @@ final class FloatTensors {
   static ByteBuffer halve(ByteBuffer elements) {
     int count = elements.limit() / Float.BYTES;
     for (int i = 0; i < count; i++) {
-      elements.putShort(i * Short.BYTES, SmallFloat.FP16.encode(elements.getFloat(i * Float.BYTES)));
+      elements.putShort(
+          i * Short.BYTES, SmallFloat.FP16.encode(elements.getFloat(i * Float.BYTES)));
     }
     return elements.limit(count * Short.BYTES);
   }

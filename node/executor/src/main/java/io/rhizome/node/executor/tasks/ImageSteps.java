@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.tasks;
 
-import java.nio.ByteBuffer;
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -16,6 +15,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
@@ -91,7 +91,8 @@ public final class ImageSteps implements ModelTask {
   }
 
   /** Decodes the images, runs the model and converts its outputs. */
-  List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer<List<Tensor>> answer) throws InferenceException {
+  List<Tensor> run(List<Tensor> inputs, ModelCalls model, Answer<List<Tensor>> answer)
+      throws InferenceException {
     return run(ByteStrings.elements(inputs.get(0)), 0, model, answer);
   }
 

@@ -98,7 +98,13 @@ final class ObjectDetection implements ModelTask {
     boolean hasNoObjectClass = row.length > labels.size();
     double[] probabilities = (hasNoObjectClass ? Scale.SOFTMAX : Scale.SIGMOID).apply(row);
     int best = FloatTensors.highest(row, Math.min(labels.size(), row.length));
-    return new DetectedObject(labels.get(best), probabilities[best], box[0] - box[2] / 2, box[1] - box[3] / 2, box[0] + box[2] / 2, box[1] + box[3] / 2);
+    return new DetectedObject(
+        labels.get(best),
+        probabilities[best],
+        box[0] - box[2] / 2,
+        box[1] - box[3] / 2,
+        box[0] + box[2] / 2,
+        box[1] + box[3] / 2);
   }
 
   @Override

@@ -94,7 +94,8 @@ public final class Recording {
 
   private static IllegalArgumentException unknown(@Nullable Exception cause) {
     return new IllegalArgumentException(
-        "neither WAV, AIFF nor AU, nor MP3, M4A, AAC, Ogg, FLAC or WebM; convert it: ffmpeg -i FILE a.wav", cause);
+        "neither WAV, AIFF nor AU, nor MP3, M4A, AAC, Ogg, FLAC or WebM; convert it: ffmpeg -i FILE a.wav",
+        cause);
   }
 
   /**

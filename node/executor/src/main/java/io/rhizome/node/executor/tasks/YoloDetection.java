@@ -50,7 +50,8 @@ final class YoloDetection implements ModelTask {
   private final ImageSteps images;
 
   /** A scored box in pixels of the model's input. */
-  private record Box(int label, double score, double left, double top, double right, double bottom) {
+  private record Box(
+      int label, double score, double left, double top, double right, double bottom) {
     double area() {
       return (right - left) * (bottom - top);
     }

@@ -49,9 +49,7 @@ record YoloExport(List<String> names, Letterbox box, Preprocess steps) {
     requireDetector(metadata);
     TensorSpec input = inputs.get(0);
     List<Long> shape = input.shape();
-    if (inputs.size() != 1
-        || !isFloat(input, 4)
-        || !List.of(-1L, 1L, 3L).contains(shape.get(1))) {
+    if (inputs.size() != 1 || !isFloat(input, 4) || !List.of(-1L, 1L, 3L).contains(shape.get(1))) {
       throw new IllegalArgumentException(
           "its inputs " + inputs + " are not one batch of gray or colour images");
     }

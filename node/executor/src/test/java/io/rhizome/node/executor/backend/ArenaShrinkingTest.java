@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.backend;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

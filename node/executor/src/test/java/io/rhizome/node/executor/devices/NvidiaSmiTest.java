@@ -59,7 +59,8 @@ class NvidiaSmiTest {
 
   @Test
   void asksTheProgramOnThePath() throws Exception {
-    write("case $1 in *memory.total,memory.free,*) ;; *) exit 2 ;; esac; printf 'GPU-1, 8192, 7680, 3, NVIDIA L4\\n'");
+    write(
+        "case $1 in *memory.total,memory.free,*) ;; *) exit 2 ;; esac; printf 'GPU-1, 8192, 7680, 3, NVIDIA L4\\n'");
 
     assertThat(find().read()).containsExactly(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 29, 3));
   }

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
@@ -30,10 +27,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests placement on a GPU reported by a fake nvidia-smi script. */
 class GpuModelsTest {
@@ -90,7 +90,8 @@ class GpuModelsTest {
   /** Sets the used memory of the 8 GiB GPU. */
   private void use(int mib) {
     try {
-      Files.writeString(directory.resolve("gpus"), "GPU-1, 8192, " + (8_192 - mib) + ", 7, NVIDIA L4\n");
+      Files.writeString(
+          directory.resolve("gpus"), "GPU-1, 8192, " + (8_192 - mib) + ", 7, NVIDIA L4\n");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

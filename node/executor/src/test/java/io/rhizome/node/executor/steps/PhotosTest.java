@@ -4,6 +4,7 @@ package io.rhizome.node.executor.steps;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.math.BigInteger;
@@ -42,7 +43,8 @@ class PhotosTest {
 
   @Test
   void reducesALargePng() throws Exception {
-    byte[] png = Images.png(Images.ihdr(8_000, 6_001, 1, 0), Images.idat(1_001 * 6_001), Images.iend());
+    byte[] png =
+        Images.png(Images.ihdr(8_000, 6_001, 1, 0), Images.idat(1_001 * 6_001), Images.iend());
 
     assertThat(Images.decode(png, "gray", 2, 2)).containsOnly(0);
   }
@@ -99,7 +101,14 @@ class PhotosTest {
     String trivial = "1000";
     String only255 = "101" + "11111111";
     String bits =
-        "11110100" + "0".repeat(32) + "00" + "1000" + "0" + only255 + only255 + trivial.repeat(3 + 5 * 65_536);
+        "11110100"
+            + "0".repeat(32)
+            + "00"
+            + "1000"
+            + "0"
+            + only255
+            + only255
+            + trivial.repeat(3 + 5 * 65_536);
     byte[] data = new BigInteger("1" + new StringBuilder(bits).reverse(), 2).toByteArray();
     ByteBuffer file = ByteBuffer.allocate(20 + data.length).order(ByteOrder.LITTLE_ENDIAN);
     file.put("RIFF....WEBPVP8L".getBytes(StandardCharsets.US_ASCII)).putInt(data.length);

@@ -3,6 +3,7 @@ package io.rhizome.node.executor.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.rhizome.node.executor.steps.Letterbox;
 import java.io.IOException;
 import java.util.Map;
