@@ -76,8 +76,8 @@ final class ProgressiveJpeg {
 
   /** Returns an upper bound for the size of the coefficients. */
   static long workingBytes(EncodedImage image) {
-    long columns = reduce(image.width(), BLOCK_SIDE) + MAX_SAMPLING;
-    long rows = reduce(image.height(), BLOCK_SIDE) + MAX_SAMPLING;
+    long columns = (long) reduce(image.width(), BLOCK_SIDE) + MAX_SAMPLING;
+    long rows = (long) reduce(image.height(), BLOCK_SIDE) + MAX_SAMPLING;
     return columns * rows * image.pixelBytes() * KEPT.length * Short.BYTES;
   }
 
