@@ -23,7 +23,9 @@ final class CsvWriter {
 
   /** Prints a row of cells that {@link #text} or {@link #values} made. */
   static void row(PrintWriter out, List<String> cells) {
-    out.println(cells.stream().map(CsvWriter::quote).collect(Collectors.joining(",")));
+    // A command's println would escape the line breaks within cells.
+    out.print(cells.stream().map(CsvWriter::quote).collect(Collectors.joining(",")));
+    out.println();
   }
 
   /** Keeps a user's text, but for a terminal's control codes and an apostrophe before a formula. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.client.calls.JobInput;
+import io.rhizome.node.cli.output.TerminalWriter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.v1.JobResult;
@@ -138,7 +139,7 @@ class JobTextsTest {
     JobResult.Builder second =
         JobResult.newBuilder().setItem(1).setId(items.get(1).getId()).setError("bad");
     StringWriter out = new StringWriter();
-    PrintWriter printer = new PrintWriter(out);
+    PrintWriter printer = new TerminalWriter(out);
 
     try (TextRows.Cursor cursor = rows.open()) {
       ResultTable table = new ResultTable("in.csv", rows.columns(), cursor, true, printer, printer);
