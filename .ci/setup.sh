@@ -70,15 +70,11 @@ start_docker() {
 }
 
 # The clients' versions are pinned; what they depend on may move.
-download_clients_and_image() {
-  renice -n 19 -p "$BASHPID" >/dev/null # Maven leaves a core idle for minutes before the integration tests.
+install_clients_and_engines() {
   python3 -m venv "$work/venv"
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
-  if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
-    deploy/base-image rhizome-base >/dev/null
-  fi
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
   else
@@ -86,7 +82,13 @@ download_clients_and_image() {
   fi
 }
 
-# Starts Docker. Stock clients, a base image and real engines are then made in the background, while Maven compiles.
+make_base_image() {
+  if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
+    deploy/base-image rhizome-base >/dev/null
+  fi
+}
+
+# Starts Docker, and makes the stock clients, the real engines and a base image.
 prepare_tests() {
   start_docker
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
@@ -95,9 +97,12 @@ prepare_tests() {
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"
   export RHIZOME_PLAYWRIGHT_NODE_PATH="$work/npm/node_modules"
   set -m # a process group of its own, which can be stopped as a whole
-  download_clients_and_image &
+  make_base_image &
   preparing=$!
   set +m
+  install_clients_and_engines
+  wait "$preparing"
+  preparing=
 }
 
 # run_tests PROFILE [CLASS#METHOD...]: fails if a test fails, or if any test but the named ones did not run.
