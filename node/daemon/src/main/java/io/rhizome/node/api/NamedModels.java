@@ -49,7 +49,7 @@ public final class NamedModels {
     boolean notFound =
         ApiErrors.unwrap(error) instanceof ModelException failure
             && failure.code() == ModelException.Code.NOT_FOUND;
-    String why = notFound ? missing.whyFilesAway(model, version).orElse(null) : null;
+    String why = notFound ? missing.whyAway(model, version).orElse(null) : null;
     return why == null ? error : new ModelException(ModelException.Code.UNAVAILABLE, why);
   }
 

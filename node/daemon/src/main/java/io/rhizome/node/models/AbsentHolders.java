@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Knows which models the dead and departed nodes served, for as long as the membership remembers
- * those nodes. Thread-safe; does not block.
+ * Knows which models the dead and departed nodes had, for as long as the membership remembers those
+ * nodes. Thread-safe; does not block.
  */
 public final class AbsentHolders {
   private final Supplier<MembershipView> membership;
@@ -25,13 +25,8 @@ public final class AbsentHolders {
     this.membership = membership;
   }
 
-  /** Returns the models that absent nodes served, those of their engines included. */
+  /** Returns the models that absent nodes served or stored, those of their engines included. */
   public Stream<Holding> all() {
-    return servedOrStored().filter(holding -> holding.model().state().isServed());
-  }
-
-  /** As {@link #all}, with the models that they only stored. */
-  Stream<Holding> servedOrStored() {
     return membership.get().members().values().stream()
         .filter(member -> !member.status().usable())
         .flatMap(

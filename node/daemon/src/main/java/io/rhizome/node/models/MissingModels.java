@@ -84,19 +84,9 @@ public final class MissingModels {
                     Code.NOT_FOUND, "no %s: %s".formatted(describe(model, version), reason)));
   }
 
-  /** Returns a message if absent nodes or engines served the model, or if policy names it. */
+  /** Returns a message if absent nodes or engines had the model, or if policy names it. */
   public Optional<String> whyAway(String model, long version) {
-    return whyAway(absent.all(), model, version);
-  }
-
-  /** As {@link #whyAway(String, long)}, for a load, which can also fetch a stored copy. */
-  public Optional<String> whyFilesAway(String model, long version) {
-    return whyAway(absent.servedOrStored(), model, version);
-  }
-
-  private Optional<String> whyAway(
-      Stream<AbsentHolders.Holding> holdings, String model, long version) {
-    List<String> sites = sitesOf(holdings, model, version).toList();
+    List<String> sites = sitesOf(model, version).toList();
     String what = describe(model, version) + " is unavailable: ";
     if (!sites.isEmpty()) {
       return Optional.of(what + "its holders" + at(sites.stream()) + " are away; try again later");
@@ -124,13 +114,13 @@ public final class MissingModels {
         membership.get().members().values().stream()
             .filter(member -> member.status().usable() && serves(member, model, version))
             .map(member -> member.state().labels().getOrDefault("site", ""));
-    String where = at(Stream.concat(usable, sitesOf(absent.all(), model, version)));
+    String where = at(Stream.concat(usable, sitesOf(model, version)));
     return where.isEmpty() ? "" : "; its holders are" + where;
   }
 
-  private static Stream<String> sitesOf(
-      Stream<AbsentHolders.Holding> holdings, String model, long version) {
-    return holdings
+  private Stream<String> sitesOf(String model, long version) {
+    return absent
+        .all()
         .filter(holding -> matches(holding.model(), model, version))
         .map(AbsentHolders.Holding::site);
   }

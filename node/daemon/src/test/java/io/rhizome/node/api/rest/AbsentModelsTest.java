@@ -113,8 +113,13 @@ final class AbsentModelsTest {
 
   @ParameterizedTest
   @MethodSource("calls")
-  void doesNotFindAModelThatWasUnloadedOrNeverExisted(Call call) throws Exception {
-    assertThat(call.send("unloaded").statusCode()).isEqualTo(404);
+  void knowsAModelThatAnAbsentNodeOnlyStored(Call call) throws Exception {
+    assertThat(call.send("unloaded").statusCode()).isEqualTo(503);
+  }
+
+  @ParameterizedTest
+  @MethodSource("calls")
+  void doesNotFindAModelThatNeverExisted(Call call) throws Exception {
     assertThat(call.send("nothing").statusCode()).isEqualTo(404);
   }
 
