@@ -2,7 +2,9 @@
 package io.rhizome.scheduler;
 
 import io.rhizome.gossip.NodeId;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -43,6 +45,14 @@ public interface ClusterView {
    */
   default List<NodeId> relays(NodeId id) {
     return List.of();
+  }
+
+  /**
+   * Returns the prefill of the request that is being routed, at each holder. Empty if the request
+   * has no prompt, or if the view belongs to no request.
+   */
+  default Map<NodeId, Prefill> prefills() {
+    return Collections.emptyMap();
   }
 
   /** Returns the policy rules on where a request may run and be relayed. */

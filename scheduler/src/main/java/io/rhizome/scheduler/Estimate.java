@@ -21,6 +21,11 @@ public record Estimate(long networkNanos, long transferNanos, long queueNanos, l
     return plus(plus(plus(Math.max(0, networkNanos), transferNanos), queueNanos), serviceNanos);
   }
 
+  /** Returns this estimate with the service time of a particular prompt. */
+  Estimate with(Prefill prefill) {
+    return new Estimate(networkNanos, transferNanos, queueNanos, prefill.nanos(serviceNanos));
+  }
+
   /** Returns this estimate without queue time. */
   Estimate whenIdle() {
     return new Estimate(networkNanos, transferNanos, 0, serviceNanos);

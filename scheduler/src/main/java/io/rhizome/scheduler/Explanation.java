@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,6 +45,7 @@ public record Explanation(
    * @param excluded true if the holder is not a candidate
    * @param chosen true if the router chose this holder
    * @param cold true if the model is only on disk; the estimate omits the load time
+   * @param cachedShare the share of the prompt that the holder is expected to have cached
    */
   public record Holder(
       NodeView node,
@@ -52,7 +54,8 @@ public record Explanation(
       String verdict,
       boolean excluded,
       boolean chosen,
-      boolean cold) {}
+      boolean cold,
+      double cachedShare) {}
 
   /**
    * A condition that would change the decision.
@@ -76,19 +79,22 @@ public record Explanation(
     }
     Candidates candidates = Candidates.of(request, view);
     Holders held = view.holders(request.model());
+    Map<NodeId, Prefill> prefills = view.prefills();
     Assessor assessor =
         (node, version, cold) -> {
           boolean chosen = isHolder(decision.action(), node.id(), view.self());
           String objection = chosen ? null : objection(candidates, node, version, cold);
           String verdict = verdicts.getOrDefault(node.id(), NOT_LOOKED_AT);
+          Prefill prefill = prefills.getOrDefault(node.id(), Prefill.TYPICAL);
           return new Holder(
               node,
               version,
-              node.estimate(request.bytes()),
+              node.estimate(request.bytes()).with(prefill),
               objection == null ? verdict : objection,
               objection != null,
               chosen,
-              cold);
+              cold,
+              prefill.cachedShare());
         };
     SortedMap<NodeId, Holder> holders = new TreeMap<>();
     addAll(holders, held.wanted(request.version()), view, false, assessor);

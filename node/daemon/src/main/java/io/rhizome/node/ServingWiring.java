@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.config.HeapShares;
@@ -98,6 +99,7 @@ final class ServingWiring {
                 cluster.membership::doubt,
                 engines,
                 cluster.config.request().streamIdleTimeout(),
+                () -> cluster.enrolled.current().meshKey().orElse(Bytes.EMPTY),
                 withSlowRequests(cluster.config, tracing)),
             policy.access::requireModel,
             routing,

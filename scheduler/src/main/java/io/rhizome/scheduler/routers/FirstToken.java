@@ -7,18 +7,29 @@ import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Estimate;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Prefill;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteDecision;
 import io.rhizome.scheduler.Router;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
  * Chooses the engine with the shortest expected time to first token: network, queue and prefill. A
  * fast engine gets the requests until its queue outweighs its speed.
  *
+ * <p>Only the part of the prompt that an engine has not cached counts as its prefill. A prefill
+ * that repeats what another engine has cached counts twice, because it also delays later requests.
+ * A conversation therefore moves only if that answers clearly sooner.
+ *
  * <p>An idle engine that was never measured is tried first. A load report older than one prefill
  * may have missed arrivals, so such an engine is charged for its occupancy as well. At most {@value
- * #MAX_COMPARED} holders are compared.
+ * #MAX_COMPARED} holders are compared, and the one with the longest cached prefix.
  *
  * <p>State: the last load report of each holder. The cluster view forgets a report after a second,
  * while responses of language models last much longer. Thread-safe.
@@ -37,24 +48,66 @@ public final class FirstToken implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
+    Map<NodeId, Prefill> prefills = view.prefills();
+    List<NodeView> compared = new ArrayList<>(candidates.draw(MAX_COMPARED, random));
+    Optional<NodeView> warmest = warmest(candidates, prefills);
+    if (warmest.isPresent() && compared.stream().noneMatch(isSame(warmest.get()))) {
+      compared.add(warmest.get());
+    }
     return LeastCost.of(
         candidates,
-        candidates.draw(MAX_COMPARED, random),
-        node -> expectedNanos(request, node),
+        compared,
+        node ->
+            expectedNanos(request, node, prefillAt(node, prefills))
+                + warmest.map(warm -> repeatedNanos(request, node, warm, prefills)).orElse(0.0),
         "later first token",
         random);
   }
 
-  private double expectedNanos(Request request, NodeView node) {
-    Load last = reported.of(request.model(), node.id());
-    Estimate estimate = node.estimate(request.bytes());
-    long prefill = Math.max(node.load().serviceNanos(), last.serviceNanos());
-    if (prefill == 0) {
+  private static Predicate<NodeView> isSame(NodeView node) {
+    return other -> other.id().equals(node.id());
+  }
+
+  private static Prefill prefillAt(NodeView node, Map<NodeId, Prefill> prefills) {
+    return prefills.getOrDefault(node.id(), Prefill.TYPICAL);
+  }
+
+  /** Returns the candidate that has most of the prompt cached, if any has some. */
+  private static Optional<NodeView> warmest(Candidates candidates, Map<NodeId, Prefill> prefills) {
+    return prefills.entrySet().stream()
+        .filter(holder -> holder.getValue().cachedBytes() > 0)
+        .flatMap(holder -> candidates.of(holder.getKey()).stream())
+        .max(Comparator.comparingLong(node -> prefillAt(node, prefills).cachedBytes()));
+  }
+
+  private double expectedNanos(Request request, NodeView node, Prefill prefill) {
+    long service = serviceNanos(request, node);
+    if (service == 0) {
       return node.load().queueNanos() + node.load().inFlight() * UNMEASURED_NANOS;
     }
+    Load last = reported.of(request.model(), node.id());
+    Estimate estimate = node.estimate(request.bytes());
     long queue = Math.max(node.load().queueNanos(), last.queueNanos() - node.loadAgeNanos());
-    double unseen = node.loadAgeNanos() > prefill ? node.load().pressure() * prefill : 0;
-    return unseen + estimate.networkNanos() + estimate.transferNanos() + queue + prefill;
+    double unseen = node.loadAgeNanos() > service ? node.load().pressure() * service : 0;
+    return unseen
+        + estimate.networkNanos()
+        + estimate.transferNanos()
+        + queue
+        + prefill.nanos(service);
+  }
+
+  /** Returns the time in which a node would prefill again what the warmest holder has cached. */
+  private double repeatedNanos(
+      Request request, NodeView node, NodeView warmest, Map<NodeId, Prefill> prefills) {
+    long bytes =
+        prefillAt(warmest, prefills).cachedBytes() - prefillAt(node, prefills).cachedBytes();
+    NodeView measured = serviceNanos(request, node) == 0 ? warmest : node;
+    return bytes * prefillAt(measured, prefills).nanosPerByte(serviceNanos(request, measured));
+  }
+
+  private long serviceNanos(Request request, NodeView node) {
+    Load last = reported.of(request.model(), node.id());
+    return Math.max(node.load().serviceNanos(), last.serviceNanos());
   }
 
   @Override

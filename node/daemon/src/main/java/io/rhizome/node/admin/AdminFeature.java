@@ -25,7 +25,7 @@ public final class AdminFeature implements Feature {
             new NamedModels(node.models(), node.names(), node.serving().missing()),
             node.membership(),
             node.status(),
-            new RouteExplainer(node.serving(), node.names(), node.id(), region),
+            new RouteExplainer(node.serving(), node.names(), node.id(), region, node.loops()),
             new LoadSurvey(node.forwarder()),
             overview.survey(),
             node.serving()::nodeLoad,

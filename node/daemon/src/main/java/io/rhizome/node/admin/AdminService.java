@@ -10,6 +10,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.grpc.AccessGuard;
@@ -65,6 +66,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -228,15 +230,34 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
-    ExplainResponse response;
+    // The caches would tell one tenant whether another has sent a given text.
+    Caller caller = AccessGuard.CALLER.get();
+    if (!request.getBody().isEmpty()
+        && caller != null
+        && !caller.tenant().equals(request.getTenant())) {
+      String why =
+          "only an operator may look up a prompt for another tenant; name the tenant '%s'"
+              .formatted(caller.tenant());
+      observer.onError(Status.PERMISSION_DENIED.withDescription(why).asException());
+      return;
+    }
+    CompletableFuture<ExplainResponse> response;
     try {
       response = explainer.explain(request);
     } catch (MalformedException e) {
       observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
       return;
     }
-    observer.onNext(response);
-    observer.onCompleted();
+    var unused =
+        response.whenComplete(
+            (explained, defect) -> {
+              if (defect == null) {
+                observer.onNext(explained);
+                observer.onCompleted();
+              } else {
+                observer.onError(defect);
+              }
+            });
   }
 
   @Override

@@ -4,6 +4,7 @@ package io.rhizome.node.admin;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.ingress.RequestHints;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
@@ -12,10 +13,12 @@ import io.rhizome.scheduler.Explanation;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteDecision.Action;
+import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;
 import io.rhizome.v1.ExplainedHolder;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Explains how a request would be routed. Thread-safe. */
@@ -26,20 +29,24 @@ public final class RouteExplainer {
   private final ModelNames names;
   private final NodeId self;
   private final String region;
+  private final EventLoops loops;
 
   /**
    * Creates an explainer.
    *
    * @param region this node's region, the default origin of requests
    */
-  public RouteExplainer(Serving serving, ModelNames names, NodeId self, String region) {
+  public RouteExplainer(
+      Serving serving, ModelNames names, NodeId self, String region, EventLoops loops) {
+    this.loops = loops;
     this.serving = serving;
     this.names = names;
     this.self = self;
     this.region = region;
   }
 
-  ExplainResponse explain(ExplainRequest asked) throws MalformedException {
+  /** Takes time linear in the size of the body, and then waits for the holders without blocking. */
+  CompletableFuture<ExplainResponse> explain(ExplainRequest asked) throws MalformedException {
     if (asked.getModel().isEmpty()) {
       throw new MalformedException("model is missing");
     }
@@ -50,12 +57,23 @@ public final class RouteExplainer {
         RequestHints.of(asked.getPriority().isEmpty() ? null : asked.getPriority(), null);
     Target target = names.current(asked.getModel(), asked.getVersion());
     String origin = asked.getOrigin().isEmpty() ? region : asked.getOrigin();
+    long usualBytes = asked.getBody().isEmpty() ? DEFAULT_BYTES : asked.getBody().size();
     Request request =
         target
-            .entering(asked.getBytes() == 0 ? DEFAULT_BYTES : asked.getBytes())
+            .entering(asked.getBytes() == 0 ? usualBytes : asked.getBytes())
             .withPriority(hints.priority())
             .withClient(new Request.Client(asked.getTenant(), origin, ""));
-    return response(request, serving.explain(request));
+    if (asked.getBody().isEmpty()) {
+      return CompletableFuture.completedFuture(response(request, serving.explain(request)));
+    }
+    Prompt prompt = serving.promptReader().read(asked.getBody().toByteArray(), asked.getTenant());
+    if (prompt.isEmpty()) {
+      throw new MalformedException(
+          "the body has no prompt; give a JSON object with 'messages', 'prompt' or 'input'");
+    }
+    return serving
+        .explain(request, prompt, loops.timers())
+        .thenApply(explanation -> response(request, explanation));
   }
 
   private ExplainResponse response(Request request, Explanation explanation) {
@@ -99,6 +117,7 @@ public final class RouteExplainer {
         .setVersion(holder.version())
         .setVerdict(holder.verdict())
         .setExcluded(holder.excluded())
+        .setCachedShare(holder.cachedShare())
         .setNetworkMicros(micros(estimate.networkNanos()))
         .setTransferMicros(micros(estimate.transferNanos()))
         .setQueueMicros(micros(estimate.queueNanos()))

@@ -11,6 +11,7 @@ import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.Admission;
+import io.rhizome.scheduler.admission.EnginePace;
 import io.rhizome.scheduler.admission.EngineSlots;
 import io.rhizome.scheduler.admission.Ticket;
 import java.util.ArrayList;

@@ -24,6 +24,7 @@ import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.node.serving.names.TrialRequest;
 import io.rhizome.node.serving.reply.Reply;
 import io.rhizome.node.serving.reply.StreamReply;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -220,9 +221,11 @@ public final class Ingress {
       boolean usesTokens,
       TrialRequest trial,
       StreamReply reply) {
+    Prompt prompt =
+        parts.serving().promptReader().read(inbound.message(), request.caller().tenant());
     request.call.set(
         parts.serving().stream(
-            inbound,
+            inbound.withPrompt(prompt),
             new AccountedStream(parts, inbound, usesTokens, request.handOver(), trial, reply)));
   }
 

@@ -14,6 +14,8 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.prompts.CacheReport;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,11 @@ public interface Forwarder {
    * Calls are never concurrent.
    */
   interface StreamResult extends Failures {
+    /** The prompt of the request, which the peer adds to its estimate of its cache. */
+    default Prompt prompt() {
+      return Prompt.NONE;
+    }
+
     /** An engine began to answer; see {@link StreamReply#onHead}. */
     void onHead(int status, Map<String, String> headers);
 
@@ -104,6 +111,14 @@ public interface Forwarder {
 
   /** Receives the result of a load probe. */
   interface LoadAnswer {
+    /** The prompt that the probe asks about. */
+    default Prompt prompt() {
+      return Prompt.NONE;
+    }
+
+    /** Receives the answer about the prompt, before {@link #onLoad}. Nodes of 0.2 give none. */
+    default void onCache(CacheReport report, Load load) {}
+
     /** The peer has these GPUs. Called before {@link #onLoad} if no model was named. */
     default void onGpus(List<Gpu> gpus) {}
 

@@ -4,6 +4,7 @@ package io.rhizome.node.serving;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.runtime.Timers;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.Prompt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,14 +16,31 @@ import org.jspecify.annotations.Nullable;
  *     {@link Long#MAX_VALUE} for none
  * @param timers the timers of the request's connection
  * @param caller the caller's trace context; null if there is none
+ * @param prompt the hashes of the prompt, as the entry node computed them
  */
 public record InboundStream(
     EngineRequest message,
     Request request,
     long deadlineNanos,
     Timers timers,
-    @Nullable TraceContext caller) {
+    @Nullable TraceContext caller,
+    Prompt prompt) {
+  /** Creates a request whose prompt is unknown. */
+  public InboundStream(
+      EngineRequest message,
+      Request request,
+      long deadlineNanos,
+      Timers timers,
+      @Nullable TraceContext caller) {
+    this(message, request, deadlineNanos, timers, caller, Prompt.NONE);
+  }
+
+  /** Returns a copy with the given prompt. */
+  public InboundStream withPrompt(Prompt read) {
+    return new InboundStream(message, request, deadlineNanos, timers, caller, read);
+  }
+
   InboundStream with(EngineRequest other) {
-    return new InboundStream(other, request, deadlineNanos, timers, caller);
+    return new InboundStream(other, request, deadlineNanos, timers, caller, prompt);
   }
 }

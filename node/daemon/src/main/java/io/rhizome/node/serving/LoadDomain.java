@@ -5,6 +5,8 @@ import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.PromptHistory;
 import java.util.function.LongFunction;
 
 /**
@@ -14,9 +16,16 @@ import java.util.function.LongFunction;
  * @param peers the peer statistics collected from this domain's requests
  * @param probes probes the peers' load in this domain
  * @param ownLoad this node's load in this domain
+ * @param cache the prompts that this node's engines have cached
+ * @param prompts the prompts that this node sent to peers
  */
 record LoadDomain(
-    ClusterViewBuilder views, Peers peers, LoadProbes probes, LongFunction<Load> ownLoad) {
+    ClusterViewBuilder views,
+    Peers peers,
+    LoadProbes probes,
+    LongFunction<Load> ownLoad,
+    EngineCache cache,
+    PromptHistory prompts) {
   /** Returns the cluster view with this domain's load. */
   ClusterView view(long nowNanos) {
     return views.current(nowNanos, peers, ownLoad);

@@ -7,7 +7,10 @@ import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.node.serving.view.RouterPayloads;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
+import io.rhizome.scheduler.prompts.CacheReport;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -59,16 +62,29 @@ final class LoadProbes {
 
   /** Probes peers on behalf of a router, except those that were probed recently. */
   void probe(List<NodeId> wanted, String model, String router) {
-    peers.toAsk(clock.getAsLong(), wanted).forEach(peer -> probe(peer, model, router, () -> {}));
+    peers
+        .toAsk(clock.getAsLong(), wanted)
+        .forEach(peer -> probe(peer, model, router, CacheQuestion.NONE));
   }
 
   /** Probes ejected peers to detect their recovery. Call a few times a second. */
   void tick() {
-    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, "", () -> {}));
+    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, "", CacheQuestion.NONE));
   }
 
-  /** Probes one peer now, and runs {@code done} after its report or its failure is recorded. */
-  void probe(NodeId peer, String model, String router, Runnable done) {
+  /**
+   * The part of a probe that serves one request.
+   *
+   * @param onCache receives the peer's answer about the prompt, if it gives one
+   * @param done runs after the peer's load or its failure is recorded
+   */
+  record CacheQuestion(Prompt prompt, BiConsumer<CacheReport, Load> onCache, Runnable done) {
+    static final CacheQuestion NONE =
+        new CacheQuestion(Prompt.NONE, (report, load) -> {}, () -> {});
+  }
+
+  /** Probes one peer now. */
+  void probe(NodeId peer, String model, String router, CacheQuestion question) {
     long askedAt = clock.getAsLong();
     forwarder.probeLoad(
         peer,
@@ -76,19 +92,29 @@ final class LoadProbes {
         router,
         new Forwarder.LoadAnswer() {
           @Override
+          public Prompt prompt() {
+            return question.prompt();
+          }
+
+          @Override
+          public void onCache(CacheReport report, Load load) {
+            question.onCache().accept(report, load);
+          }
+
+          @Override
           public void onLoad(Load load, HopReport.@Nullable Payload payload) {
             peers.onLoad(clock.getAsLong(), askedAt, peer, model, load);
             if (payload != null) {
               payloads.onPayload(peer, model, RouterPayloads.read(payload));
             }
-            done.run();
+            question.done().run();
           }
 
           @Override
           public void onNoResponse(String why) {
             log.debug("{} did not answer the load probe: {}", view.nameOf(peer), why);
             boolean unused = peers.onFailure(clock.getAsLong(), peer, false);
-            done.run();
+            question.done().run();
           }
         });
   }

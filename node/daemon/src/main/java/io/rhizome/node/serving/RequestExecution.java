@@ -40,7 +40,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   final Tracing.@Nullable Span span;
   final SynchronizationContext context =
       new SynchronizationContext((thread, error) -> onDefect(error));
-  private final LoadDomain domain;
+  final LoadDomain domain;
   private final Timers timers;
   private final Runnable release;
   private final long startedNanos;
@@ -131,7 +131,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   }
 
   @Override
-  public final ClusterView view() {
+  public ClusterView view() {
     return domain.view(node.clock().getAsLong());
   }
 

@@ -2,6 +2,7 @@
 package io.rhizome.node.serving;
 
 import io.grpc.Metadata;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
@@ -37,10 +38,17 @@ import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Router;
+import io.rhizome.scheduler.prompts.CacheReport;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.PrefixIndex;
+import io.rhizome.scheduler.prompts.Prompt;
+import io.rhizome.scheduler.prompts.PromptHistory;
+import io.rhizome.scheduler.prompts.PromptLookup;
 import io.rhizome.scheduler.resilience.Resilience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -83,6 +91,8 @@ public final class Serving {
   private final RequestCounters counters;
   private final AtomicInteger activeRequests = new AtomicInteger();
   private final WaitingStreams waitingStreams;
+  private final PrefixIndex prefixes = new PrefixIndex();
+  private final PromptReader promptReader;
   private final LongSupplier clock;
   private final @Nullable Tracing tracing;
   private final ModelAccess access;
@@ -102,6 +112,7 @@ public final class Serving {
    * @param onUnreachable called, on any thread, with each peer that could not be reached
    * @param engines the engines attached to this node
    * @param streamIdleTimeout the time without progress after which a stream ends
+   * @param meshKey the key of the hashes of prompts
    * @param tracing null if tracing is off
    */
   public record Dependencies(
@@ -113,6 +124,7 @@ public final class Serving {
       Consumer<NodeId> onUnreachable,
       AttachedEngines engines,
       Duration streamIdleTimeout,
+      Supplier<Bytes> meshKey,
       @Nullable Tracing tracing) {}
 
   /**
@@ -139,6 +151,7 @@ public final class Serving {
     this.forwarder = dependencies.forwarder();
     this.engines = dependencies.engines();
     this.tracing = dependencies.tracing();
+    this.promptReader = new PromptReader(dependencies.meshKey());
     this.access = access;
     this.routing = routing;
     this.clock = clock;
@@ -200,7 +213,14 @@ public final class Serving {
       String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> onUnreachable) {
     LoadProbes probes =
         new LoadProbes(model, known, payloads, view, forwarder, onUnreachable, clock);
-    return new LoadDomain(view, known, probes, ownLoad);
+    EngineCache cache = new EngineCache(prefixes, model);
+    return new LoadDomain(
+        view,
+        known,
+        probes,
+        model.isEmpty() ? ownLoad : nowNanos -> cache.weigh(ownLoad.apply(nowNanos)),
+        cache,
+        new PromptHistory(prefixes, model));
   }
 
   /**
@@ -267,7 +287,8 @@ public final class Serving {
             applyLimits(ResponseAffinity.apply(inbound, membership.get()), limits),
             applyLimits(inbound.deadlineNanos(), limits),
             inbound.timers(),
-            inbound.caller());
+            inbound.caller(),
+            inbound.prompt());
     activeRequests.incrementAndGet();
     StreamExecution execution =
         new StreamExecution(
@@ -482,6 +503,27 @@ public final class Serving {
   /** Explains how a request would be routed now, without sending it. */
   public Explanation explain(Request request) {
     return Explanation.of(request, view(request), router(request), random.get());
+  }
+
+  /** Like {@link #explain(Request)}, after asking the holders what they have cached of a prompt. */
+  public CompletableFuture<Explanation> explain(Request request, Prompt prompt, Timers timers) {
+    domains.onStream(request.model(), membership.get());
+    LoadDomain domain = domains.of(request.model());
+    PromptLookup lookup = new PromptLookup(prompt, domain.prompts());
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    LoadRefresh.run(domain, request, lookup, timers, clock.getAsLong(), () -> asked.complete(null));
+    return asked.thenApply(
+        done -> Explanation.of(request, lookup.over(view(request)), router(request), random.get()));
+  }
+
+  /** Returns what this node's engines are expected to have cached of a prompt. */
+  public CacheReport cached(String model, Prompt prompt) {
+    return domains.of(model).cache().report(prompt);
+  }
+
+  /** Reads the prompts of requests that enter here. */
+  public PromptReader promptReader() {
+    return promptReader;
   }
 
   /** The usable nodes that hold a model. */

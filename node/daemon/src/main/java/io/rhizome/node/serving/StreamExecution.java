@@ -13,12 +13,18 @@ import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
 import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.node.serving.stats.ModelCounters;
+import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.DispatchError;
+import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Step;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.Prompt;
+import io.rhizome.scheduler.prompts.PromptLookup;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +39,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   private final Runnable onWaitEnded;
 
   private final Requester requester;
+  private final PromptLookup lookup;
 
   /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
   private StreamHandle call = StreamHandle.NONE;
@@ -62,6 +69,12 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     this.reply = reply;
     this.onWaitEnded = onWaitEnded;
     this.requester = requester;
+    this.lookup = new PromptLookup(inbound.prompt(), domain.prompts());
+  }
+
+  @Override
+  public ClusterView view() {
+    return lookup.over(super.view());
   }
 
   @Override
@@ -70,7 +83,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     if (inbound.request().isEntering()) {
       context.execute(this::watchIdle);
       LoadRefresh.run(
-          node.domains().of(inbound.request().model()), inbound, lastProgressNanos, super::start);
+          domain, inbound.request(), lookup, inbound.timers(), lastProgressNanos, super::start);
     } else {
       super.start();
     }
@@ -196,6 +209,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   private final class Local extends Attempt implements EngineListener {
     private final Step.RunHere step;
     private StreamHandle engine = StreamHandle.NONE;
+    private Runnable endTurn = () -> {};
 
     Local(Step.RunHere step) {
       super(step);
@@ -205,13 +219,17 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
     @Override
     protected void begin() {
       String model = inbound.request().model();
+      Load load = domain.ownLoad().apply(node.clock().getAsLong());
+      EngineCache.Turn turn = domain.cache().begin(inbound.prompt(), load);
+      endTurn = turn::onEnded;
+      EngineListener observed = new CacheObserver(turn, this);
       if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
-        ModelServerRun run = new ModelServerRun(node, inbound, requester, step, context, this);
+        ModelServerRun run = new ModelServerRun(node, inbound, requester, step, context, observed);
         engine = run;
         run.begin();
       } else {
         ModelCounters counters = node.counters().model(model, step.version());
-        EngineListener counted = new CountedReply(this, counters, node.clock(), () -> {});
+        EngineListener counted = new CountedReply(observed, counters, node.clock(), () -> {});
         engine = node.engines().call(model, inbound.message(), requester, counted);
       }
       begun(engine);
@@ -219,6 +237,7 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
     @Override
     protected void cancel() {
+      endTurn.run();
       engine.cancel();
     }
 
@@ -257,8 +276,16 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
   /** An attempt at a peer, which passes the answer of its engine on. */
   private final class Remote extends RemoteAttempt implements Forwarder.StreamResult {
+    private final NodeId holder;
+
     Remote(Step.Forward step) {
       super(StreamExecution.this, step);
+      this.holder = Objects.requireNonNullElse(step.target(), step.to());
+    }
+
+    @Override
+    public Prompt prompt() {
+      return inbound.prompt();
     }
 
     @Override
@@ -270,6 +297,9 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
 
     @Override
     public void onHead(int status, Map<String, String> headers) {
+      if (status < CacheObserver.FIRST_ERROR_STATUS) {
+        domain.prompts().onAnswered(holder, inbound.prompt());
+      }
       context.execute(() -> StreamExecution.this.onHead(this, status, headers));
     }
 

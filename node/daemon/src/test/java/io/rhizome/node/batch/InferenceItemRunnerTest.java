@@ -4,6 +4,7 @@ package io.rhizome.node.batch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -123,6 +124,7 @@ class InferenceItemRunnerTest {
             peer -> {},
             AttachedEngines.NONE,
             Duration.ofMinutes(10),
+            () -> Bytes.EMPTY,
             null),
         (tenant, names) -> {},
         routing,

@@ -3,6 +3,7 @@ package io.rhizome.node.serving;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -13,6 +14,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
@@ -32,6 +34,7 @@ import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -141,6 +144,7 @@ final class ServingFixture {
                 doubted::add,
                 engines,
                 STREAM_IDLE,
+                () -> Bytes.EMPTY,
                 tracing),
             (tenant, names) -> access.requireModel(tenant, names),
             routing,
@@ -288,13 +292,18 @@ final class ServingFixture {
   }
 
   StreamClient stream(List<NodeId> visited, long deadlineNanos) {
+    return stream(visited, deadlineNanos, Prompt.NONE);
+  }
+
+  StreamClient stream(List<NodeId> visited, long deadlineNanos, Prompt prompt) {
     Request request =
         Request.entering("digits", 0, CHAT.body().length)
             .withPath(new Request.Path(visited, 4, null))
             .withClient(new Request.Client("acme", "eu", ""));
     StreamClient client = new StreamClient();
     client.call =
-        serving.stream(new InboundStream(CHAT, request, deadlineNanos, timers, caller), client);
+        serving.stream(
+            new InboundStream(CHAT, request, deadlineNanos, timers, caller, prompt), client);
     return client;
   }
 

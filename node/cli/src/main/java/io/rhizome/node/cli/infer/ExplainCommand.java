@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.infer;
 
+import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
@@ -12,13 +13,20 @@ import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.ExplainedChange;
 import io.rhizome.v1.ExplainedHolder;
 import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -29,6 +37,9 @@ import picocli.CommandLine.Spec;
     name = "explain",
     description = "Show how a request for a model would be routed, without sending it.")
 public final class ExplainCommand implements Callable<Integer> {
+  /** Leaves room for the other fields in the 256 KiB that a node accepts. */
+  private static final int MAX_BODY_BYTES = 250 << 10;
+
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
 
@@ -64,6 +75,13 @@ public final class ExplainCommand implements Callable<Integer> {
 
   @Option(names = "--bytes", paramLabel = "N", description = "The request's size (default: 1000).")
   long bytes;
+
+  @Option(
+      names = "--body",
+      paramLabel = "FILE",
+      description =
+          "The JSON body of a chat or completion; shows the share that engines have cached.")
+  @Nullable Path body;
 
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
@@ -104,10 +122,29 @@ public final class ExplainCommand implements Callable<Integer> {
                 .setTenant(tenant)
                 .setPriority(priority)
                 .setBytes(bytes)
+                .setBody(readBody())
                 .build());
   }
 
-  private static void print(ExplainResponse response, PrintWriter out) {
+  private ByteString readBody() {
+    if (body == null) {
+      return ByteString.EMPTY;
+    }
+    try (InputStream in = Files.newInputStream(body)) {
+      byte[] read = in.readNBytes(MAX_BODY_BYTES + 1);
+      if (read.length == 0 || read.length > MAX_BODY_BYTES) {
+        throw new ParameterException(
+            spec.commandLine(),
+            "--body: %s must have 1 to %d bytes".formatted(body, MAX_BODY_BYTES));
+      }
+      return ByteString.copyFrom(read);
+    } catch (IOException e) {
+      throw new ParameterException(
+          spec.commandLine(), "--body: " + body + " is not a readable file", e);
+    }
+  }
+
+  private void print(ExplainResponse response, PrintWriter out) {
     if (response.getHoldersCount() > 0) {
       Table table =
           new Table(
@@ -132,10 +169,19 @@ public final class ExplainCommand implements Callable<Integer> {
       }
       table.print(out);
     }
+    if (body != null && response.getHoldersCount() > 0) {
+      out.println("cached share of the prompt: " + cachedShares(response));
+    }
     out.println(outcome(response));
     for (ExplainedChange change : response.getChangesList()) {
       out.println(change.getName() + " would be chosen " + change.getCondition());
     }
+  }
+
+  private static String cachedShares(ExplainResponse response) {
+    return response.getHoldersList().stream()
+        .map(holder -> holder.getName() + " " + Math.round(100 * holder.getCachedShare()) + "%")
+        .collect(Collectors.joining(", "));
   }
 
   private static String outcome(ExplainResponse response) {

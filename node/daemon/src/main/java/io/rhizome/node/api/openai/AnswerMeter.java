@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.openai;
 
+import io.rhizome.node.engines.call.TokenReader;
+
 /**
  * Measures the token counts and timing of one response. If the engine reports no usage, each chunk
  * counts as one token.

@@ -36,6 +36,8 @@ import io.rhizome.node.serving.reply.GrpcReply;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.CacheReport;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
@@ -109,6 +111,14 @@ public final class ForwardService {
     if (payload != null) {
       answer.setWord(payload.bytes());
     }
+    if (request.hasPrompt()) {
+      CacheReport cache =
+          serving.cached(request.getModel(), PromptMessages.fromMessage(request.getPrompt()));
+      answer
+          .getCacheBuilder()
+          .setCachedBytes(cache.cachedBytes())
+          .setTypicalBytes(cache.typicalBytes());
+    }
     if (request.getModel().isEmpty()) {
       answer.addAllGpus(GpuMessages.toMessages(serving.nodeLoad().gpus()));
     }
@@ -141,7 +151,10 @@ public final class ForwardService {
   }
 
   private StreamHandle stream(
-      EngineRequest message, Metadata headers, ServerCall<StreamRequest, StreamResponse> call) {
+      EngineRequest message,
+      Prompt prompt,
+      Metadata headers,
+      ServerCall<StreamRequest, StreamResponse> call) {
     long arrived = System.nanoTime();
     HopMetadata hop;
     try {
@@ -155,7 +168,8 @@ public final class ForwardService {
     long deadline = budget > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : arrived + budget;
     Request request = request(hop, message.body().length);
     return serving.stream(
-        new InboundStream(message, request, deadline, loops.timers(), serving.caller(headers)),
+        new InboundStream(
+            message, request, deadline, loops.timers(), serving.caller(headers), prompt),
         new GrpcStreamReply(
             call,
             headers.containsKey(GrpcStreamReply.TAKES_ERRORS),

@@ -8,12 +8,14 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.opentelemetry.api.trace.Tracer;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GetLoadRequest;
 import io.rhizome.mesh.v1.GetLoadResponse;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.mesh.v1.PromptCache;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -27,6 +29,7 @@ import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.serving.Forwarder;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.prompts.CacheReport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -132,11 +135,17 @@ public final class GrpcForwarder implements Forwarder {
 
   @Override
   public void probeLoad(NodeId peer, String model, String router, LoadAnswer answer) {
-    GetLoadRequest probe = GetLoadRequest.newBuilder().setModel(model).setRouter(router).build();
+    GetLoadRequest.Builder probe = GetLoadRequest.newBuilder().setModel(model).setRouter(router);
+    if (!answer.prompt().isEmpty()) {
+      probe.setPrompt(PromptMessages.toMessage(answer.prompt()));
+    }
     var unused =
         calls
             .call(
-                peer, ForwardServiceGrpc.getGetLoadMethod(), probe, PeerCalls.within(PROBE_TIMEOUT))
+                peer,
+                ForwardServiceGrpc.getGetLoadMethod(),
+                probe.build(),
+                PeerCalls.within(PROBE_TIMEOUT))
             .whenComplete(
                 (load, error) -> {
                   if (error == null) {
@@ -163,9 +172,13 @@ public final class GrpcForwarder implements Forwarder {
   private static void report(GetLoadResponse load, String router, LoadAnswer answer) {
     answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
     answer.onEngineNames(load.getEngineNamesList());
-    answer.onLoad(
-        new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos()),
-        HopReport.Payload.of(router, load.getWord()));
+    Load reported =
+        new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos());
+    if (load.hasCache()) {
+      PromptCache cache = load.getCache();
+      answer.onCache(new CacheReport(cache.getCachedBytes(), cache.getTypicalBytes()), reported);
+    }
+    answer.onLoad(reported, HopReport.Payload.of(router, load.getWord()));
   }
 
   /** Charges a response to the memory budget while it arrives. */

@@ -46,6 +46,7 @@ final class StreamCaller extends ClientCall.Listener<StreamResponse> implements 
     call.request(Integer.MAX_VALUE);
     call.sendMessage(
         StreamRequest.newBuilder()
+            .setPrompt(PromptMessages.toMessage(result.prompt()))
             .setRequest(
                 HttpRequest.newBuilder()
                     .setMethod(request.method())

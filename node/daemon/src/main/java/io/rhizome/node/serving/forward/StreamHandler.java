@@ -11,6 +11,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.scheduler.prompts.Prompt;
 import org.jspecify.annotations.Nullable;
 
 /** Receives forwarded requests whose responses are streamed. */
@@ -22,7 +23,10 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
   interface Body {
     /** Begins to serve a request, and ends the call itself, with a {@link GrpcStreamReply}. */
     StreamHandle serve(
-        EngineRequest request, Metadata headers, ServerCall<StreamRequest, StreamResponse> call);
+        EngineRequest request,
+        Prompt prompt,
+        Metadata headers,
+        ServerCall<StreamRequest, StreamResponse> call);
   }
 
   StreamHandler(Body body) {
@@ -60,7 +64,8 @@ final class StreamHandler implements ServerCallHandler<StreamRequest, StreamResp
                 http.getPath(),
                 http.getHeadersMap(),
                 http.getBody().toByteArray());
-        engine = body.serve(request, headers, call);
+        engine =
+            body.serve(request, PromptMessages.fromMessage(message.getPrompt()), headers, call);
         running = engine;
       }
       if (message.getChunks() > 0) {

@@ -3,6 +3,7 @@ package io.rhizome.node.api.openai;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.engines.call.TokenReader;
 import io.rhizome.node.fuzz.ParserContract;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;

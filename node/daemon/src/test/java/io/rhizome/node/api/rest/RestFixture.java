@@ -3,6 +3,7 @@ package io.rhizome.node.api.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -156,6 +157,7 @@ final class RestFixture implements AutoCloseable {
                 peer -> {},
                 engines,
                 Duration.ofMinutes(10),
+                () -> Bytes.EMPTY,
                 null),
             access::requireModel,
             new PlainRouting(),

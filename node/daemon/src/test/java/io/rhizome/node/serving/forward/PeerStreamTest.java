@@ -95,7 +95,7 @@ class PeerStreamTest {
   private StreamCaller call() throws Exception {
     StreamHandler handler =
         new StreamHandler(
-            (request, headers, call) -> {
+            (request, prompt, headers, call) -> {
               requests.add(request);
               reply = new GrpcStreamReply(call, true, error -> trailers());
               return new StreamHandle() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.openai;
+package io.rhizome.node.engines.call;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,6 +13,7 @@ import java.util.Deque;
  *
  * <pre>
  * usage.*                         OpenAI, Anthropic
+ * usage.*_tokens_details.*        OpenAI's cached tokens
  * response.usage.*                OpenAI's Responses API, streamed
  * message.usage.*                 Anthropic, streamed
  * prompt_eval_count, eval_count   Ollama
@@ -22,7 +23,7 @@ import java.util.Deque;
  * <p>If a stream reports a count several times, the largest value is used. The reader keeps a few
  * dozen bytes, and accepts any input: it does not validate JSON. Not thread-safe.
  */
-final class TokenReader {
+public final class TokenReader {
   /** Longer than any name that is looked for, so that a truncated name matches none. */
   private static final int MAX_NAME_LENGTH = 32;
 
@@ -51,7 +52,10 @@ final class TokenReader {
     /** The message or response that an event wraps. */
     WRAPPED,
     USAGE,
+    /** The details of the input tokens. */
+    DETAILS,
     INPUT,
+    CACHED,
     CACHE_READ,
     CACHE_WRITTEN,
     OUTPUT,
@@ -59,7 +63,7 @@ final class TokenReader {
     OTHER;
 
     boolean isObject() {
-      return this == ROOT || this == WRAPPED || this == USAGE;
+      return this == ROOT || this == WRAPPED || this == USAGE || this == DETAILS;
     }
 
     boolean isCount() {
@@ -69,7 +73,9 @@ final class TokenReader {
     /** Returns the position of a member of the object at this position. */
     Position member(String name) {
       return switch (name) {
-        case "usage" -> this == USAGE ? OTHER : USAGE;
+        case "usage" -> this == ROOT || this == WRAPPED ? USAGE : OTHER;
+        case "prompt_tokens_details", "input_tokens_details" -> this == USAGE ? DETAILS : OTHER;
+        case "cached_tokens" -> this == DETAILS ? CACHED : OTHER;
         case "message", "response" -> this == ROOT ? WRAPPED : OTHER;
         case "prompt_eval_count", "tokens_evaluated" -> this == ROOT ? INPUT : OTHER;
         case "eval_count", "tokens_predicted" -> this == ROOT ? OUTPUT : OTHER;
@@ -85,7 +91,7 @@ final class TokenReader {
 
   private State state = State.LINE_START;
 
-  /** The open objects that can hold a count, innermost first. There are at most three. */
+  /** The open objects that can hold a count, innermost first. There are at most four. */
   private final Deque<Position> open = new ArrayDeque<>();
 
   /** The number of other open objects and arrays, inside the innermost of {@link #open}. */
@@ -103,6 +109,7 @@ final class TokenReader {
   private long count;
   private int input = -1;
   private int output = -1;
+  private int cached = -1;
 
   /** Anthropic's API leaves cached tokens out of the input; OpenAI's includes them. */
   private int cacheRead;
@@ -111,7 +118,7 @@ final class TokenReader {
   private boolean background;
 
   /** Reads the next bytes of the answer. */
-  void read(byte[] chunk) {
+  public void read(byte[] chunk) {
     // No byte of a UTF-8 sequence is an ASCII character, so the text needs no decoding.
     for (byte each : chunk) {
       read((char) (each & 0xff));
@@ -217,7 +224,11 @@ final class TokenReader {
     int tokens = (int) count;
     switch (next) {
       case INPUT -> input = Math.max(input, tokens);
-      case CACHE_READ -> cacheRead = Math.max(cacheRead, tokens);
+      case CACHED -> cached = Math.max(cached, tokens);
+      case CACHE_READ -> {
+        cacheRead = Math.max(cacheRead, tokens);
+        cached = Math.max(cached, tokens);
+      }
       case CACHE_WRITTEN -> cacheWritten = Math.max(cacheWritten, tokens);
       default -> output = Math.max(output, tokens);
     }
@@ -235,17 +246,22 @@ final class TokenReader {
   }
 
   /** The input tokens, or -1 if the engine reported none. */
-  int input() {
+  public int input() {
     return input < 0 ? input : input + cacheRead + cacheWritten;
   }
 
   /** Returns whether the answer is a response that the engine computed in the background. */
-  boolean isBackground() {
+  public boolean isBackground() {
     return background;
   }
 
+  /** The input tokens that the engine took from its cache, or -1 if it reported none. */
+  public int cached() {
+    return cached;
+  }
+
   /** The output tokens, or -1 if the engine reported none. */
-  int output() {
+  public int output() {
     return output;
   }
 }

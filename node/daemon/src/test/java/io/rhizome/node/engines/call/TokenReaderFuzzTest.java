@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.api.openai;
+package io.rhizome.node.engines.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

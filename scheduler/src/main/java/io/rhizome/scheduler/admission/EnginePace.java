@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.engines;
+package io.rhizome.scheduler.admission;
 
 import io.rhizome.scheduler.Load;
 
@@ -14,7 +14,7 @@ import io.rhizome.scheduler.Load;
  * For such requests the delay that each one ahead has caused is measured: a whole service time at
  * an engine with one slot, and nearly none at one that batches.
  */
-final class EnginePace {
+public final class EnginePace {
   /** The estimate of an idle engine decays, so that one long prompt does not exclude it forever. */
   private static final double HALF_LIFE_NANOS = 300e9;
 
@@ -53,7 +53,7 @@ final class EnginePace {
    * @param prefillsAhead how many of the others had no token yet
    * @param waitedNanos the time to first token
    */
-  void onBegin(int running, int prefillsAhead, long waitedNanos) {
+  public void onBegin(int running, int prefillsAhead, long waitedNanos) {
     answering++;
     slots = Math.max(slots, answering);
     if (running <= slots && prefillsAhead == 0) {
@@ -62,7 +62,7 @@ final class EnginePace {
   }
 
   /** Records the first byte of an answer, after {@link #onBegin} and with the same values. */
-  void onDelayed(int prefillsAhead, long waitedNanos, boolean streamed) {
+  public void onDelayed(int prefillsAhead, long waitedNanos, boolean streamed) {
     if (prefillsAhead > 0 && firstToken.value > 0) {
       double serial = prefillsAhead * firstToken.value;
       serialDelay.add(serial);
@@ -73,7 +73,7 @@ final class EnginePace {
   /**
    * Records the end of a response, complete or not, whose first token came at {@code begunNanos}.
    */
-  void onEnd(long begunNanos, long nowNanos) {
+  public void onEnd(long begunNanos, long nowNanos) {
     answering--;
     answer.add((double) (nowNanos - begunNanos));
     endedNanos = nowNanos;
@@ -83,9 +83,9 @@ final class EnginePace {
    * Returns the load of the engine with {@code running} requests, of which {@code prefills} have no
    * token yet.
    */
-  Load load(long nowNanos, int running, int prefills) {
+  public Load load(long nowNanos, int running, int prefills) {
     double idleNanos = running == 0 ? Math.max(0, nowNanos - endedNanos) : 0;
-    double service = firstToken.value * Math.pow(0.5, idleNanos / HALF_LIFE_NANOS);
+    double service = firstToken.value * StrictMath.pow(0.5, idleNanos / HALF_LIFE_NANOS);
     double slotWait = Math.max(0, running - slots + 1) * answer.value / slots;
     double share =
         serialDelay.value == 0 ? 1 : Math.max(0, Math.min(1, delay.value / serialDelay.value));

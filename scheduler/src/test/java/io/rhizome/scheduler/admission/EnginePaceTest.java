@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.engines;
+package io.rhizome.scheduler.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
