@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of {@code deploy/bench}.
@@ -28,6 +29,8 @@ import java.util.Optional;
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
  * RowBenchmark}, prints their readings and writes no file.
  *
+ * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay.
+ *
  * <p>{@code tables} copies the figures of all results into {@code docs/benchmarks.md}.
  */
 public final class Bench {
@@ -37,7 +40,7 @@ public final class Bench {
 
   private Bench() {}
 
-  private static List<Benchmark> benchmarks(Scale scale) {
+  private static List<Benchmark> benchmarks(Scale scale, @Nullable Path trace) {
     return List.of(
         new HopBench(scale.quick()),
         new StartBench(scale.quick()),
@@ -52,7 +55,7 @@ public final class Bench {
         new PlacementBench(scale),
         new JobsBench(scale),
         new ConsoleBench(scale),
-        new StreamBench(scale),
+        new StreamBench(scale, trace),
         new WanBench(scale),
         new ServeBench(scale));
   }
@@ -70,6 +73,7 @@ public final class Bench {
     String name = args.length == 0 ? "" : args[0];
     boolean quick = false;
     long seed = 1;
+    Path trace = null;
     List<String> rows = List.of();
     for (int i = 1; i < args.length; i++) {
       String value = i + 1 < args.length ? args[i + 1] : "";
@@ -78,6 +82,9 @@ public final class Bench {
       } else if (args[i].equals("--row") && !value.isEmpty()) {
         rows = List.of(value.split(",", -1));
         i++;
+      } else if (args[i].equals("--trace") && Files.isRegularFile(Path.of(value))) {
+        trace = Path.of(value);
+        i++;
       } else if (args[i].equals("--seed") && value.matches("\\d{1,18}")) {
         seed = Long.parseLong(value);
         i++;
@@ -85,7 +92,7 @@ public final class Bench {
         return usageError("unknown option '" + args[i] + "', or invalid value '" + value + "'");
       }
     }
-    List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed));
+    List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed), trace);
     Optional<Benchmark> chosen =
         benchmarks.stream().filter(one -> one.name().equals(name)).findFirst();
     if (chosen.isEmpty()) {
@@ -98,7 +105,8 @@ public final class Bench {
 
   private static int usageError(String why) {
     System.err.println(why);
-    System.err.println("usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N]");
+    System.err.println(
+        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N] [--trace FILE]");
     System.err.println("   or: deploy/bench tables, which puts all results into " + PAGE);
     return 2;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
@@ -8,6 +9,10 @@ import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,9 +35,17 @@ final class EngineMesh implements MeshRow.Mesh {
     this.mesh = mesh;
   }
 
+  private static LocalMesh create(Checkout checkout) throws IOException, InterruptedException {
+    return LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+  }
+
+  /** Returns a mesh whose nodes do not run, for a row that is simulated. */
+  static EngineMesh stopped(Checkout checkout) throws IOException, InterruptedException {
+    return new EngineMesh(create(checkout));
+  }
+
   static EngineMesh start(Checkout checkout) throws IOException, InterruptedException {
-    LocalMesh mesh =
-        LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    LocalMesh mesh = create(checkout);
     try {
       mesh.startAll();
       mesh.awaitMembers();
@@ -60,16 +73,52 @@ final class EngineMesh implements MeshRow.Mesh {
     long before = engine.counters().completed();
     Awaitility.await("answers of " + model + " from the engine of node " + i)
         .atMost(LIMIT)
-        .until(() -> ask(model) && engine.counters().completed() > before);
+        .until(() -> ask(client, port(ENTRY), model) && engine.counters().completed() > before);
   }
 
-  private boolean ask(String model) {
-    Chat chat = client.open(port(ENTRY), new ChatRequest(model, 0, 1, 1));
+  /** Attaches the first engine to node 1 and so on, and returns when all nodes know of all. */
+  void attachAll(List<String> urls, String model) throws IOException, InterruptedException {
+    for (int i = 1; i <= urls.size(); i++) {
+      mesh.operate(i, "engine", "add", urls.get(i - 1));
+    }
+    HttpClient http = HttpClient.newHttpClient();
+    for (int i = 1; i <= NODES; i++) {
+      URI explain = URI.create("http://127.0.0.1:" + port(i) + "/admin/v1/explain?model=" + model);
+      HttpRequest request = HttpRequest.newBuilder(explain).build();
+      Awaitility.await("all holders of " + model + " at node " + i)
+          .atMost(LIMIT)
+          .until(
+              () ->
+                  new ObjectMapper()
+                          .readTree(http.send(request, BodyHandlers.ofString()).body())
+                          .path("holders")
+                          .size()
+                      == urls.size());
+    }
+  }
+
+  /** Returns when a port answers a chat for the model. */
+  static void awaitAnswer(ChatClient client, int port, String model) {
+    Awaitility.await("an answer of " + model + " at port " + port)
+        .atMost(LIMIT)
+        .until(() -> ask(client, port, model));
+  }
+
+  private static boolean ask(ChatClient client, int port, String model) {
+    Chat chat = client.open(port, new ChatRequest(model, 0, 1, 1));
     return chat.ended().join().ending() == Chat.Ending.DONE;
   }
 
   void detach(int i, EngineProcess engine) throws IOException, InterruptedException {
-    mesh.operate(i, "engine", "rm", engine.url());
+    detach(i, engine.url());
+  }
+
+  void detach(int i, String url) throws IOException, InterruptedException {
+    mesh.operate(i, "engine", "rm", url);
+  }
+
+  long pid(int i) {
+    return mesh.node(i).pid();
   }
 
   /** The compilers of all nodes, of engines, and of this process. */

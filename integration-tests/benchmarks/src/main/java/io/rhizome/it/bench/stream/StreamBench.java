@@ -5,21 +5,36 @@ import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.MeshBenchmark;
 import io.rhizome.it.bench.Scale;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Measures the overhead of token streams in the mesh, and the effect of engine faults. */
 public final class StreamBench extends MeshBenchmark<EngineMesh> {
-  private static final List<StreamRow> ROWS =
-      List.of(
-          new FirstTokenRow(),
-          new TokenRateRow(),
-          new EngineKillRow(),
-          new LeaveRow(),
-          new MixedRow());
+  /** Two runs that lose no cache differ by up to a hundredth, because their answers differ. */
+  private static final double SAME_SHARE = 0.99;
 
-  /** Creates the benchmark for a full or quick run. */
-  public StreamBench(Scale scale) {
-    super(scale, ROWS);
+  private static List<StreamRow> rowsWith(@Nullable Path trace) {
+    return List.of(
+        new FirstTokenRow(),
+        new TokenRateRow(),
+        new EngineKillRow(),
+        new LeaveRow(),
+        new MixedRow(),
+        new RivalFirstRow(),
+        new RivalRateRow(),
+        new RivalTokenRow(),
+        new RivalBurstRow(),
+        new CachedShareRow(),
+        new TraceRow(trace));
+  }
+
+  /**
+   * Creates the benchmark for a full or quick run. {@code trace} is the file for its row, or null.
+   */
+  public StreamBench(Scale scale, @Nullable Path trace) {
+    super(scale, rowsWith(trace));
   }
 
   @Override
@@ -47,19 +62,33 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
         found.none("failed_before_first", "failed_before_first"),
         found.atMost("mid_stream_error_s", 1, "mid_stream_error_s"),
         found.atMost("cancel_ms", 200, "cancel_ms"),
-        found.atMost("mixed_ratio", 1.15, "mixed_ratio"));
+        found.atMost("mixed_ratio", 1.15, "mixed_ratio"),
+        found.atLeast("cached_share", 0.9, "cache.cached_share"),
+        found.atMost("trace_ratio", 0.85, "trace.trace_ratio"),
+        found.atMost("trace_oracle_ratio", 1.05, "trace.trace_oracle_ratio"),
+        found.reported("rival_first_ratio", "rival_first.rival_first_ratio"),
+        found.reported("rival_rps_ratio", "rival_rps.rival_rps_ratio"),
+        found.reported("rival_token_cpu_ratio", "rival_token_cpu.rival_token_cpu_ratio"),
+        found.reported("rival_burst_ratio", "rival_burst.rival_burst_ratio"));
   }
 
   @Override
   public List<Figure> furtherFigures(Findings found) {
-    return List.of(
-        found.none("silent_ends", "silent_ends"),
-        found.atLeast("broken_streams", 1, "broken_streams"),
-        found.atLeast("waiting_at_kills", 1, "waiting_at_kills"),
-        found.reported("ttft_node_added_ms", "ttft_node_added_ms"),
-        found.reported("hop_tokens_per_s", "hop_tokens_per_s"),
-        found.reported("cancel_p50_ms", "cancel_p50_ms"),
-        found.reported("mixed_ttft_ms", "mixed_ttft_ms"),
-        found.reported("mixed_omniscient_ttft_ms", "mixed_omniscient_ttft_ms"));
+    List<Figure> figures =
+        new ArrayList<>(
+            List.of(
+                found.none("silent_ends", "silent_ends"),
+                found.atLeast("broken_streams", 1, "broken_streams"),
+                found.atLeast("waiting_at_kills", 1, "waiting_at_kills"),
+                found.reported("ttft_node_added_ms", "ttft_node_added_ms"),
+                found.reported("hop_tokens_per_s", "hop_tokens_per_s"),
+                found.reported("cancel_p50_ms", "cancel_p50_ms"),
+                found.reported("mixed_ttft_ms", "mixed_ttft_ms"),
+                found.reported("mixed_omniscient_ttft_ms", "mixed_omniscient_ttft_ms"),
+                found.reported("trace_uncorrected_ratio", "trace.trace_uncorrected_ratio")));
+    if (Rival.SMG.isInstalled()) {
+      figures.add(found.atLeast("cached_smg_ratio", SAME_SHARE, "cache.cached_smg_ratio"));
+    }
+    return figures;
   }
 }

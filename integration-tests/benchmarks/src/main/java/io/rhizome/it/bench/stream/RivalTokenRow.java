@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.stream;
+
+import io.rhizome.it.bench.ProcessCounters;
+import io.rhizome.it.bench.Scale;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** Compares the CPU time that gateways need for a token, with many streams. */
+final class RivalTokenRow extends RivalRow {
+  private static final int STREAMS = 256;
+  private static final int TOKENS = 200;
+  private static final int STEP_MILLIS = 20;
+
+  RivalTokenRow() {
+    super("rival_token_cpu", Math::min, "stepMillis=" + STEP_MILLIS, "slots=" + STREAMS);
+  }
+
+  @Override
+  public List<String> method(Scale scale) {
+    return List.of(
+        "%d turns of %d streams, each of %d tokens, one every %d ms; microseconds of the gateway's"
+            .formatted(turns(scale), STREAMS, TOKENS, STEP_MILLIS),
+        "CPU time for each token");
+  }
+
+  @Override
+  double measure(ChatClient client, Gateway gateway, EngineProcess engine) throws IOException {
+    double before = ProcessCounters.cpuSeconds(gateway.pid());
+    List<Chat> chats =
+        IntStream.range(0, STREAMS)
+            .mapToObj(i -> client.open(gateway.port(), new ChatRequest(MODEL, i, 20, TOKENS)))
+            .toList();
+    long tokens = chats.stream().mapToLong(chat -> completed(chat).tokens()).sum();
+    return (ProcessCounters.cpuSeconds(gateway.pid()) - before) * 1e6 / tokens;
+  }
+}
