@@ -43,9 +43,13 @@ public final class GgufFile {
   /** llama.cpp caches keys and values as FP16. */
   private static final int CACHE_ELEMENT_BYTES = 2;
 
+  /** Logits are in the buffer of the computation, and again in that of the outputs. */
+  private static final int LOGIT_BUFFERS = 2;
+
   private final InputStream in;
   private final Map<String, Long> numbers = new HashMap<>();
   private String architecture = "";
+  private long vocabulary;
   private long remainingBytes;
 
   private GgufFile(InputStream in, long bytes) {
@@ -89,7 +93,9 @@ public final class GgufFile {
         GgufOptions.defaults(
             first.property("context_length", 0),
             first.cacheBytesPerToken(),
-            first.property("pooling_type", 0) > 0);
+            first.property("pooling_type", 0),
+            first.checkpointBytes(),
+            first.batchBytesPerToken());
     try {
       GgufOptions.validate(parameters);
     } catch (InferenceException e) {
@@ -108,6 +114,25 @@ public final class GgufFile {
             * (double) property("attention.head_count_kv", heads)
             * (double) property("block_count", 0);
     return (long) (elements * CACHE_ELEMENT_BYTES);
+  }
+
+  /** Returns an upper bound, because it counts a window and a recurrent state for every layer. */
+  private long checkpointBytes() {
+    long window = property("attention.sliding_window", 0);
+    double windowBytes =
+        window < property("context_length", 0)
+            ? (double) window * (double) cacheBytesPerToken()
+            : 0;
+    double stateElements =
+        (double) property("ssm.inner_size", 0)
+                * ((double) property("ssm.state_size", 0) + (double) property("ssm.conv_kernel", 0))
+            + (double) property("embedding_length", 0) * (double) property("wkv.head_size", 0);
+    return (long) (windowBytes + stateElements * (double) property("block_count", 0) * Float.BYTES);
+  }
+
+  /** For embeddings, a decoder keeps the logits of every token. An encoder has none. */
+  private long batchBytesPerToken() {
+    return property("attention.causal", 1) == 0 ? 0 : vocabulary * Float.BYTES * LOGIT_BUFFERS;
   }
 
   private long property(String name, long absent) {
@@ -150,7 +175,7 @@ public final class GgufFile {
       if (key.equals("general.architecture") && type == STRING) {
         architecture = readName();
       } else {
-        numbers.put(key, type == ARRAY ? readArrayMaximum() : readValue(type));
+        numbers.put(key, type == ARRAY ? readArrayMaximum(key) : readValue(type));
       }
     }
     long dataBytes = 0;
@@ -173,13 +198,15 @@ public final class GgufFile {
   }
 
   /** Some models state a number for each layer. The largest gives a safe estimate. */
-  private long readArrayMaximum() throws IOException {
+  private long readArrayMaximum(String key) throws IOException {
     int type = readType();
     if (type == ARRAY) {
       throw new IOException("it has nested arrays");
     }
     long maximum = 0;
-    for (long i = readCount("an array's length", Long.BYTES, Integer.MAX_VALUE); i > 0; i--) {
+    long length = readCount("an array's length", Long.BYTES, Integer.MAX_VALUE);
+    vocabulary = key.equals("tokenizer.ggml.tokens") ? length : vocabulary;
+    for (long i = 0; i < length; i++) {
       maximum = Math.max(maximum, readValue(type));
     }
     return maximum;

@@ -33,7 +33,46 @@ class GgufFileTest {
     assertThat(ModelFile.engineOf(SAMPLE)).isEqualTo("gguf");
     assertThat(GgufFile.readParameters(List.of(SAMPLE)))
         .isEqualTo(
-            Map.of("context", "4096", "cache_bytes_per_token", "131072", "embeddings", "false"));
+            Map.of("context", "4096", "cache_bytes_per_token", "131072", "embeddings", "false", "batch_bytes_per_token", "16"));
+  }
+
+  /** Returns a file without tensors that has these numbers, and a vocabulary of ten tokens. */
+  private static byte[] header(Map<String, Integer> numbers) {
+    ByteBuffer file = ByteBuffer.allocate(1024).order(ByteOrder.LITTLE_ENDIAN);
+    file.put("GGUF".getBytes(ISO_8859_1)).putInt(3).putLong(0).putLong(numbers.size() + 3L);
+    putName(putName(file, "general.architecture").putInt(8), "a");
+    putName(file, "a.block_count").putInt(4).putInt(2);
+    numbers.forEach((name, value) -> putName(file, "a." + name).putInt(4).putInt(value));
+    putName(file, "tokenizer.ggml.tokens").putInt(9).putInt(8).putLong(10);
+    return file.array();
+  }
+
+  private static ByteBuffer putName(ByteBuffer file, String name) {
+    return file.putLong(name.length()).put(name.getBytes(ISO_8859_1));
+  }
+
+  @Test
+  void findsCheckpointsLogitsAndRerankers() throws Exception {
+    assertThat(
+            read(
+                header(
+                    Map.of(
+                        "context_length",
+                        99,
+                        "attention.sliding_window",
+                        10,
+                        "attention.head_count",
+                        1,
+                        "embedding_length",
+                        4))))
+        .containsEntry("cache_bytes_per_token", "32")
+        .containsEntry("checkpoint_bytes", "320")
+        .containsEntry("batch_bytes_per_token", "80");
+    assertThat(read(header(Map.of("ssm.inner_size", 5, "ssm.state_size", 3))))
+        .containsEntry("checkpoint_bytes", "120");
+    assertThat(read(header(Map.of("pooling_type", 4, "attention.causal", 0))))
+        .containsEntry("rerank", "true")
+        .doesNotContainKeys("batch_bytes_per_token", "checkpoint_bytes");
   }
 
   @Test

@@ -75,7 +75,7 @@ public final class GgufBackend implements Backend {
       add(words, "--threads", options.threads());
     }
     if (options.embeddings()) {
-      words.add("--embeddings");
+      words.add(options.rerank() ? "--reranking" : "--embeddings");
       // A text must fit into one batch.
       add(words, "--batch-size", options.contextTokens());
       add(words, "--ubatch-size", options.contextTokens());

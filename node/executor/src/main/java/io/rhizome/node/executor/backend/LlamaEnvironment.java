@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import io.rhizome.node.executor.GgufOptions;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -27,5 +28,7 @@ final class LlamaEnvironment {
     // know, but ignores the option's variable.
     environment.put("LLAMA_ARG_NO_MMAP", "1");
     environment.put("LLAMA_ARG_LOAD_MODE", "none");
+    // The default of 32 lets a sliding-window or recurrent model grow by gigabytes after its load.
+    environment.put("LLAMA_ARG_CTX_CHECKPOINTS", Integer.toString(GgufOptions.CHECKPOINTS));
   }
 }

@@ -39,6 +39,14 @@ class GgufBackendTest {
   }
 
   @Test
+  void startsARerankerAsOne() throws Exception {
+    GgufOptions options = GgufOptions.of(GgufOptions.defaults(512, 0, 4, 0, 0));
+
+    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), Map.of())))
+        .contains("--reranking", "--ubatch-size 512");
+  }
+
+  @Test
   void rejectsUnknownAndInvalidParameters() {
     assertThatThrownBy(() -> GgufOptions.validate(Map.of("ctx", "1")))
         .hasMessageContainingAll("'ctx'", "context");
