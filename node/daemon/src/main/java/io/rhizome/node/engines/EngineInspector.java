@@ -8,7 +8,6 @@ import io.rhizome.node.engines.call.EngineModel;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.StreamSupport;
 
 /**
  * Detects the kind of an engine and the models that it serves. {@code /v1/models} lists the models;
@@ -28,6 +27,7 @@ final class EngineInspector {
 
   private final Pages pages;
   private final OllamaInspector ollama;
+  private final OpenInferenceInspector openInference;
 
   /** The status endpoints of one engine. The futures never fail. */
   interface Pages {
@@ -39,6 +39,7 @@ final class EngineInspector {
   EngineInspector(Pages pages) {
     this.pages = pages;
     this.ollama = new OllamaInspector(pages);
+    this.openInference = new OpenInferenceInspector(pages);
   }
 
   /**
@@ -198,26 +199,14 @@ final class EngineInspector {
     return tools ? info.addCapabilities("tools") : info;
   }
 
-  /** Triton and others of its protocol list their models when asked by POST. */
   private CompletableFuture<EngineReport> inspectOpenInference() {
-    return pages
-        .post("/v2/repository/index", "{\"ready\":true}")
+    return openInference
+        .models()
         .thenApply(
-            index ->
-                index.json().isArray()
-                    ? EngineReport.ready(EngineKind.OPEN_INFERENCE, indexed(index.json()))
-                    : EngineReport.notReady(EngineState.UNSUPPORTED, NO_ENGINE));
-  }
-
-  private static List<EngineModel> indexed(JsonNode index) {
-    return StreamSupport.stream(index.spliterator(), false)
-        .filter(model -> model.path("state").asText("READY").equals("READY"))
-        .map(model -> model.path("name").asText())
-        .filter(ListedModels::isName)
-        .distinct()
-        .limit(MAX_MODELS)
-        .map(EngineModel::named)
-        .toList();
+            found ->
+                found
+                    .map(models -> EngineReport.ready(EngineKind.OPEN_INFERENCE, models))
+                    .orElseGet(() -> EngineReport.notReady(EngineState.UNSUPPORTED, NO_ENGINE)));
   }
 
   private static CompletableFuture<EngineReport> done(EngineReport report) {

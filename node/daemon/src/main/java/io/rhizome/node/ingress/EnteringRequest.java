@@ -9,6 +9,7 @@ import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.engines.call.EngineRequest;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.runtime.Timers;
 import io.rhizome.node.serving.InboundRequest;
@@ -48,6 +49,7 @@ final class EnteringRequest {
   private RequestHints hints = RequestHints.OF_JOBS;
   private IngressBody.Name name = new IngressBody.Name("", 0);
   private Target target = new Target("", 0);
+  private long serverVersion;
   private Permit permit = () -> {};
 
   /** A step whose failure refuses the request. */
@@ -103,10 +105,15 @@ final class EnteringRequest {
   }
 
   private void resolve(IngressBody.Name asked) throws RefusedException, AccessException {
-    name = asked;
+    // Such a server counts its own versions. The mesh knows its model only as version 1.
+    boolean ofServer =
+        asked.version() > EngineResidency.VERSION
+            && parts.served().isOfOpenInferenceServer(asked.model());
+    serverVersion = ofServer ? asked.version() : 0;
+    name = ofServer ? new IngressBody.Name(asked.model(), 0) : asked;
     target =
         names()
-            .resolve(asked.model(), asked.version(), ThreadLocalRandom.current())
+            .resolve(name.model(), name.version(), ThreadLocalRandom.current())
             .orElseThrow(
                 () ->
                     new RefusedException(
@@ -175,6 +182,11 @@ final class EnteringRequest {
 
   Target target() {
     return target;
+  }
+
+  /** Returns the version to ask a server of the Open Inference Protocol for; 0 for its default. */
+  long serverVersion() {
+    return serverVersion;
   }
 
   /** Moves the request to another version of its model. */

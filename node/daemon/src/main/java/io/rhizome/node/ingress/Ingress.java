@@ -190,9 +190,12 @@ public final class Ingress {
         new CollectedAnswer(parts.serving().inFlightBytes().hold(), parts.maxBytes(), request.call);
     TrialRequest trial = request.others().trial();
     if (parts.served().isOfOpenInferenceServer(target.model())) {
+      long version = request.serverVersion();
+      Target answering =
+          version == 0 ? target : new Target(target.model(), version, target.alias());
       InboundStream inbound =
-          request.inbound(openInference.request(target, message), request.deadlineNanos());
-      answer.replyWith(openInference.response(answer, target, RequestHead.idIn(message)), reply);
+          request.inbound(openInference.request(target, version, message), request.deadlineNanos());
+      answer.replyWith(openInference.response(answer, answering, RequestHead.idIn(message)), reply);
       startStream(request, inbound, false, trial, answer);
     } else {
       parts.access().requireTokens(request.caller().tenant());

@@ -31,12 +31,22 @@ final class OpenInferenceRequests {
     this.parts = parts;
   }
 
-  /** Converts an encoded {@code ModelInferRequest}. */
-  EngineRequest request(Target target, byte[] message) throws MalformedException, RefusedException {
+  /**
+   * Converts an encoded {@code ModelInferRequest} for a version of the server, or 0 for its
+   * default.
+   */
+  EngineRequest request(Target target, long version, byte[] message)
+      throws MalformedException, RefusedException {
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
     try {
       RefusedException.reserveOrThrow(hold, message.length);
-      return OpenInferenceJson.request(target.model(), message, parts.maxBytes(), hold);
+      EngineRequest json =
+          OpenInferenceJson.request(target.model(), message, parts.maxBytes(), hold);
+      String path =
+          version == 0
+              ? json.path()
+              : json.path().replaceFirst("/infer$", "/versions/" + version + "/infer");
+      return new EngineRequest(json.method(), path, json.headers(), json.body());
     } catch (IOException e) {
       throw new MalformedException("the request has no JSON form: " + e.getMessage(), e);
     } finally {
@@ -82,10 +92,12 @@ final class OpenInferenceRequests {
         .thenApply(
             body -> {
               try {
-                return OpenInferenceJson.metadata(body)
-                    .setName(request.model())
-                    .addVersions(Long.toString(EngineResidency.VERSION))
-                    .build();
+                ModelMetadataResponse.Builder model =
+                    OpenInferenceJson.metadata(body).setName(request.model());
+                if (model.getVersionsCount() == 0) {
+                  model.addVersions(Long.toString(EngineResidency.VERSION));
+                }
+                return model.build();
               } catch (IOException e) {
                 throw malformed(e);
               }

@@ -192,6 +192,24 @@ class EngineInspectorTest {
   }
 
   @Test
+  void hidesTheDecoupledModelsOfTriton() {
+    page("/v2/repository/index {\"ready\":true}", "[{\"name\":\"digits\"},{\"name\":\"llm\"}]");
+    page("/v2/models/llm/config", "{\"model_transaction_policy\":{\"decoupled\":true}}");
+
+    assertThat(inspect().models()).containsExactly(EngineModel.named("digits"));
+  }
+
+  /** As KServe 0.21.0. */
+  @Test
+  void listsTheModelsOfKServe() {
+    page("/v1/models", "{\"models\":[\"iris\"]}");
+    page("/v2/models", "{\"models\":[\"iris\"]}");
+
+    assertThat(inspect().kind()).isEqualTo(EngineKind.OPEN_INFERENCE);
+    assertThat(inspect().models()).containsExactly(EngineModel.named("iris"));
+  }
+
+  @Test
   void reportsWhyAServerIsNotAReadyEngine() {
     assertThat(inspect().state()).isEqualTo(EngineState.UNSUPPORTED);
 

@@ -33,7 +33,15 @@ class GgufFileTest {
     assertThat(ModelFile.engineOf(SAMPLE)).isEqualTo("gguf");
     assertThat(GgufFile.readParameters(List.of(SAMPLE)))
         .isEqualTo(
-            Map.of("context", "4096", "cache_bytes_per_token", "131072", "embeddings", "false", "batch_bytes_per_token", "16"));
+            Map.of(
+                "context",
+                "4096",
+                "cache_bytes_per_token",
+                "131072",
+                "embeddings",
+                "false",
+                "batch_bytes_per_token",
+                "16"));
   }
 
   /** Returns a file without tensors that has these numbers, and a vocabulary of ten tokens. */

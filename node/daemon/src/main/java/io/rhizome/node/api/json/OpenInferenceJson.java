@@ -122,6 +122,7 @@ public final class OpenInferenceJson {
     JsonNode json = JSON.readTree(body);
     ModelMetadataResponse.Builder model =
         ModelMetadataResponse.newBuilder().setPlatform(json.path("platform").asText(""));
+    json.path("versions").forEach(version -> model.addVersions(version.asText()));
     json.path("inputs").forEach(tensor -> describe(tensor, model.addInputsBuilder()));
     json.path("outputs").forEach(tensor -> describe(tensor, model.addOutputsBuilder()));
     return model;

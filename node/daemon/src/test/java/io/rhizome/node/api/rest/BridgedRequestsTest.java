@@ -52,10 +52,15 @@ class BridgedRequestsTest {
     final Cancellable running;
 
     Client(String model, String inputs) throws Exception {
+      this(model, "", inputs);
+    }
+
+    Client(String model, String version, String inputs) throws Exception {
       byte[] message =
           InferRequestReader.read(json("{'id':'r','inputs':[" + inputs + "]}").getBytes(UTF_8))
               .request()
               .setModelName(model)
+              .setModelVersion(version)
               .build()
               .toByteArray();
       running =
@@ -108,6 +113,18 @@ class BridgedRequestsTest {
     node.engines.offered.add(
         EngineResidency.asOpenInference(
             new Residency("triton", 1, "0".repeat(64), Residency.State.READY)));
+  }
+
+  @Test
+  void passesTheVersionsOfAServerOnInBothDirections() throws Exception {
+    var metadata = node.begin(node.to("/v2/models/triton").build());
+    answer(200, json("{'versions':['3']}"));
+    assertThat(RestFixture.json(metadata.get()).path("versions")).hasToString(json("['3']"));
+
+    Client client = new Client("triton", "3", TENSOR);
+    assertThat(answer(200, json("{'outputs':[" + TENSOR + "]}")).request.path())
+        .isEqualTo("/v2/models/triton/versions/3/infer");
+    assertThat(client.last.get().getModelVersion()).isEqualTo("3");
   }
 
   @Test

@@ -180,6 +180,22 @@ class EngineEndpointTest {
   }
 
   @Test
+  void chargesForReadingAResponseOnlyIfItRanInTheBackground() throws Exception {
+    String path =
+        "/v1/responses/"
+            + new ResponseOrigin("0".repeat(8), "0".repeat(8), "llama3.2:3b").appendTo("resp_1");
+    for (boolean background : List.of(false, true)) {
+      var answer = node.begin(node.to(path).build());
+      ScriptedEngines.Call call = node.engines.next();
+      call.begin(200, "application/json");
+      call.send("{\"background\":" + background + ",\"usage\":{\"output_tokens\":7}}");
+      call.reply.onCompleted();
+      answer.get(10, TimeUnit.SECONDS);
+      assertThat(node.tokens().uses()).hasSize(background ? 1 : 0);
+    }
+  }
+
+  @Test
   void pointsTheWayForBatchesAndForTheManagementOfModels() throws Exception {
     for (String method : List.of("GET", "POST", "DELETE")) {
       for (String path :
