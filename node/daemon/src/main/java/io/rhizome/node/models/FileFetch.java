@@ -76,6 +76,13 @@ final class FileFetch {
   private final Map<Integer, Boolean> verdicts = new HashMap<>();
 
   private final SortedSet<NodeId> senders = new TreeSet<>();
+
+  /**
+   * The chunks that may stem from other models. They follow a peer's index, so they are known to
+   * belong to this file only once all of it is verified. Guarded by itself.
+   */
+  private final BitSet reused;
+
   private volatile Holdings holdings;
   private long reportedAt;
   private @Nullable DownloadStep end;
@@ -115,27 +122,53 @@ final class FileFetch {
     this.around = around;
     this.checkpoints = new FileCheckpoints(partial, around.settling());
     this.holdings = download.holdings();
+    this.reused = (BitSet) holdings.have().clone();
   }
 
   ChunkIndex index() {
     return index;
   }
 
-  /** True if a chunk is here and verified. */
-  boolean has(Chunk chunk) {
+  /**
+   * True if a chunk is here and verified, and a peer may get it.
+   *
+   * @param getsReused whether the peer may get chunks that stem from other models
+   */
+  boolean offers(Chunk chunk, BooleanSupplier getsReused) {
     int at = Collections.binarySearch(index.chunks(), chunk, Comparator.comparing(Chunk::offset));
-    return at >= 0 && index.chunks().get(at).equals(chunk) && holdings.have().get(at);
+    return at >= 0
+        && index.chunks().get(at).equals(chunk)
+        && holdings.have().get(at)
+        && (!reused().get(at) || getsReused.getAsBoolean());
   }
 
-  /** Takes the holdings of a peer that calls, and returns this node's. */
-  Holdings exchange(NodeId caller, Holdings theirs) {
+  /** Takes the holdings of a peer that calls, and returns what this node {@link #offers}. */
+  Holdings exchange(NodeId caller, Holdings sent, BooleanSupplier getsReused) {
     if (events.size() < MAX_EVENTS) {
+      int chunks = index.chunks().size();
+      Holdings theirs =
+          new Holdings(sent.have().get(0, chunks), sent.fetching().get(0, chunks), sent.progress());
       around
           .directory()
           .find(caller)
           .ifPresent(peer -> events.add(now -> download.onHoldings(now, peer, theirs)));
     }
-    return holdings;
+    Holdings own = holdings;
+    BitSet hidden = reused();
+    if (hidden.isEmpty() || getsReused.getAsBoolean()) {
+      return own;
+    }
+    BitSet have = (BitSet) own.have().clone();
+    BitSet fetching = (BitSet) own.fetching().clone();
+    have.andNot(hidden);
+    fetching.andNot(hidden);
+    return new Holdings(have, fetching, own.progress());
+  }
+
+  private BitSet reused() {
+    synchronized (reused) {
+      return (BitSet) reused.clone();
+    }
   }
 
   /**
@@ -289,6 +322,11 @@ final class FileFetch {
   private void ask(Ask ask) {
     Chunk chunk = index.chunks().get(ask.chunk());
     StoredChunk stored = storedAt(ask.peer()).get(ask.chunk());
+    if (stored != null) {
+      synchronized (reused) {
+        reused.set(ask.chunk());
+      }
+    }
     ChunkRange range =
         stored == null
             ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length())

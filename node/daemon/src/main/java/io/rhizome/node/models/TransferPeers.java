@@ -67,6 +67,16 @@ final class TransferPeers {
         .toList();
   }
 
+  /** The names of the models that the nodes of this site advertise. */
+  List<String> modelsInSite() {
+    String here = siteOf(self());
+    return membership.get().members().values().stream()
+        .filter(member -> !here.isEmpty() && site(member).equals(here))
+        .flatMap(member -> member.state().models().stream())
+        .map(held -> held.model())
+        .toList();
+  }
+
   /** Describes a usable peer that holds a model, or may hold it. */
   Optional<SwarmPeer> describe(NodeId node, SignedManifest manifest, Manifest.File file) {
     return member(node)

@@ -238,6 +238,33 @@ class ModelFetcherTest {
     }
   }
 
+  @Test
+  void hidesAChunkOfAWithheldModelThatAWrongIndexPutsIntoAnotherFile() throws Exception {
+    SignedManifest secret = signed("secret", 1, "key");
+    membership.holder(1, secret).holder(2).holder(3);
+    source.holder(1, secret, "key");
+    done(models.load("secret", 1, step -> {}));
+    Digest key = Digest.sha256(bytes("key"));
+    Chunk chunk = new Chunk(0, 3, key);
+    models.setTransferRules(
+        (peer, model) ->
+            Optional.of("it is abroad")
+                .filter(why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
+    Digest file = Digest.sha256(bytes("public"));
+    source.file(1, file, "keylic");
+    var unused = loadUntilByte(3, signed("open", 1, "public"));
+    ModelExports exports = models.exports();
+    Awaitility.await()
+        .until(() -> exports.exchange(node(3), file, Holdings.NONE, false).holdings().have().get(0));
+
+    assertThat(exports.range(node(3), ChunkRange.whole(file, chunk)))
+        .isEqualTo(ByteBuffer.wrap(bytes("key")));
+    assertThat(exports.exchange(node(2), file, Holdings.NONE, false).holdings().have().stream())
+        .isEmpty();
+    assertThatExceptionOfType(NoSuchFileException.class)
+        .isThrownBy(() -> exports.range(node(2), ChunkRange.whole(file, chunk)));
+  }
+
   /** Begins a load from node 1, which sends only the chunks before an offset. */
   private CompletableFuture<ReadyModel> loadUntilByte(
       int end, SignedManifest model, String... contents) {
