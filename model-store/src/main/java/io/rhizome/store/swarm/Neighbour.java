@@ -101,6 +101,11 @@ final class Neighbour {
     return Math.max(0, offset - clockOffset.get());
   }
 
+  /** True if it has open requests, or a chunk whose further ranges will be asked of it. */
+  boolean owesRanges() {
+    return openAsks > 0 || (path.turn != null && path.turn.peer().equals(this));
+  }
+
   boolean sendsWholeChunks() {
     return wholeChunks;
   }

@@ -138,6 +138,7 @@ final class Neighbourhood {
         .filter(other -> other.inSite == peer.isIn(site) && !other.peer.holder())
         .filter(other -> other.state != State.CONTACTED && other.state != State.FETCHING)
         .filter(other -> other.state == State.LOST || other.have.isEmpty())
+        .filter(other -> !other.owesRanges())
         .findFirst()
         .ifPresent(this::remove);
     return add(nowNanos, peer);

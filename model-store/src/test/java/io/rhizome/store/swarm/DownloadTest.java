@@ -174,6 +174,29 @@ class DownloadTest {
     assertThat(mostInFlight(true)).isLessThan(2L * Chunker.TARGET_BYTES);
   }
 
+  @Test
+  void recoversTheRangesOfALostPeerInAFullNeighbourhood() {
+    BitSet first = new BitSet();
+    first.set(0);
+    answer = Offer.Kind.BUSY;
+    start(2, 2 * BLOCK, one);
+    SwarmPeer lost = new SwarmPeer(two.id(), "", 0, false);
+    List<DownloadStep> steps =
+        new ArrayList<>(download.onHoldings(now, lost, new Holdings(first, new BitSet(), 1)));
+    now += 1_000 * MILLISECOND;
+    steps.addAll(download.onTick(now));
+    Ask ask = (Ask) steps.stream().filter(Ask.class::isInstance).findFirst().orElseThrow();
+    Tell tell = (Tell) steps.stream().filter(Tell.class::isInstance).findFirst().orElseThrow();
+    taken.addAll(download.onFailure(now, tell, "connection reset", false));
+    for (int i = 3; i < 100; i++) {
+      SwarmPeer caller = new SwarmPeer(holder(i).id(), "", 0, false);
+      taken.addAll(download.onHoldings(now, caller, Holdings.NONE));
+    }
+
+    assertThat(download.onFailure(now, ask, "connection reset", false))
+        .contains(new DownloadStep.Cancel(ask));
+  }
+
   private long mostInFlight(boolean requestsWait) {
     long most = 0;
     while (!open.isEmpty()) {
