@@ -38,10 +38,17 @@ final class ChunkChoice {
   /** The least time for which other sites get to pass on the origin's last chunks. */
   private static final long RELAY_NANOS = 3 * SECOND;
 
+  /** A second copy of a file up to this size costs less than waiting for other nodes. */
+  private static final int SMALL_FILE_BYTES = 64 << 10;
+
+  /** The waits for a small file are shorter by this factor. A model may have many such files. */
+  private static final int SMALL_FILE_HASTE = 20;
+
   private static final int RARITY_SAMPLES = 64;
 
   private final NodeId self;
   private final int chunks;
+  private final int haste;
   private final Neighbourhood peers;
   private final long stallNanos;
   private final RandomGenerator random;
@@ -61,6 +68,7 @@ final class ChunkChoice {
       long nowNanos) {
     this.self = self;
     this.chunks = index.chunks().size();
+    this.haste = index.bytes() <= SMALL_FILE_BYTES ? SMALL_FILE_HASTE : 1;
     this.peers = peers;
     this.stallNanos = stallNanos;
     this.random = random;
@@ -81,7 +89,7 @@ final class ChunkChoice {
     for (Neighbour other : peers.all()) {
       if (other.inSite
           && other.state == State.CONTACTED
-          && nowNanos - startedAt < SITE_ANSWER_NANOS) {
+          && nowNanos - startedAt < SITE_ANSWER_NANOS / haste) {
         return new BitSet();
       }
       if (other.isReliable() && (other.inSite || other.peer.price() < peer.peer.price())) {
@@ -103,7 +111,7 @@ final class ChunkChoice {
     BitSet choices = (BitSet) allowed.clone();
     choices.and(owned);
     if (choices.isEmpty()) {
-      allowed.stream().filter(i -> nowNanos - offeredAt[i] >= OWNER_NANOS).forEach(choices::set);
+      allowed.stream().filter(i -> nowNanos - offeredAt[i] >= OWNER_NANOS / haste).forEach(choices::set);
     }
     return rarest(choices);
   }
@@ -170,7 +178,7 @@ final class ChunkChoice {
     }
     long twoChunks = origin.path.window.nanosFor(2L * Chunker.TARGET_BYTES);
     long wait = Math.min(stallNanos, Math.max(RELAY_NANOS, twoChunks));
-    return nowNanos - sawUnexportedAt < wait ? unexported : allowed;
+    return nowNanos - sawUnexportedAt < wait / haste ? unexported : allowed;
   }
 
   private void assignOwners(long nowNanos) {

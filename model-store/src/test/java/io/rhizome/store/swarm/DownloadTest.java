@@ -27,6 +27,7 @@ class DownloadTest {
   private final SwarmPeer one = holder(1);
   private final SwarmPeer two = holder(2);
   private final PartialFile.Contents onDisk = new PartialFile.Contents(new BitSet());
+  private final List<NodeId> unanswering = new ArrayList<>();
   private final List<Ask> open = new ArrayList<>();
   private final List<DownloadStep> taken = new ArrayList<>();
 
@@ -34,6 +35,7 @@ class DownloadTest {
   private Download download;
 
   private Offer.Kind answer = Offer.Kind.COMPLETE;
+  private String site = "";
   private boolean matches = true;
   private long now;
 
@@ -197,6 +199,22 @@ class DownloadTest {
         .contains(new DownloadStep.Cancel(ask));
   }
 
+  @Test
+  void waitsOnlyBrieflyForASilentNodeOfItsSiteIfTheFileIsSmall() {
+    site = "here";
+    SwarmPeer silent = new SwarmPeer(two.id(), site, 0, false);
+    unanswering.add(silent.id());
+
+    start(1, 100 * BLOCK, one, silent);
+    pass(500 * MILLISECOND);
+    assertThat(open).as("of a large file").isEmpty();
+
+    now = 0;
+    start(1, BLOCK, one, silent);
+    pass(500 * MILLISECOND);
+    assertThat(open).singleElement().returns(one.id(), Ask::peer);
+  }
+
   private long mostInFlight(boolean requestsWait) {
     long most = 0;
     while (!open.isEmpty()) {
@@ -216,7 +234,7 @@ class DownloadTest {
                 .toList());
     download =
         new Download(
-            holder(0).id(), "", index, onDisk, CONFIG, new RateCap(0, 0), new Random(1), 0);
+            holder(0).id(), site, index, onDisk, CONFIG, new RateCap(0, 0), new Random(1), 0);
     act(download.onPeers(now, List.of(peers)));
   }
 
@@ -241,7 +259,7 @@ class DownloadTest {
         open.add(ask);
       } else if (step instanceof DownloadStep.Cancel cancel) {
         open.removeIf(cancel.call()::equals);
-      } else if (step instanceof Tell tell) {
+      } else if (step instanceof Tell tell && !unanswering.contains(tell.peer())) {
         act(download.onOffer(now, tell, Offer.of(answer)));
       } else if (step instanceof DownloadStep.Verify verify) {
         act(download.onVerified(now, verify.chunk(), matches));

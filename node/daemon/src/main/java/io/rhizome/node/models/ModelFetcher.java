@@ -19,6 +19,7 @@ import io.rhizome.store.StoredChunk;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.RateCap;
 import io.rhizome.store.swarm.SwarmPeer;
+import java.util.Comparator;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -377,9 +378,11 @@ final class ModelFetcher implements AutoCloseable {
       }
     }
 
+    /** Holders that sent earlier files are first, so a stalled one does not delay every file. */
     private List<NodeId> indexGivers() {
       return Stream.concat(
-              peers.holders(manifest.id()).stream(),
+              peers.holders(manifest.id()).stream()
+                  .sorted(Comparator.comparing((NodeId peer) -> !earlier.contains(peer))),
               earlier.stream().filter(peer -> describe(peer).isPresent()))
           .distinct()
           .toList();

@@ -265,6 +265,18 @@ class ModelFetcherTest {
         .isThrownBy(() -> exports.range(node(2), ChunkRange.whole(file, chunk)));
   }
 
+  @Test
+  void asksTheSenderOfTheLastFileFirstForTheNextIndex() throws Exception {
+    membership.holder(1, digits).holder(2, digits);
+    source.holder(1, digits).holder(2, digits, "weights", "labels");
+
+    done(models.load("digits", 1, step -> {}));
+
+    assertThat(source.asked)
+        .contains("index of file0 from 1", "index of file1 from 2")
+        .doesNotContain("index of file1 from 1");
+  }
+
   /** Begins a load from node 1, which sends only the chunks before an offset. */
   private CompletableFuture<ReadyModel> loadUntilByte(
       int end, SignedManifest model, String... contents) {
