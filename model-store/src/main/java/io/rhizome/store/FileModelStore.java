@@ -132,6 +132,11 @@ public final class FileModelStore {
     return incoming.resume(file, paths(file.digest()), retained);
   }
 
+  /** Estimates the bytes of a missing file that {@link #resume} will find on disk. */
+  public long resumableBytes(Manifest.File file) throws IOException {
+    return has(file) ? 0 : Math.min(file.bytes(), incoming.writtenBytes(file.digest()));
+  }
+
   /** Returns a file's chunk index, rebuilding it from the file if necessary. */
   public ChunkIndex index(Digest digest) throws IOException {
     BlobPaths paths = paths(digest);

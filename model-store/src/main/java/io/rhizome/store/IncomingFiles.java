@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store;
 
+import java.nio.file.NoSuchFileException;
+import java.nio.channels.FileChannel;
+import java.nio.ByteBuffer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +18,8 @@ import java.util.List;
  */
 final class IncomingFiles {
   private static final int MAX_FILES = 16;
+  private static final int STRIDE_BYTES = 1 << 20;
+  private static final int SAMPLE_BYTES = 64;
   private static final String INDEX = ".index";
   private static final String TEMPORARY = ".tmp";
 
@@ -42,6 +47,26 @@ final class IncomingFiles {
 
   Path data(Digest file) {
     return directory.resolve(file.toString());
+  }
+
+  /**
+   * Estimates the disk space that an unfinished download takes. Its file has gaps, which read as
+   * zeros, so a few bytes of each mebibyte stand for all of it.
+   */
+  long writtenBytes(Digest file) throws IOException {
+    try (FileChannel channel = FileChannel.open(data(file))) {
+      ByteBuffer sample = ByteBuffer.allocate(SAMPLE_BYTES);
+      ByteBuffer zeros = ByteBuffer.allocate(SAMPLE_BYTES);
+      long size = channel.size();
+      long bytes = 0;
+      for (long end = STRIDE_BYTES; end <= size; end += STRIDE_BYTES) {
+        boolean read = channel.read(sample.clear(), end - SAMPLE_BYTES) == SAMPLE_BYTES;
+        bytes += read && !sample.flip().equals(zeros) ? STRIDE_BYTES : 0;
+      }
+      return bytes;
+    } catch (NoSuchFileException e) {
+      return 0;
+    }
   }
 
   PartialFile resume(Manifest.File file, BlobPaths target, Collection<Digest> running)

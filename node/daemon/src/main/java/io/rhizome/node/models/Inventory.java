@@ -161,7 +161,7 @@ final class Inventory {
     requireRoom(manifest, 0);
   }
 
-  /** Like {@link #requireRoom(SignedManifest)}, if other downloads will take so many bytes. */
+  /** Like {@link #requireRoom(SignedManifest)}, if so many more bytes are needed, or fewer. */
   void requireRoom(SignedManifest manifest, long promisedBytes) throws ModelException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (file.bytes() > config.maxFileBytes()) {

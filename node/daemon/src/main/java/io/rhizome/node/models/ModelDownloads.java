@@ -169,8 +169,9 @@ final class ModelDownloads implements AutoCloseable {
       throws ModelException, IOException {
     SignedManifest manifest = operation.need.resolve().run();
     operation.version = manifest.manifest().version();
+    long resumable = running.resumableBytes(manifest);
     synchronized (this) {
-      inventory.requireRoom(manifest, promisedBytes(manifest));
+      inventory.requireRoom(manifest, promisedBytes(manifest) - resumable);
       running.add(manifest);
     }
     var unused = operation.result.whenComplete((value, failure) -> running.remove(manifest));

@@ -62,6 +62,15 @@ final class RunningFetches {
     return store.has(file) ? 0 : file.bytes() - (claimant == null ? 0 : claimant.fileBytes());
   }
 
+  /** The disk space that earlier or running downloads of a model's files have taken already. */
+  long resumableBytes(SignedManifest manifest) throws IOException {
+    long bytes = 0;
+    for (Manifest.File file : manifest.manifest().files()) {
+      bytes += store.resumableBytes(file);
+    }
+    return bytes;
+  }
+
   Optional<FileFetch> shared(Digest file) {
     return Optional.ofNullable(files.get(file));
   }
