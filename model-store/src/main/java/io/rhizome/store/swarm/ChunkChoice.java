@@ -111,7 +111,9 @@ final class ChunkChoice {
     BitSet choices = (BitSet) allowed.clone();
     choices.and(owned);
     if (choices.isEmpty()) {
-      allowed.stream().filter(i -> nowNanos - offeredAt[i] >= OWNER_NANOS / haste).forEach(choices::set);
+      allowed.stream()
+          .filter(i -> nowNanos - offeredAt[i] >= OWNER_NANOS / haste)
+          .forEach(choices::set);
     }
     return rarest(choices);
   }

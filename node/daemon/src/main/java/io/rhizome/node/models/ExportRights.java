@@ -7,8 +7,6 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
-import java.util.TreeSet;
-import java.util.Set;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,22 +80,6 @@ final class ExportRights {
       }
     }
     return files.stream().distinct().toList();
-  }
-
-  /** True if a peer may get every model of which this node or its site could supply chunks. */
-  boolean allowsAll(NodeId asker) {
-    Set<String> names = new TreeSet<>(peers.modelsInSite());
-    inventory.all().forEach(model -> names.add(model.manifest().name()));
-    try {
-      for (String name : names) {
-        if (peers.objection(asker, name).isPresent()) {
-          return false;
-        }
-      }
-      return true;
-    } catch (ModelException unknownPlace) {
-      return false;
-    }
   }
 
   private boolean isTrusted(SignedManifest model) {

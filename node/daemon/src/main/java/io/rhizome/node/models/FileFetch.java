@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,13 +77,7 @@ final class FileFetch {
   private final Map<Integer, Boolean> verdicts = new HashMap<>();
 
   private final SortedSet<NodeId> senders = new TreeSet<>();
-
-  /**
-   * The chunks that may stem from other models. They follow a peer's index, so they are known to
-   * belong to this file only once all of it is verified. Guarded by itself.
-   */
-  private final BitSet reused;
-
+  private final ReusedChunks reused;
   private volatile Holdings holdings;
   private long reportedAt;
   private @Nullable DownloadStep end;
@@ -92,6 +87,7 @@ final class FileFetch {
    *
    * @param site the node's site; empty if it has none
    * @param contacts the holders and the nodes of the site
+   * @param getsReused true for the peers that may get chunks of any model of this site
    * @param settling hashes and syncs received data while the download continues
    */
   record Surroundings(
@@ -99,6 +95,7 @@ final class FileFetch {
       String site,
       Supplier<List<SwarmPeer>> contacts,
       PeerDirectory directory,
+      Predicate<NodeId> getsReused,
       BooleanSupplier requestsWait,
       FetchProgress progress,
       Executor settling) {}
@@ -122,28 +119,23 @@ final class FileFetch {
     this.around = around;
     this.checkpoints = new FileCheckpoints(partial, around.settling());
     this.holdings = download.holdings();
-    this.reused = (BitSet) holdings.have().clone();
+    this.reused = new ReusedChunks(holdings.have(), around.getsReused());
   }
 
   ChunkIndex index() {
     return index;
   }
 
-  /**
-   * True if a chunk is here and verified, and a peer may get it.
-   *
-   * @param getsReused whether the peer may get chunks that stem from other models
-   */
-  boolean offers(Chunk chunk, BooleanSupplier getsReused) {
+  /** True if a chunk is here and verified, and the peer may get it. */
+  boolean offers(NodeId peer, Chunk chunk) {
     int at = Collections.binarySearch(index.chunks(), chunk, Comparator.comparing(Chunk::offset));
     return at >= 0
         && index.chunks().get(at).equals(chunk)
-        && holdings.have().get(at)
-        && (!reused().get(at) || getsReused.getAsBoolean());
+        && reused.shownTo(peer, holdings).have().get(at);
   }
 
   /** Takes the holdings of a peer that calls, and returns what this node {@link #offers}. */
-  Holdings exchange(NodeId caller, Holdings sent, BooleanSupplier getsReused) {
+  Holdings exchange(NodeId caller, Holdings sent) {
     if (events.size() < MAX_EVENTS) {
       int chunks = index.chunks().size();
       Holdings theirs =
@@ -153,22 +145,7 @@ final class FileFetch {
           .find(caller)
           .ifPresent(peer -> events.add(now -> download.onHoldings(now, peer, theirs)));
     }
-    Holdings own = holdings;
-    BitSet hidden = reused();
-    if (hidden.isEmpty() || getsReused.getAsBoolean()) {
-      return own;
-    }
-    BitSet have = (BitSet) own.have().clone();
-    BitSet fetching = (BitSet) own.fetching().clone();
-    have.andNot(hidden);
-    fetching.andNot(hidden);
-    return new Holdings(have, fetching, own.progress());
-  }
-
-  private BitSet reused() {
-    synchronized (reused) {
-      return (BitSet) reused.clone();
-    }
+    return reused.shownTo(caller, holdings);
   }
 
   /**
@@ -187,6 +164,7 @@ final class FileFetch {
         download.requestsWait(around.requestsWait().getAsBoolean());
         if (now - peersAt >= 0) {
           execute(download.onPeers(now, around.contacts().get()));
+          reused.forgetRights();
           peersAt = now + PEERS_NANOS;
         } else if (now - download.nextDeadlineNanos() >= 0) {
           noteMovingAsks(now);
@@ -291,7 +269,11 @@ final class FileFetch {
         around
             .peers()
             .exchange(
-                tell.peer(), file.digest(), tell.holdings(), tell.insists(), around.directory()),
+                tell.peer(),
+                file.digest(),
+                reused.shownTo(tell.peer(), tell.holdings()),
+                tell.insists(),
+                around.directory()),
         offer -> now -> onOffer(now, tell, offer));
   }
 
@@ -323,9 +305,7 @@ final class FileFetch {
     Chunk chunk = index.chunks().get(ask.chunk());
     StoredChunk stored = storedAt(ask.peer()).get(ask.chunk());
     if (stored != null) {
-      synchronized (reused) {
-        reused.set(ask.chunk());
-      }
+      reused.add(ask.chunk());
     }
     ChunkRange range =
         stored == null

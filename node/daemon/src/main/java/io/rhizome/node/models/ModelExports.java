@@ -86,7 +86,7 @@ public final class ModelExports {
     } catch (NoSuchFileException e) {
       return Offer.of(Offer.Kind.IDLE);
     }
-    Optional<Holdings> own = running.shared(digest).map(fetch -> fetch.exchange(asker, holdings, () -> rights.allowsAll(asker)));
+    Optional<Holdings> own = running.shared(digest).map(fetch -> fetch.exchange(asker, holdings));
     if (own.isEmpty() && !store.has(file)) {
       return Offer.of(Offer.Kind.IDLE);
     }
@@ -112,7 +112,8 @@ public final class ModelExports {
    */
   public ByteBuffer range(NodeId asker, ChunkRange range) throws IOException, ModelException {
     Manifest.File file = rights.require(asker, range.file());
-    boolean fetched = running.shared(range.file()).filter(f -> f.offers(range.chunk(), () -> rights.allowsAll(asker))).isPresent();
+    boolean fetched =
+        running.shared(range.file()).filter(f -> f.offers(asker, range.chunk())).isPresent();
     if (!fetched && !store.has(file)) {
       throw new NoSuchFileException(range.file().toString());
     }

@@ -19,11 +19,11 @@ import io.rhizome.store.StoredChunk;
 import io.rhizome.store.swarm.Download;
 import io.rhizome.store.swarm.RateCap;
 import io.rhizome.store.swarm.SwarmPeer;
-import java.util.Comparator;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -328,6 +328,7 @@ final class ModelFetcher implements AutoCloseable {
                   site,
                   this::contacts,
                   this::describe,
+                  peer -> peers.mayGetAll(peer, store.manifests()),
                   ports.requestsWait(),
                   progress,
                   settling));

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Combines membership and policy into what transfers know of peers. Thread-safe. */
 final class TransferPeers {
@@ -67,14 +68,18 @@ final class TransferPeers {
         .toList();
   }
 
-  /** The names of the models that the nodes of this site advertise. */
-  List<String> modelsInSite() {
+  /** True if a node may get all models that are stored here or advertised in this site. */
+  boolean mayGetAll(NodeId node, List<SignedManifest> stored) {
     String here = siteOf(self());
-    return membership.get().members().values().stream()
-        .filter(member -> !here.isEmpty() && site(member).equals(here))
-        .flatMap(member -> member.state().models().stream())
-        .map(held -> held.model())
-        .toList();
+    Member peer = member(node).orElse(null);
+    return Stream.concat(
+            stored.stream().map(model -> model.manifest().name()),
+            membership.get().members().values().stream()
+                .filter(member -> !here.isEmpty() && site(member).equals(here))
+                .flatMap(member -> member.state().models().stream())
+                .map(held -> held.model()))
+        .distinct()
+        .allMatch(model -> rules.objection(peer, model).isEmpty());
   }
 
   /** Describes a usable peer that holds a model, or may hold it. */

@@ -249,13 +249,15 @@ class ModelFetcherTest {
     models.setTransferRules(
         (peer, model) ->
             Optional.of("it is abroad")
-                .filter(why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
+                .filter(
+                    why -> model.equals("secret") && (peer == null || peer.id().equals(node(2)))));
     Digest file = Digest.sha256(bytes("public"));
     source.file(1, file, "keylic");
     var unused = loadUntilByte(3, signed("open", 1, "public"));
     ModelExports exports = models.exports();
     Awaitility.await()
-        .until(() -> exports.exchange(node(3), file, Holdings.NONE, false).holdings().have().get(0));
+        .until(
+            () -> exports.exchange(node(3), file, Holdings.NONE, false).holdings().have().get(0));
 
     assertThat(exports.range(node(3), ChunkRange.whole(file, chunk)))
         .isEqualTo(ByteBuffer.wrap(bytes("key")));
