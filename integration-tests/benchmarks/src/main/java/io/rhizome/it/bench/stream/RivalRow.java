@@ -74,6 +74,8 @@ abstract class RivalRow implements StreamRow {
   public final Readings run(EngineMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(settings);
     words.add("models=" + MODEL);
+    // The rivals use only an engine that has /health.
+    words.add("kind=vllm");
     List<LoopbackServer> rivals = new ArrayList<>();
     try (EngineProcess engine = new EngineProcess(words.toArray(String[]::new))) {
       mesh.attach(ENGINE_NODE, engine, MODEL);
