@@ -34,7 +34,6 @@ final class JpegFile {
   static final int APP14 = 0xee;
   private static final int APP15 = 0xef;
   private static final int COM = 0xfe;
-  private static final int TEM = 0x01;
   private static final int FRAME_BYTES = 8;
 
   private final ByteBuffer file;
@@ -63,9 +62,11 @@ final class JpegFile {
     Frame frame = null;
     Orientation orientation = Orientation.UPRIGHT;
     int scans = 0;
+    int scanComponents = 0;
     keep(0, at);
     for (int marker = marker(); marker != EOI; marker = marker()) {
-      if (marker == TEM || (marker >= RST0 && marker <= SOI)) {
+      // Decoders skip these without a length, and would find segments that were never checked.
+      if (marker < SOF0 || (marker >= RST0 && marker <= SOI)) {
         throw new ImageException("a damaged JPEG: a stray marker");
       }
       int from = at;
@@ -82,6 +83,7 @@ final class JpegFile {
         if (++scans > MAX_SCANS) {
           throw new ImageException("a JPEG of more than %d scans".formatted(MAX_SCANS));
         }
+        scanComponents = unsigned(from + 2, 1);
         skipScan();
       }
       if (isKept(marker)) {
@@ -96,7 +98,7 @@ final class JpegFile {
         new EncodedImage(
             file, frame.coding(), frame.width(), frame.height(), frame.components(), orientation);
     if (image.coding() == Coding.JPEG
-        && scans > 1
+        && (scans > 1 || scanComponents < frame.components())
         && image.decodedBytes() > EncodedImage.MAX_WHOLE_BYTES) {
       // The decoder would hold all coefficients outside the heap.
       throw new ImageException("a large JPEG with a scan for each colour: save it again");

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -119,6 +120,25 @@ class PhotosTest {
 
     assertThatThrownBy(() -> Images.decode(file.array(), "rgb", 1, 1))
         .hasMessageContaining("code tables are too large");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ff00", "ffff00", "ff02"})
+  void refusesAJpegWithSegmentsInsideAnUnknownOne(String marker) throws Exception {
+    byte[] photo = photo("detail-420.jpg");
+    String hidden = marker + "000f" + "ffc2000b08ffffffff01011100";
+    byte[] file =
+        HexFormat.of().parseHex("ffd8" + hidden + HexFormat.of().formatHex(photo, 2, photo.length));
+
+    assertThatThrownBy(() -> parse(file)).hasMessageContaining("a stray marker");
+  }
+
+  @Test
+  void refusesALargeJpegWhoseOnlyScanLacksColours() {
+    String frame = "ffc0001108" + "1f40" + "1f40" + "03011100021100031100";
+    byte[] file = HexFormat.of().parseHex("ffd8" + frame + "ffda0008010100003f00" + "00ffd9");
+
+    assertThatThrownBy(() -> parse(file)).hasMessageContaining("a scan for each colour");
   }
 
   @Test
