@@ -77,7 +77,8 @@ public final class TaskFiles {
    * with the metadata takes the place of these files until the process ends.
    */
   public TaskFiles forOnnx(SortedMap<String, String> metadata) throws IOException {
-    if (!metadata.containsKey("names") || !metadata.containsKey("stride")) {
+    if (!metadata.containsKey("names")
+        || !(metadata.containsKey("stride") || metadata.containsKey("imgsz"))) {
       return this;
     }
     Path file = Files.createTempFile("rhizome-", ".json");

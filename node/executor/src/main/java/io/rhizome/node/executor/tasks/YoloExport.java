@@ -63,6 +63,11 @@ record YoloExport(List<String> names, Letterbox box, Preprocess steps) {
     if (!isFloat(output, 3) || !YoloDetection.mayHoldBoxes(output.shape(), names.size())) {
       throw new IllegalArgumentException(YoloDetection.misfit(output.shape(), names.size()));
     }
+    // With one class, its proposals would pass for objects, which also have six values.
+    if (!metadata.has("task") && !metadata.has("imgsz") && output.shape().get(2) == 6) {
+      throw new IllegalArgumentException(
+          "it is the original YOLOv5; use a model that a current Ultralytics exports");
+    }
     Letterbox box = box(metadata, shape.get(2), shape.get(3));
     boolean gray = shape.get(1) == 1 || metadata.path("channels").asInt() == 1;
     return new YoloExport(names, box, Preprocess.letterbox(box, !gray));

@@ -24,6 +24,7 @@ class YoloExportTest {
           description | Ultralytics rt-detr-l model | [1,3,64,64]     | [1,300,6]   | RT-DETR
           names       | {1: "cat"}                  | [1,3,64,64]     | [1,5,84]    | number the classes from 0
           task        | detect                      | [1,3,64,64]     | [1,252,85]  | gives [1, 5, N] or [1, N, 6]
+          stride      | 32                          | [1,3,64,64]     | [1,252,6]   | the original YOLOv5
           task        | detect                      | [4,3,64,64]     | [4,5,84]    | batch=1
           task        | detect                      | [-1,3,-1,-1]    | [-1,5,-1]   | no 'imgsz'
           task        | detect                      | [1,3,2048,2048] | [1,5,84]    | smaller imgsz
@@ -40,6 +41,13 @@ class YoloExportTest {
         .isEqualTo(new Letterbox(1088, 1920, 64));
     assertThat(read("task", "detect", "[1,1,256,416]", "[1,5,84]").box())
         .isEqualTo(new Letterbox(256, 416, 0));
+  }
+
+  @Test
+  void needsNoStride() throws IOException {
+    var metadata = new TreeMap<>(Map.of("names", "{0: 'cat'}", "imgsz", "[64, 64]"));
+
+    assertThat(TaskType.of(TaskFiles.none().forOnnx(metadata))).contains(TaskType.YOLO_DETECTION);
   }
 
   private static YoloExport read(String key, String value, String input, String output)
