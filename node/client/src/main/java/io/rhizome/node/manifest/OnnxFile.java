@@ -38,6 +38,7 @@ public final class OnnxFile {
   private static final int GRAPH_INPUT = 11;
   private static final int GRAPH_OUTPUT = 12;
   private static final int NODE_ATTRIBUTE = 5;
+  private static final int ATTRIBUTE_TEXT = 4;
   private static final int ATTRIBUTE_TENSOR = 5;
   private static final int ATTRIBUTE_GRAPH = 6;
   private static final int ATTRIBUTE_TENSORS = 10;
@@ -48,6 +49,9 @@ public final class OnnxFile {
   private static final int TYPE_MAP = 5;
   private static final int FLOAT = 1;
   private static final String LOCATION = "location";
+
+  /** The pattern that skl2onnx writes in place of scikit-learn's default for words. */
+  private static final String ASCII_WORDS = "[a-zA-Z0-9_]+";
 
   /** ONNX Runtime refuses a file long before this depth, and the reader's stack holds it. */
   private static final int MAX_NESTED_GRAPHS = 100;
@@ -72,6 +76,7 @@ public final class OnnxFile {
   private final Set<String> weights = new HashSet<>();
   private final SortedSet<String> externalFiles = new TreeSet<>();
   private final SortedMap<String, String> metadata = new TreeMap<>();
+  private boolean findsOnlyAsciiWords;
   private int metadataBytes;
   private int nestedGraphs;
   private long keptBytes;
@@ -145,6 +150,11 @@ public final class OnnxFile {
   /** Names of the files beside this one that hold weights. */
   public SortedSet<String> externalFiles() {
     return externalFiles;
+  }
+
+  /** Returns whether a vectorizer of the model splits words at letters that are not ASCII. */
+  public boolean findsOnlyAsciiWords() {
+    return findsOnlyAsciiWords;
   }
 
   /** The texts that the exporter has added to the model, by their keys. */
@@ -247,6 +257,9 @@ public final class OnnxFile {
 
   private void readAttribute(int field, CodedInputStream in) throws IOException {
     switch (field) {
+      case ATTRIBUTE_TEXT ->
+          findsOnlyAsciiWords |=
+              in.getBytesUntilLimit() == ASCII_WORDS.length() && text(in).equals(ASCII_WORDS);
       case ATTRIBUTE_TENSOR, ATTRIBUTE_TENSORS -> readTensor(in);
       case ATTRIBUTE_GRAPH, ATTRIBUTE_GRAPHS -> readNestedGraph(in);
       default -> {}

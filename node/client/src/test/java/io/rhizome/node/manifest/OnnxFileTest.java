@@ -72,6 +72,15 @@ class OnnxFileTest {
   }
 
   @Test
+  void noticesTheDefaultPatternOfAVectorizer() throws Exception {
+    ByteString ascii = field(1, field(5, text(1, "tokenexp"), text(4, "[a-zA-Z0-9_]+")));
+    ByteString any = field(1, field(5, text(1, "tokenexp"), text(4, "[\\pL\\pN_]{2,}")));
+
+    assertThat(read(output("y", 1), ascii, any).findsOnlyAsciiWords()).isTrue();
+    assertThat(read(output("y", 1), any).findsOnlyAsciiWords()).isFalse();
+  }
+
+  @Test
   void refusesHalfAFile() throws Exception {
     byte[] whole = Files.readAllBytes(DEPLOYED.resolve("digits.onnx"));
     Path half = Files.write(scratch.resolve("m.onnx"), Arrays.copyOf(whole, whole.length / 2));

@@ -32,6 +32,7 @@ import java.util.stream.Stream;
  * @param outputs the outputs that the file declares, if any
  * @param parameters the engine parameters that follow from the file
  * @param repository the task files next to the model
+ * @param warnings what the user should know about the file
  */
 record LocalModel(
     String engine,
@@ -39,7 +40,11 @@ record LocalModel(
     List<TensorSpec> inputs,
     List<TensorSpec> outputs,
     Map<String, String> parameters,
-    TaskFiles repository) {
+    TaskFiles repository,
+    List<String> warnings) {
+  private static final String ASCII_WORDS =
+      "warning: the model's vectorizer finds only words of ASCII letters and digits, so its answers for other texts differ from scikit-learn's; export it with options={TfidfVectorizer: {\"tokenexp\": r\"[\\pL\\pN_]{2,}\"}}, or the same for CountVectorizer";
+
   private static final String ONNX_NAME = "model.onnx";
   private static final String ONNX_SUFFIX = ".onnx";
 
@@ -64,15 +69,24 @@ record LocalModel(
       return readGguf(file);
     }
     ModelBundle model;
+    List<String> warnings = List.of();
     TaskFiles repository = repository(file);
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
-      repository = repository.forOnnx(OnnxFile.read(file).metadata());
+      OnnxFile onnx = OnnxFile.read(file);
+      repository = repository.forOnnx(onnx.metadata());
+      warnings = onnx.findsOnlyAsciiWords() ? List.of(ASCII_WORDS) : List.of();
     }
     return new LocalModel(
-        model.engine(), model.files(), model.inputs(), model.outputs(), Map.of(), repository);
+        model.engine(),
+        model.files(),
+        model.inputs(),
+        model.outputs(),
+        Map.of(),
+        repository,
+        warnings);
   }
 
   /**
@@ -95,7 +109,8 @@ record LocalModel(
         List.of(TensorSpec.parse("request:BYTES[1]")),
         List.of(TensorSpec.parse("response:BYTES[1]")),
         GgufFile.readParameters(parts),
-        TaskFiles.none());
+        TaskFiles.none(),
+        List.of());
   }
 
   /** Returns the file's parameters, overridden by the user's. */
@@ -122,7 +137,7 @@ record LocalModel(
   LocalModel with(SortedMap<String, Path> more) {
     SortedMap<String, Path> all = new TreeMap<>(files);
     all.putAll(more);
-    return new LocalModel(engine, all, inputs, outputs, parameters, repository);
+    return new LocalModel(engine, all, inputs, outputs, parameters, repository, warnings);
   }
 
   /** Finds a folder's ONNX file, preferring the full-precision {@code model.onnx}. */

@@ -67,6 +67,7 @@ final class ModelPublisher {
     List<TensorSpec> out = specs("output", outputs, local.outputs());
     List<ProcessingStep> before = steps.before();
     List<ProcessingStep> after = steps.after();
+    local.warnings().forEach(spec.commandLine().getErr()::println);
     Optional<RepositoryTask> task =
         before.isEmpty() && after.isEmpty()
             ? RepositoryTask.find(local.repository(), in, out, spec.commandLine().getErr())

@@ -60,7 +60,7 @@ final class ModelPushCommand implements Callable<Integer> {
         throw new ConfigException("pass the model's file: FILE.onnx, FILE.gguf or FILE.pt");
       }
       return new LocalModel(
-          engine, new TreeMap<>(), List.of(), List.of(), Map.of(), TaskFiles.none());
+          engine, new TreeMap<>(), List.of(), List.of(), Map.of(), TaskFiles.none(), List.of());
     }
     if (engine != null && !FILE_ENGINES.contains(engine)) {
       throw new ConfigException("the engine '" + engine + "' takes no file: leave FILE out");
