@@ -37,6 +37,8 @@ record JobInputFile(String name, Path path, boolean temporary) implements Closea
 
   private static JobInputFile copy(String name, InputStream content) throws IOException {
     Path copy = Files.createTempFile("rhizome-job-", ".jsonl");
+    // A command that is interrupted does not close the file.
+    copy.toFile().deleteOnExit();
     try (var out = Files.newOutputStream(copy)) {
       content.transferTo(out);
     } catch (IOException e) {

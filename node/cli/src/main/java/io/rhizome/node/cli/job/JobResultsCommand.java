@@ -107,7 +107,7 @@ final class JobResultsCommand implements Callable<Integer> {
         boolean allRows = !failedOnly && first == 0;
         ResultTable table =
             new ResultTable(
-                file.name(), rows.columns(), cursor, allRows, spec.commandLine().getOut(), err);
+                file.name(), rows.columns(), cursor, allRows, spec.commandLine().getOut());
         read(client, table::write);
         table.finish();
       }

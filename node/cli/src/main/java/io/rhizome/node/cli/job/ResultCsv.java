@@ -26,7 +26,13 @@ final class ResultCsv {
   }
 
   void write(JobResult result) {
-    row(Integer.toString(result.getItem()), id(result), cells(result, err));
+    if (isTruncated(result)) {
+      err.println(
+          "warning: item "
+              + result.getItem()
+              + " is too long for the model, which read a part of it");
+    }
+    row(Integer.toString(result.getItem()), id(result), cells(result));
   }
 
   /** Returns the id of the item's request, such as a file's name. */
@@ -34,16 +40,15 @@ final class ResultCsv {
     return result.hasError() ? result.getId() : result.getAnswer().getId();
   }
 
+  /** Returns whether the model read only a part of the item's text. */
+  static boolean isTruncated(JobResult result) {
+    return !Truncation.of(result.getAnswer()).isEmpty();
+  }
+
   /** The result is the best class if the model names classes, else all output values. */
-  static List<String> cells(JobResult result, PrintWriter err) {
+  static List<String> cells(JobResult result) {
     if (result.hasError()) {
       return List.of("", "", result.getError());
-    }
-    if (!Truncation.of(result.getAnswer()).isEmpty()) {
-      err.println(
-          "warning: item "
-              + result.getItem()
-              + " is too long for the model, which read a part of it");
     }
     try {
       AnswerLines.Scored answer = new InferResponseText(result.getAnswer()).summary();

@@ -5,6 +5,7 @@ import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -14,7 +15,6 @@ final class ResultTable {
   private final TextRows.Cursor rows;
   private final boolean allRows;
   private final PrintWriter out;
-  private final PrintWriter err;
 
   /** The index of the item that the next row with a text has become. */
   private int item;
@@ -25,18 +25,16 @@ final class ResultTable {
    * @param allRows whether rows without a result are printed too
    */
   ResultTable(
-      String name,
-      List<String> columns,
-      TextRows.Cursor rows,
-      boolean allRows,
-      PrintWriter out,
-      PrintWriter err) {
+      String name, List<String> columns, TextRows.Cursor rows, boolean allRows, PrintWriter out) {
     this.name = name;
     this.rows = rows;
     this.allRows = allRows;
     this.out = out;
-    this.err = err;
-    print(columns, ResultCsv.COLUMNS.stream().map(added -> unused(added, columns)).toList());
+    print(
+        columns,
+        Stream.concat(ResultCsv.COLUMNS.stream(), Stream.of("truncated"))
+            .map(added -> unused(added, columns))
+            .toList());
   }
 
   private static String unused(String name, List<String> columns) {
@@ -51,7 +49,9 @@ final class ResultTable {
       if (row.text().isBlank() || item++ < result.getItem()) {
         printWithoutResult(row);
       } else if (row.id().equals(ResultCsv.id(result))) {
-        print(row.cells(), ResultCsv.cells(result, err));
+        List<String> added = new ArrayList<>(ResultCsv.cells(result));
+        added.add(ResultCsv.isTruncated(result) ? "yes" : "");
+        print(row.cells(), added);
         return;
       } else {
         throw otherInput(":" + row.line() + ": is not the text of item " + result.getItem());
@@ -65,6 +65,10 @@ final class ResultTable {
     for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
       printWithoutResult(row);
     }
+    if (out.checkError()) {
+      throw new ConfigException(
+          "the table is incomplete: the disk is full, or the output was closed");
+    }
   }
 
   private ConfigException otherInput(String fault) {
@@ -74,7 +78,7 @@ final class ResultTable {
 
   private void printWithoutResult(TextRows.Row row) {
     if (allRows) {
-      print(row.cells(), List.of("", "", row.text().isBlank() ? "no text" : "no result yet"));
+      print(row.cells(), List.of("", "", row.text().isBlank() ? "no text" : "no result yet", ""));
     }
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.node.cli.output.TerminalWriter;
+import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.v1.JobResult;
@@ -142,7 +143,7 @@ class JobTextsTest {
     PrintWriter printer = new TerminalWriter(out);
 
     try (TextRows.Cursor cursor = rows.open()) {
-      ResultTable table = new ResultTable("in.csv", rows.columns(), cursor, true, printer, printer);
+      ResultTable table = new ResultTable("in.csv", rows.columns(), cursor, true, printer);
       table.write(second.build());
       assertThatThrownBy(() -> table.write(second.setItem(2).build()))
           .hasMessageContaining("in.csv:6: is not the text of item 2");
@@ -151,12 +152,32 @@ class JobTextsTest {
     assertThat(out)
         .hasToString(
             """
-            score,text,result,model_score,error
-            "-1,5",'=1+1,,,no result yet
-            2,,,,no text
+            score,text,result,model_score,error,truncated
+            "-1,5",'=1+1,,,no result yet,
+            2,,,,no text,
             3,"'-a
-            b",,,bad
+            b",,,bad,
             """);
+  }
+
+  @Test
+  void marksATruncatedTextAndNoticesLostOutput() throws IOException {
+    Path path = file("in.txt", "long", "UTF-8");
+    TextRows rows = new JobInputFile("in.txt", path, false).rows("", warnings::add).orElseThrow();
+    JobResult.Builder result = JobResult.newBuilder();
+    Truncation.mark(result.getAnswerBuilder().setId(items(path, "", 0).get(0).getId()), List.of(0));
+    StringWriter out = new StringWriter();
+    PrintWriter printer = new TerminalWriter(out);
+
+    try (TextRows.Cursor cursor = rows.open()) {
+      ResultTable table = new ResultTable("in.txt", rows.columns(), cursor, true, printer);
+      table.write(result.build());
+      printer.close();
+      printer.print("lost");
+
+      assertThat(out.toString()).endsWith(",yes\n");
+      assertThatThrownBy(table::finish).hasMessageContaining("the table is incomplete");
+    }
   }
 
   @Test
