@@ -12,6 +12,7 @@ import ai.onnxruntime.TensorInfo;
 import ai.onnxruntime.providers.OrtCUDAProviderOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.ScratchFiles;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -121,7 +122,7 @@ public final class OnnxBackend implements Backend {
       }
     }
     try {
-      Path copy = Files.createTempFile("rhizome-", SUFFIX);
+      Path copy = ScratchFiles.create(SUFFIX);
       try {
         OnnxRewrite.copy(file, copy);
         return environment.createSession(copy.toString(), options);

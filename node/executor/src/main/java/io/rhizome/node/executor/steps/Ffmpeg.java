@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.ScratchFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes media in a process of the machine's {@code ffmpeg}. The process reads one temporary file
@@ -33,60 +36,93 @@ public final class Ffmpeg {
   private final Duration limit;
   private final Semaphore processes = new Semaphore(MAX_PROCESSES, true);
 
+  /** Thrown if the node cannot convert any file at the moment. */
+  private static final class UnavailableException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    UnavailableException(String message, @Nullable Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   /** Allows that much time to wait for a turn, and as much to run. */
   Ffmpeg(String program, Duration limit) {
     this.program = program;
     this.limit = limit;
   }
 
+  /** Returns the code for a failure to decode media, so that a good file is tried again. */
+  public static Code codeOf(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof UnavailableException) {
+        return Code.OVERLOADED;
+      }
+    }
+    return Code.INVALID_ARGUMENT;
+  }
+
   /**
    * Converts a file. Blocks.
    *
-   * @param demuxer ffmpeg's name of the file's format
-   * @param options the output options, separated by spaces
+   * @param input the input options, separated by spaces; they must name the format
+   * @param output the output options, separated by spaces
    * @param into receives the output; the process is stopped if it writes more
    * @return the number of bytes in {@code into}
    * @throws IOException with a message for the client that can follow the format's name
    */
-  public int convert(ByteBuffer file, String demuxer, String options, byte[] into)
-      throws IOException {
+  public int convert(ByteBuffer file, String input, String output, byte[] into) throws IOException {
     if (file.remaining() > MAX_FILE_BYTES) {
       throw new IOException(
           "it has %d bytes, at most %d are allowed".formatted(file.remaining(), MAX_FILE_BYTES));
     }
     try {
       if (!processes.tryAcquire(limit.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new IOException("ffmpeg is busy with other files; try again");
+        throw new UnavailableException("ffmpeg is busy with other files; try again", null);
       }
       try {
-        return convertCopy(file.duplicate(), demuxer, options, into);
+        return convertCopy(file.duplicate(), input, output, into);
       } finally {
         processes.release();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("the node is stopping", e);
+      throw new UnavailableException("the node is stopping", e);
     }
   }
 
-  private int convertCopy(ByteBuffer file, String demuxer, String options, byte[] into)
+  private int convertCopy(ByteBuffer file, String input, String output, byte[] into)
       throws IOException, InterruptedException {
     // A pipe would not do: the index of an M4A file is often at its end.
-    Path copy = Files.createTempFile("rhizome-", ".media");
+    Path copy = store(file);
     try {
+      List<String> command = new ArrayList<>(List.of(program));
+      command.addAll(words("-nostdin -v quiet -threads 1 -filter_threads 1"));
+      // This limit on processor time ends a process whose node has crashed.
+      command.addAll(words("-timelimit " + (2 * limit.toSeconds() + 1)));
+      command.addAll(words("-max_alloc " + MAX_BLOCK_BYTES + " -protocol_whitelist file " + input));
+      command.addAll(List.of("-i", "file:" + copy));
+      command.addAll(words(output + " pipe:1"));
+      return read(start(command), into);
+    } finally {
+      Files.deleteIfExists(copy);
+    }
+  }
+
+  private static Path store(ByteBuffer file) throws IOException {
+    Path copy = null;
+    try {
+      copy = ScratchFiles.create(".media");
       try (FileChannel out = FileChannel.open(copy, StandardOpenOption.WRITE)) {
         while (file.hasRemaining()) {
           out.write(file);
         }
       }
-      List<String> command = new ArrayList<>(List.of(program));
-      command.addAll(words("-nostdin -v quiet -threads 1 -filter_threads 1"));
-      command.addAll(words("-max_alloc " + MAX_BLOCK_BYTES + " -protocol_whitelist file"));
-      command.addAll(List.of("-f", demuxer, "-i", "file:" + copy));
-      command.addAll(words(options + " pipe:1"));
-      return read(start(command), into);
-    } finally {
-      Files.deleteIfExists(copy);
+      return copy;
+    } catch (IOException e) {
+      if (copy != null) {
+        Files.deleteIfExists(copy);
+      }
+      throw new UnavailableException("the node's temporary directory is full or not writable", e);
     }
   }
 

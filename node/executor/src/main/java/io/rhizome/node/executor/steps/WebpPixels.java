@@ -72,7 +72,7 @@ final class WebpPixels {
         "-frames:v 1 -s %sx%s -sws_flags area+accurate_rnd+full_chroma_int -pix_fmt rgb24 -f rawvideo"
             .formatted(width, height);
     try {
-      if (Ffmpeg.INSTALLED.convert(image.stripped(), "webp_pipe", options, samples)
+      if (Ffmpeg.INSTALLED.convert(image.stripped(), "-f webp_pipe", options, samples)
           < samples.length) {
         throw new IOException("it is damaged");
       }

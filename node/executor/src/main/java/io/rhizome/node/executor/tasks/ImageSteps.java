@@ -3,9 +3,9 @@ package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.steps.DecodedImages;
+import io.rhizome.node.executor.steps.Ffmpeg;
 import io.rhizome.node.executor.steps.ImageException;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.ImageSize;
@@ -108,7 +108,7 @@ public final class ImageSteps implements ModelTask {
       return answer.of(images.sizes(), model.run(List.of(pixels)));
     } catch (ImageException e) {
       String message = "input '" + encoded.name() + "': " + e.getMessage();
-      throw new InferenceException(Code.INVALID_ARGUMENT, message, e);
+      throw new InferenceException(Ffmpeg.codeOf(e), message, e);
     }
   }
 

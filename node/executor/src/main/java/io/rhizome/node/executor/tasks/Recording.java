@@ -46,9 +46,11 @@ public final class Recording {
     byte[] data = new byte[(maxSeconds * rate + rate / 4) * Float.BYTES];
     // By default, ffmpeg mixes channels to more than their average.
     String options = "-map 0:a:0 -ac 1 -rematrix_maxval 1 -ar " + rate + " -f f32le";
+    // Without the limit on pixels, ffmpeg decodes a file's video and cover to describe them.
+    String input = "-max_pixels 1 -f " + format.demuxer().orElseThrow();
     int bytes;
     try {
-      bytes = Ffmpeg.INSTALLED.convert(file, format.demuxer().orElseThrow(), options, data);
+      bytes = Ffmpeg.INSTALLED.convert(file, input, options, data);
     } catch (IOException e) {
       throw new IllegalArgumentException(format.advice() + ": " + e.getMessage(), e);
     }

@@ -3,8 +3,8 @@ package io.rhizome.node.executor.tasks;
 
 import io.rhizome.node.executor.ByteStrings;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.steps.Ffmpeg;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
@@ -123,9 +123,7 @@ final class SpeechRecognition implements ModelTask {
         recordings.add(normalise(samples));
       } catch (IllegalArgumentException e) {
         throw new InferenceException(
-            Code.INVALID_ARGUMENT,
-            "input '%s': element %d: %s".formatted(AUDIO, i, e.getMessage()),
-            e);
+            Ffmpeg.codeOf(e), "input '%s': element %d: %s".formatted(AUDIO, i, e.getMessage()), e);
       }
     }
     return List.of(transcribe(model.run(List.of(padded(recordings))).get(output)));

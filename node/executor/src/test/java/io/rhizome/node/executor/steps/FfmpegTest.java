@@ -3,9 +3,11 @@ package io.rhizome.node.executor.steps;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.tasks.Recording;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +43,7 @@ class FfmpegTest {
     "a.mp3, -ar 16000 -id3v2_version 0",
     "a.m4a, -ar 44100",
     "a.mp4, -ar 48000 -movflags frag_keyframe+empty_moov",
+    "a.mp4, -f lavfi -i color=s=64x64:d=1 -ar 44100 -c:v mpeg4",
     "a.aac, -ar 44100",
     "a.opus, -ar 48000",
     "a.flac, -ar 96000",
@@ -62,13 +65,25 @@ class FfmpegTest {
     assertThatThrownBy(() -> Recording.read(file, RATE, 2)).hasMessageContaining("the 2 s");
     ByteBuffer damaged = ByteBuffer.wrap("OggS and no more".getBytes(StandardCharsets.US_ASCII));
     assertThatThrownBy(() -> Recording.read(damaged, RATE, 2))
-        .hasMessageStartingWith("a recording as Ogg: ffmpeg cannot decode it");
+        .hasMessageStartingWith("a recording as Ogg: ffmpeg cannot decode it")
+        .extracting(Ffmpeg::codeOf)
+        .isEqualTo(Code.INVALID_ARGUMENT);
   }
 
   @Test
   void namesTheProgramIfItIsMissing() {
     assertThatThrownBy(() -> convert(Duration.ofMinutes(1)))
         .hasMessageContaining("needs the program ffmpeg");
+  }
+
+  @Test
+  void doesNotBlameTheFileIfTheNodeStops() {
+    Thread.currentThread().interrupt();
+    Throwable failure = catchThrowable(() -> convert(Duration.ofMinutes(1)));
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(Ffmpeg.codeOf(new ImageException("a WebP", failure).ofImage(0)))
+        .isEqualTo(Code.OVERLOADED);
   }
 
   @Test
@@ -97,7 +112,7 @@ class FfmpegTest {
   private String convert(Duration limit) throws IOException {
     byte[] output = new byte[1_000];
     new Ffmpeg(directory.resolve("ffmpeg").toString(), limit)
-        .convert(ByteBuffer.allocate(1), "mp3", "-f f32le", output);
+        .convert(ByteBuffer.allocate(1), "-f mp3", "-f f32le", output);
     return new String(output, StandardCharsets.UTF_8);
   }
 
