@@ -38,6 +38,9 @@ public enum MediaFormat {
   /** Recorders write many brands of MP4. Those of images must come earlier in this list. */
   M4A("M4A", 4, "ftyp", "mov");
 
+  private static final int ID3_SIZE_OFFSET = 6;
+  private static final int ID3_HEADER_BYTES = 10;
+
   private final String text;
   private final Kind kind;
   private final int offset;
@@ -71,6 +74,21 @@ public enum MediaFormat {
 
   /** The format of a file; empty if it is none of these. */
   public static Optional<MediaFormat> of(ByteBuffer file) {
+    return bySignature(file).map(format -> format == MP3 ? afterTag(file.slice()) : format);
+  }
+
+  /** Taggers also put ID3 before AAC and FLAC. The tag's size has seven bits in each byte. */
+  private static MediaFormat afterTag(ByteBuffer file) {
+    int size = 0;
+    for (int i = ID3_SIZE_OFFSET; i < Math.min(ID3_HEADER_BYTES, file.limit()); i++) {
+      size = size << 7 | (file.get(i) & 0x7f);
+    }
+    return bySignature(file.position(Math.min(file.limit(), ID3_HEADER_BYTES + size)))
+        .filter(format -> format == AAC || format == AAC_OF_MPEG_2 || format == FLAC)
+        .orElse(MP3);
+  }
+
+  private static Optional<MediaFormat> bySignature(ByteBuffer file) {
     return Arrays.stream(values()).filter(format -> format.begins(file)).findFirst();
   }
 

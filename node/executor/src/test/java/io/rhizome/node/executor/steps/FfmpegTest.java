@@ -59,6 +59,16 @@ class FfmpegTest {
         .hasSizeBetween(219, 221);
   }
 
+  @ParameterizedTest
+  @CsvSource({"a.aac", "a.flac"})
+  void findsTheFormatAfterATag(String name) throws Exception {
+    ByteBuffer sound = tone(name, "-ar 44100", 1);
+    ByteBuffer file = ByteBuffer.allocate(10 + 128 + sound.remaining());
+    file.put(new byte[] {'I', 'D', '3', 3, 0, 0, 0, 0, 1, 0}).put(new byte[128]).put(sound);
+
+    assertThat(Recording.read(file.flip(), RATE, 1).length).isCloseTo(RATE, within(400));
+  }
+
   @Test
   void refusesALongOrDamagedRecording() throws Exception {
     ByteBuffer file = tone("a.flac", "-ar 8000", 30);
