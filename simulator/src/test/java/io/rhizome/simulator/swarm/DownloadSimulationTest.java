@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator;
+package io.rhizome.simulator.swarm;
 
-import static io.rhizome.simulator.SimulatedSwarm.SECOND;
+import static io.rhizome.simulator.swarm.SimulatedSwarm.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.simulator.SimulatedSwarm.Conduct;
-import io.rhizome.simulator.SimulatedSwarm.Node;
-import io.rhizome.simulator.SimulatedSwarm.Site;
+import io.rhizome.simulator.swarm.SimulatedSwarm.Conduct;
+import io.rhizome.simulator.swarm.SimulatedSwarm.Node;
+import io.rhizome.simulator.swarm.SimulatedSwarm.Site;
 import io.rhizome.store.Chunker;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator;
+package io.rhizome.simulator.swarm;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.rhizome.simulator.VirtualTime;
+import io.rhizome.simulator.EventQueue;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
@@ -120,7 +120,7 @@ final class SimulatedSwarm {
   /** Runs until a condition holds, for at most an hour. */
   void runUntil(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
-      assertThat(time.nowNanos()).as("virtual time").isLessThan(3_600 * SECOND);
+      require(time.nowNanos() < 3_600 * SECOND, "the condition holds within an hour");
       events.runUntil(time.nowNanos() + SECOND / 50);
     }
   }
@@ -157,8 +157,16 @@ final class SimulatedSwarm {
     long begins = Math.max(time.nowNanos(), lane.freeAt);
     lane.waitsNanos.add(begins - time.nowNanos());
     lane.payloadBytes += payloadBytes;
-    lane.freeAt = begins + site.nanosFor(payloadBytes + HEADER_BYTES);
+    // A message without payload may carry two bitmaps.
+    int bytes = payloadBytes == 0 ? index.chunks().size() / 4 : payloadBytes;
+    lane.freeAt = begins + site.nanosFor(bytes + HEADER_BYTES);
     return lane.freeAt;
+  }
+
+  private static void require(boolean holds, String invariant) {
+    if (!holds) {
+      throw new IllegalStateException("violated: " + invariant);
+    }
   }
 
   private static void runIf(boolean condition, Runnable action) {
@@ -179,6 +187,7 @@ final class SimulatedSwarm {
     long nanosPerMessage;
 
     boolean complete;
+    long completedAt;
     String failure = "";
     long receivedBytes;
     long servedBytes;
@@ -280,7 +289,7 @@ final class SimulatedSwarm {
         open.add(call.number());
         Node peer = Objects.requireNonNull(nodes.get(call.peer()));
         if (call instanceof Ask ask) {
-          assertThat(have.get(ask.chunk())).as("asked for a chunk that is here").isFalse();
+          require(!have.get(ask.chunk()), "a node asks only for missing chunks");
           send(this, peer, 0, () -> peer.serve(this, of, ask));
         } else {
           send(this, peer, 0, () -> peer.answer(this, of, (Tell) call));
@@ -297,8 +306,9 @@ final class SimulatedSwarm {
         failure = failed.why();
         download = null;
       } else if (step instanceof DownloadStep.Complete) {
-        assertThat(have.cardinality()).isEqualTo(index.chunks().size());
+        require(have.cardinality() == index.chunks().size(), "a complete node has all chunks");
         complete = true;
+        completedAt = time.nowNanos();
         download = null;
       }
       return List.of();
@@ -328,9 +338,9 @@ final class SimulatedSwarm {
     }
 
     private void serve(Node asker, Download of, Ask ask) {
-      assertThat(have.get(ask.chunk())).as("was asked for a chunk that it has").isTrue();
+      require(have.get(ask.chunk()), "a node is asked only for chunks that it has");
       if (conduct == Conduct.RELEASE_0_2) {
-        assertThat(ask.length()).isEqualTo(index.chunks().get(ask.chunk()).length());
+        require(ask.length() == index.chunks().get(ask.chunk()).length(), "release 0.2 is asked only for whole chunks");
       }
       if (conduct == Conduct.SILENT) {
         return;
