@@ -379,9 +379,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private static final class LoadReport {
     private static final long MIN_STEP_BYTES = 1 << 20;
 
+    /** A smaller step is reported after this time, so that a thin link shows progress too. */
+    private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
+
     private final ServerCallStreamObserver<LoadModelProgress> observer;
     private LoadProgress.Stage stage = LoadProgress.Stage.FETCHING;
     private long reportedBytes = -MIN_STEP_BYTES;
+    private long reportedAt = System.nanoTime();
 
     LoadReport(ServerCallStreamObserver<LoadModelProgress> observer) {
       this.observer = observer;
@@ -392,12 +396,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       boolean small =
           progress.stage() == stage
               && progress.bytesDone() < progress.bytesTotal()
-              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES;
+              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES && System.nanoTime() - reportedAt < MAX_PAUSE_NANOS;
       if (observer.isCancelled() || small) {
         return;
       }
       stage = progress.stage();
       reportedBytes = progress.bytesDone();
+      reportedAt = System.nanoTime();
       observer.onNext(
           LoadModelProgress.newBuilder()
               .setStage(progress.stage().name())

@@ -6,7 +6,7 @@ import io.grpc.stub.BlockingClientCall;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.Json;
-import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;
@@ -66,7 +66,7 @@ final class ModelLoadCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     BlockingClientCall<?, LoadModelProgress> progress =
         client.adminWithProof(key).loadModel(request);
-    ProgressBar bar = ProgressBar.on(spec.commandLine().getErr(), prefix);
+    TransferDisplay display = TransferDisplay.on(spec.commandLine().getErr(), prefix);
     String last = "";
     while (progress.hasNext()) {
       LoadModelProgress step = progress.read();
@@ -78,7 +78,7 @@ final class ModelLoadCommand implements Callable<Integer> {
         continue;
       }
       if (step.getStage().equals(FETCHING)) {
-        bar.show(step.getBytesDone(), step.getBytesTotal(), peers(step.getPeers()));
+        display.show(step.getBytesDone(), step.getBytesTotal(), step.getBytesFetched(), peers(step.getPeers()));
       }
       String line = prefix + line(step, client);
       if (!line.equals(last)) {
@@ -98,6 +98,6 @@ final class ModelLoadCommand implements Callable<Integer> {
   }
 
   private static String peers(int count) {
-    return count == 0 ? "" : count == 1 ? " from 1 peer" : " from " + count + " peers";
+    return count == 0 ? "" : count == 1 ? ", from 1 peer" : ", from " + count + " peers";
   }
 }

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.model;
 
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.options.NodesChoice;
-import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -106,7 +106,7 @@ final class ModelPublisher {
         err,
         (client, prefix) -> {
           PushModelResponse pushed =
-              new ModelUpload(client, key, ProgressBar.on(err, prefix)).send(manifest, files);
+              new ModelUpload(client, key, TransferDisplay.on(err, prefix)).send(manifest, files);
           spec.commandLine()
               .getOut()
               .println(

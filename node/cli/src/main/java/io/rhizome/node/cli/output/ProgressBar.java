@@ -6,7 +6,7 @@ import java.io.PrintWriter;
 
 /** A progress bar on standard error. Prints nothing unless that is a terminal. */
 public final class ProgressBar implements UploadProgress {
-  private static final int WIDTH = 40;
+  private static final int WIDTH = 20;
 
   private final PrintWriter err;
   private final boolean terminal;
@@ -21,12 +21,8 @@ public final class ProgressBar implements UploadProgress {
     return new ProgressBar(err, Boolean.getBoolean("rhizome.terminal"));
   }
 
-  /**
-   * Returns a bar that is disabled if there is a prefix, because several nodes then share the
-   * output.
-   */
-  public static ProgressBar on(PrintWriter err, String prefix) {
-    return prefix.isEmpty() ? on(err) : new ProgressBar(err, false);
+  boolean isVisible() {
+    return terminal;
   }
 
   @Override
@@ -44,7 +40,7 @@ public final class ProgressBar implements UploadProgress {
     draw(done, total, "%d of %d%-24s".formatted(done, total, suffix));
   }
 
-  private void draw(long done, long total, String text) {
+  void draw(long done, long total, String text) {
     if (!terminal || total <= 0) {
       return;
     }

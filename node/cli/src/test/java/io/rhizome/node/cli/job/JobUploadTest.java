@@ -102,7 +102,7 @@ class JobUploadTest {
     }
     assertThat(waits).containsExactly(250L);
     assertThat(node.jobs.items("a")).hasSize(6);
-    assertThat(err.toString()).contains("[" + "#".repeat(40) + "] 0 of 0 KiB");
+    assertThat(err.toString()).contains("[" + "#".repeat(20) + "] 0 of 0 KiB");
   }
 
   @Test

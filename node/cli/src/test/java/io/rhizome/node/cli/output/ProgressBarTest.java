@@ -17,8 +17,8 @@ class ProgressBarTest {
     bar.show(8192, 8192, "");
 
     assertThat(err.toString())
-        .startsWith("\r[" + "#".repeat(10) + " ".repeat(30) + "] 2 of 8 KiB from 3 peers")
-        .contains("\r[" + "#".repeat(40) + "] 8 of 8 KiB")
+        .startsWith("\r[" + "#".repeat(5) + " ".repeat(15) + "] 2 of 8 KiB from 3 peers")
+        .contains("\r[" + "#".repeat(20) + "] 8 of 8 KiB")
         .endsWith(System.lineSeparator());
   }
 
@@ -27,7 +27,7 @@ class ProgressBarTest {
     new ProgressBar(new PrintWriter(err), true).showCount(1, 4, ", 1 failed");
 
     assertThat(err.toString())
-        .startsWith("\r[" + "#".repeat(10) + " ".repeat(30) + "] 1 of 4, 1 failed");
+        .startsWith("\r[" + "#".repeat(5) + " ".repeat(15) + "] 1 of 4, 1 failed");
   }
 
   @Test
