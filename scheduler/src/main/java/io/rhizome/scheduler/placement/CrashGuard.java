@@ -110,7 +110,10 @@ final class CrashGuard {
     crashed.retainAll(unfinished.keySet());
   }
 
-  /** The moves of a plan without the loads that would put too many nodes at risk. */
+  /**
+   * The moves of a plan without the loads that would put too many nodes at risk. Unless the version
+   * has crashed a node, their files are fetched meanwhile, so that all nodes share one download.
+   */
   List<Move> admit(List<Move> moves, List<PlacementNode> nodes) {
     Map<VersionKey, Integer> warm = new LinkedHashMap<>();
     nodes.stream()
@@ -120,14 +123,24 @@ final class CrashGuard {
     crashed.forEach(load -> warm.remove(load.key()));
     Map<VersionKey, Integer> atRisk = new LinkedHashMap<>();
     unfinished.keySet().forEach(load -> atRisk.merge(load.key(), 1, Integer::sum));
+    Map<NodeId, NodeReport> reports = new LinkedHashMap<>();
+    nodes.forEach(node -> reports.put(node.id(), node.report()));
     List<Move> admitted = new ArrayList<>();
     for (Move move : moves) {
       int limit = Math.max(MAX_CRASHES, warm.getOrDefault(move.key(), 0));
       if (move.action() != Move.Action.LOAD || atRisk.merge(move.key(), 1, Integer::sum) <= limit) {
         admitted.add(move);
+      } else if (lacksFiles(move, reports)
+          && crashed.stream().noneMatch(load -> load.key().equals(move.key()))) {
+        admitted.add(move.fetchOnly());
       }
     }
     return admitted;
+  }
+
+  private static boolean lacksFiles(Move move, Map<NodeId, NodeReport> reports) {
+    NodeReport report = reports.get(move.node());
+    return report != null && move.profile().fileBytes() > 0 && !stateOf(report, move.key()).hasFiles();
   }
 
   /** The loads that nodes are to remember. */

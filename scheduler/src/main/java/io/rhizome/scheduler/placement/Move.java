@@ -23,6 +23,8 @@ public record Move(
     LOAD,
     /** Fetches a copy and serves it from disk: the first request loads it. */
     STORE,
+    /** Only fetches the files, for a load that must wait for its turn. */
+    FETCH,
     /** Stops serving a copy. */
     UNLOAD
   }
@@ -49,6 +51,11 @@ public record Move(
     public String text() {
       return text;
     }
+  }
+
+  /** Returns the part of this move that fetches the files. */
+  Move fetchOnly() {
+    return new Move(Action.FETCH, key, node, reason, profile, onGpu, assumedCopies);
   }
 
   /** Returns this move without the condition on the node's number of copies. */

@@ -33,7 +33,7 @@ public record NodeResources(
 
   /** The resources that are left after a move that adds a copy. */
   NodeResources after(Move move, boolean hasFiles) {
-    boolean loads = move.action() == Move.Action.LOAD;
+    boolean loads = move.action() == Move.Action.LOAD || move.action() == Move.Action.FETCH;
     long memory = loads ? move.profile().memoryBytes() : 0;
     return new NodeResources(
         cores,

@@ -7,7 +7,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which versions one node loads and unloads for a rollout, one at a time. Not thread-safe.
+ * Decides which versions one node loads and unloads for a rollout, one at a time. The nodes of
+ * later waves fetch the new version with the first, so that all share one download. Not thread-safe.
  */
 public final class RolloutCopies {
   /** The time for other nodes to learn of the verdict and of the copy that replaces another. */
@@ -17,13 +18,22 @@ public final class RolloutCopies {
   private static final long MAX_RETRY_NANOS = 300_000_000_000L;
 
   private final RolloutPlan plan;
-  private boolean busy;
+  private @Nullable Operation running;
+  private boolean fetchedAhead;
   private long retryNanos;
   private long endedNanos;
   private @Nullable Drain drain;
 
-  /** A load or an unload of a version on this node. */
-  public record Operation(boolean load, long version) {}
+  /** An operation on this node's copy of a version. */
+  public record Operation(Kind kind, long version) {
+    /** What happens to the copy. */
+    public enum Kind {
+      /** Only stores the files. It is tried once, since the load fetches what is missing. */
+      FETCH,
+      LOAD,
+      UNLOAD
+    }
+  }
 
   private record Drain(long version, long sinceNanos) {}
 
@@ -32,22 +42,24 @@ public final class RolloutCopies {
   }
 
   Optional<Operation> next(long nowNanos, RolloutProgress progress, RolloutView view) {
-    if (busy || (retryNanos > 0 && nowNanos - endedNanos < retryNanos)) {
+    if (running != null || (retryNanos > 0 && nowNanos - endedNanos < retryNanos)) {
       return Optional.empty();
     }
     Optional<Operation> next =
         progress.phase() == Phase.RUNNING
             ? prepareTrial(progress, view)
             : applyVerdict(nowNanos, progress.phase() == Phase.COMPLETED, view);
-    busy = next.isPresent();
+    running = next.orElse(null);
     return next;
   }
 
   void onEnded(long nowNanos, boolean succeeded) {
-    busy = false;
+    boolean wasFetch = running != null && running.kind() == Operation.Kind.FETCH;
+    fetchedAhead |= wasFetch;
+    running = null;
     endedNanos = nowNanos;
     retryNanos =
-        succeeded ? 0 : Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * retryNanos));
+        succeeded || wasFetch ? 0 : Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * retryNanos));
   }
 
   private Optional<Operation> prepareTrial(RolloutProgress progress, RolloutView view) {
@@ -61,7 +73,15 @@ public final class RolloutCopies {
         view.sites().stream()
             .filter(site -> plan.waveOf(site) <= progress.wave())
             .anyMatch(site -> site.equals(self.site()) || !progress.hostSites().contains(site));
-    return needed && self.serves(plan.from()) ? load(plan.to(), view) : Optional.empty();
+    if (!self.serves(plan.from())) {
+      return Optional.empty();
+    }
+    if (needed) {
+      return load(plan.to(), view);
+    }
+    return !fetchedAhead && view.isStored(plan.to()) && !self.stored().contains(plan.to())
+        ? Optional.of(new Operation(Operation.Kind.FETCH, plan.to()))
+        : Optional.empty();
   }
 
   private Optional<Operation> applyVerdict(long nowNanos, boolean completed, RolloutView view) {
@@ -88,10 +108,10 @@ public final class RolloutCopies {
     }
     return nowNanos - drain.sinceNanos() < DRAIN_NANOS
         ? Optional.empty()
-        : Optional.of(new Operation(false, loser));
+        : Optional.of(new Operation(Operation.Kind.UNLOAD, loser));
   }
 
   private static Optional<Operation> load(long version, RolloutView view) {
-    return view.isStored(version) ? Optional.of(new Operation(true, version)) : Optional.empty();
+    return view.isStored(version) ? Optional.of(new Operation(Operation.Kind.LOAD, version)) : Optional.empty();
   }
 }

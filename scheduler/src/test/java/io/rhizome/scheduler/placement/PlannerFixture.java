@@ -118,7 +118,7 @@ final class PlannerFixture implements PlacementView {
           switch (move.action()) {
             case LOAD -> Replica.State.READY;
             case STORE -> Replica.State.EVICTED;
-            case UNLOAD -> Replica.State.STORED;
+            case FETCH, UNLOAD -> Replica.State.STORED;
           };
       node(move.node()).has(Replica.idle(move.key(), state, false, PROFILE));
       texts.add(move.action() + " " + node(move.node()).name + " " + move.reason());

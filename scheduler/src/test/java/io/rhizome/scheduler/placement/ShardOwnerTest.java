@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import java.util.ArrayList;
+import java.util.List;
 import static io.rhizome.scheduler.placement.PlannerFixture.PROFILE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,6 +39,24 @@ class ShardOwnerTest {
     }
     assertThat(mesh.node("a1").measure().copies() + mesh.node("a2").measure().copies())
         .isEqualTo(3);
+  }
+
+  @Test
+  void nodesThatMustWaitWithTheirLoadsFetchAtOnce() {
+    ShardOwner ofEight = new ShardOwner(mesh, model -> Optional.of(PlannerFixture.replicas(8, 8)));
+    mesh.node("a0").has(Replica.State.READY);
+    for (int i = 1; i < 8; i++) {
+      mesh.node("a" + i);
+    }
+    List<Move> intents = new ArrayList<>();
+    for (int round = 0; round < 10 && intents.isEmpty(); round++) {
+      ofEight.onRound(round * SECOND);
+      for (NodeId id : mesh.membership().members().keySet()) {
+        intents.addAll(ofEight.onReport(round * SECOND, id, ALL, mesh.node(id).measure()).intents());
+      }
+    }
+    assertThat(intents).filteredOn(move -> move.action() == Move.Action.LOAD).hasSize(3);
+    assertThat(intents).filteredOn(move -> move.action() == Move.Action.FETCH).hasSize(4);
   }
 
   @Test

@@ -171,8 +171,11 @@ final class RolloutMesh {
     }
 
     private boolean execute(Operation operation) {
+      if (operation.kind() == Operation.Kind.FETCH) {
+        return !full && stored.add(operation.version());
+      }
       operations++;
-      if (!operation.load()) {
+      if (operation.kind() == Operation.Kind.UNLOAD) {
         return served.remove(operation.version());
       }
       if (!full) {

@@ -32,6 +32,7 @@ final class RolloutTest {
     mesh.run(20);
     assertThat(mesh.at("a")).allMatch(node -> node.canaryRequests > 0);
     assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0 && node.operations == 0);
+    assertThat(mesh.at("bc")).as("fetched ahead").allMatch(node -> node.stored.contains(2L));
     mesh.run(20);
     assertThat(mesh.at("c")).allMatch(node -> node.canaryRequests == 0);
     mesh.settle("abc", COMPLETED, 2);

@@ -140,7 +140,7 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
         switch (intent.action()) {
           case LOAD -> Residency.State.READY;
           case STORE -> Residency.State.EVICTED;
-          case UNLOAD -> Residency.State.STORED;
+          case FETCH, UNLOAD -> Residency.State.STORED;
         };
     models.change(
         model,
@@ -148,7 +148,7 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
         () -> mesh.reachableFrom(this).anyMatch(peer -> peer.models.has(model)),
         error -> {
           runner.onEnded(intent, error);
-          if (error == null && gossip.isRunning()) {
+          if (error == null && gossip.isRunning() && intent.action() != Move.Action.FETCH) {
             mesh.onMoved(this, intent);
           }
         });

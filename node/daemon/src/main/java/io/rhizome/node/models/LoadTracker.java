@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import io.rhizome.node.text.TransferPace;
+import java.util.stream.Stream;
 import io.rhizome.store.SignedManifest;
 import java.util.Deque;
 import java.util.Optional;
@@ -16,7 +18,8 @@ final class LoadTracker {
   final class Step implements Consumer<LoadProgress>, AutoCloseable {
     private final String model;
     private final Consumer<LoadProgress> listener;
-    private volatile @Nullable RunningLoad latest;
+    private final TransferPace pace = new TransferPace();
+    private @Nullable LoadProgress latest;
 
     private Step(String model, Consumer<LoadProgress> listener) {
       this.model = model;
@@ -25,8 +28,17 @@ final class LoadTracker {
 
     @Override
     public void accept(LoadProgress progress) {
-      latest = new RunningLoad(model, progress);
+      synchronized (this) {
+        latest = progress;
+        pace.record(System.nanoTime(), progress.bytesFetched());
+      }
       listener.accept(progress);
+    }
+
+    private synchronized Stream<RunningLoad> reported() {
+      return latest == null
+          ? Stream.empty()
+          : Stream.of(new RunningLoad(model, latest, pace.bytesPerSecond(System.nanoTime())));
     }
 
     @Override
@@ -44,6 +56,15 @@ final class LoadTracker {
 
   /** The step that began last, among those that have reported. */
   Optional<RunningLoad> running() {
-    return steps.stream().flatMap(step -> Optional.ofNullable(step.latest).stream()).findFirst();
+    return steps.stream().flatMap(Step::reported).findFirst();
+  }
+
+  /** The first step that fetches a version. Later ones only wait for it. */
+  Optional<RunningLoad> fetching(String model, long version) {
+    return steps.stream()
+        .flatMap(Step::reported)
+        .filter(load -> load.model().equals(model) && load.progress().version() == version)
+        .filter(load -> load.progress().stage() == LoadProgress.Stage.FETCHING)
+        .reduce((later, earlier) -> earlier);
   }
 }

@@ -241,6 +241,22 @@ public final class Models implements ReadyModels, AutoCloseable {
         });
   }
 
+  /**
+   * Stores a model that this node will load later. Fails with {@code FORBIDDEN} if that would exceed
+   * the cap of a link.
+   */
+  public CompletableFuture<SignedManifest> fetchAhead(
+      String name, long version, Consumer<LoadProgress> progress) {
+    ModelDownloads.Need need =
+        new ModelDownloads.Need(
+            name,
+            version,
+            false,
+            newest(name, version, false).stored(),
+            () -> peers.requireHolderWithinCap(resolveManifest(name, version)));
+    return downloads.withFiles("fetch of '" + name + "'", need, progress, manifest -> manifest);
+  }
+
   /** Unloads a version unless it is pinned, and completes with true if it did. */
   public CompletableFuture<Boolean> release(String name, long version, boolean deleteFiles) {
     int cancelled = downloads.cancel(name, version, false);
@@ -415,6 +431,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** The fetch or load that is under way. */
   public Optional<RunningLoad> runningLoad() {
     return tracker.running();
+  }
+
+  /** The download of a version that is under way. */
+  public Optional<RunningLoad> runningFetch(String name, long version) {
+    return tracker.fetching(name, version);
   }
 
   @Override

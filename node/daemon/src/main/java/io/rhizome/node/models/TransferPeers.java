@@ -57,6 +57,20 @@ final class TransferPeers {
         .toList();
   }
 
+  /** Returns a manifest, unless each of its holders is behind a link whose cap is too small. */
+  SignedManifest requireHolderWithinCap(SignedManifest manifest) throws ModelException {
+    String here = siteOf(self());
+    long bytes = manifest.manifest().files().stream().mapToLong(Manifest.File::bytes).sum();
+    if (usable().stream()
+        .filter(peer -> advertises(peer, manifest.id()))
+        .noneMatch(peer -> price(here, peer, bytes) < Double.MAX_VALUE)) {
+      throw new ModelException(
+          ModelException.Code.FORBIDDEN,
+          "no holder of %s is behind a link whose cap allows %d bytes".formatted(manifest, bytes));
+    }
+    return manifest;
+  }
+
   /** The holders of a file and the other nodes of this site, nearest first. */
   List<SwarmPeer> firstContacts(SignedManifest manifest, Manifest.File file) {
     String here = siteOf(self());

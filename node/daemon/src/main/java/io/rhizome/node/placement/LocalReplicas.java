@@ -134,6 +134,9 @@ public final class LocalReplicas {
   /** Begins an intent. {@code onProgress} is called on any thread. */
   CompletableFuture<?> execute(Move intent, Runnable onProgress) {
     VersionKey key = intent.key();
+    if (intent.action() == Move.Action.FETCH) {
+      return models.fetchAhead(key.model(), key.version(), progress -> onProgress.run());
+    }
     if (intent.action() != Move.Action.UNLOAD) {
       return models.place(
           key.model(),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PlacementAttempt;
 import io.rhizome.mesh.v1.PlacementIntent;
@@ -79,8 +81,10 @@ final class PlacementMessages {
   }
 
   static ReportShardsResponse encode(ShardOwner.Answer answer) {
+Map<Boolean, List<PlacementIntent>> intents = answer.intents().stream().collect(Collectors.partitioningBy(move -> move.action() == Move.Action.FETCH, Collectors.mapping(PlacementMessages::encode, Collectors.toList())));
     return ReportShardsResponse.newBuilder()
-        .addAllIntents(answer.intents().stream().map(PlacementMessages::encode).toList())
+        .addAllIntents(intents.getOrDefault(false, List.of()))
+.addAllFetches(intents.getOrDefault(true, List.of()))
         .addAllAttempts(encode(answer.attempts()))
         .setStanding(answer.standing())
         .build();
@@ -156,7 +160,7 @@ final class PlacementMessages {
 
   static ShardOwner.Answer decode(ReportShardsResponse message, NodeId node) {
     return new ShardOwner.Answer(
-        message.getIntentsList().stream().map(intent -> decode(intent, node)).toList(),
+        Stream.concat(message.getIntentsList().stream(), message.getFetchesList().stream()).map(intent -> decode(intent, node)).toList(),
         decode(message.getAttemptsList()),
         message.getStanding());
   }

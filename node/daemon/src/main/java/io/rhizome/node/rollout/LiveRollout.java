@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import java.util.Locale;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
@@ -117,7 +118,7 @@ final class LiveRollout implements VersionSteering {
   /** Begins an operation, or fails a load that has an obstacle. Such a failure reverts nothing. */
   static CompletableFuture<?> unlessForbidden(
       Operation operation, @Nullable Obstacle obstacle, Supplier<CompletableFuture<?>> begin) {
-    return operation.load() && obstacle != null
+    return operation.kind() != Operation.Kind.UNLOAD && obstacle != null
         ? CompletableFuture.failedFuture(
             new ModelException(ModelException.Code.FORBIDDEN, "the node is " + obstacle.text()))
         : begin.get();
@@ -126,7 +127,10 @@ final class LiveRollout implements VersionSteering {
   /** Begins an operation. A new copy is pinned if a copy that it may replace is. */
   CompletableFuture<?> begin(Operation operation, Models models) {
     String model = id.model();
-    if (!operation.load()) {
+    if (operation.kind() == Operation.Kind.FETCH) {
+      return models.fetchAhead(model, operation.version(), progress -> {});
+    }
+    if (operation.kind() == Operation.Kind.UNLOAD) {
       return models.unload(model, operation.version());
     }
     boolean pinned =
@@ -149,12 +153,12 @@ final class LiveRollout implements VersionSteering {
           "%s cannot %s version %d: %s"
               .formatted(
                   node,
-                  operation.load() ? "load" : "unload",
+                  operation.kind().name().toLowerCase(Locale.ROOT),
                   operation.version(),
                   error.getMessage());
       failure = "Rollout/" + id.model() + ": " + reason;
       log.warn(failure);
-      if (operation.equals(new Operation(true, plan.to()))
+      if (operation.equals(new Operation(Operation.Kind.LOAD, plan.to()))
           && error instanceof ModelException e
           && e.code() == ModelException.Code.INVALID) {
         rollout.onUnloadable(reason);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import java.util.concurrent.CompletableFuture;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -56,12 +57,14 @@ public final class RolloutDriver implements AutoCloseable {
 
   private final Dependencies ports;
   private final RolloutFile file;
+  final RolloutFetches fetches;
   private final RoundDriver thread = new RoundDriver("rollouts", new RolloutRounds());
   private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
   private final List<String> ignored = new ArrayList<>();
   private Map<String, LiveRollout> rollouts = Map.of();
   private volatile boolean started;
   private volatile Map<String, LiveRollout> published = Map.of();
+  private volatile Map<String, RolloutView> latestViews = Map.of();
   private volatile ListRolloutsResponse status = ListRolloutsResponse.getDefaultInstance();
 
   /**
@@ -85,6 +88,7 @@ public final class RolloutDriver implements AutoCloseable {
   public RolloutDriver(Path file, Dependencies ports) {
     this.file = new RolloutFile(file);
     this.ports = ports;
+    this.fetches = new RolloutFetches(ports.models(), ports.peers());
   }
 
   /** Follows the documents of a store. */
@@ -97,9 +101,9 @@ public final class RolloutDriver implements AutoCloseable {
     return Optional.ofNullable(published.get(model)).map(LiveRollout::versions);
   }
 
-  /** The state of all rollouts after the latest round. */
-  public ListRolloutsResponse status() {
-    return status;
+  /** The state of all rollouts after the latest round, with the downloads that are under way. */
+  public CompletableFuture<ListRolloutsResponse> status() {
+    return fetches.addTo(status, latestViews);
   }
 
   RolloutState exchange(RolloutState theirs) {
@@ -200,6 +204,7 @@ public final class RolloutDriver implements AutoCloseable {
     rollouts.values().forEach(LiveRollout::publish);
     published = rollouts;
     ports.names().steerBy(rollouts);
+    latestViews = decisions.stream().collect(Collectors.toMap(each -> each.rollout().id.model(), Decided::view));
     status = report.build();
     decisions.forEach(this::execute);
   }

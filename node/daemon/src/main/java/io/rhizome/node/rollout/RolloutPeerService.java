@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import io.rhizome.mesh.v1.RolloutFetch;
+import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
@@ -27,6 +29,12 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
   @Override
   public void exchange(RolloutState request, StreamObserver<RolloutState> observer) {
     observer.onNext(driver.exchange(request));
+    observer.onCompleted();
+  }
+
+  @Override
+  public void getFetch(GetRolloutFetchRequest request, StreamObserver<RolloutFetch> observer) {
+    observer.onNext(driver.fetches.own(request));
     observer.onCompleted();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.grpc.MethodPermissions;
@@ -16,17 +17,18 @@ public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplB
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, RolloutServiceGrpc.getListRolloutsMethod());
 
-  private final Supplier<ListRolloutsResponse> status;
+  private final Supplier<CompletableFuture<ListRolloutsResponse>> status;
 
   /** Creates the service of one node. */
-  public RolloutService(Supplier<ListRolloutsResponse> status) {
+  public RolloutService(Supplier<CompletableFuture<ListRolloutsResponse>> status) {
     this.status = status;
   }
 
   @Override
   public void listRollouts(
       ListRolloutsRequest request, StreamObserver<ListRolloutsResponse> observer) {
-    observer.onNext(status.get());
-    observer.onCompleted();
+    var unused = status.get().thenAccept(response -> {
+    observer.onNext(response);
+    observer.onCompleted();});
   }
 }

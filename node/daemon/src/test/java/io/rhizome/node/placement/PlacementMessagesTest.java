@@ -50,6 +50,16 @@ class PlacementMessagesTest {
   }
 
   @Test
+  void keepsFetchesOutOfTheIntentsThatRelease02Reads() {
+    NodeId node = NodeId.of(new byte[NodeId.BYTES]);
+    Move fetch = new Move(Move.Action.FETCH, KEY, node, Move.Reason.SPREAD, PROFILE, false, 0);
+    ShardOwner.Answer answer = new ShardOwner.Answer(List.of(fetch), List.of(), false);
+
+    assertThat(PlacementMessages.encode(answer).getIntentsList()).isEmpty();
+    assertThat(PlacementMessages.decode(PlacementMessages.encode(answer), node)).isEqualTo(answer);
+  }
+
+  @Test
   void refusesInvalidAndOversizedReports() {
     PlacementReport valid = PlacementMessages.encode(REPORT);
     assertThatThrownBy(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
+import io.rhizome.node.text.TransferPace;
+import io.rhizome.v1.RolloutFetchInfo;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
@@ -76,6 +78,12 @@ final class RolloutStatusCommand implements Callable<Integer> {
           wave.getSitesCount() == 0 ? "(all unlisted)" : String.join(", ", wave.getSitesList()));
     }
     table.printWrapped(out);
+    for (RolloutFetchInfo fetch : rollout.getFetchesList()) {
+      String progress =
+          TransferPace.describe(
+              fetch.getBytesDone(), fetch.getBytesTotal(), fetch.getBytesPerSecond());
+      out.println(Printable.escape(fetch.getNode() + " is fetching: " + progress));
+    }
     out.println();
   }
 }
