@@ -29,6 +29,10 @@
       <artifactId>rhizome-simulator</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-model-store</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.microsoft.onnxruntime</groupId>
       <artifactId>onnxruntime</artifactId>
     </dependency>

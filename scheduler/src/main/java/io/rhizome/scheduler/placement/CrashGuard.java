@@ -140,7 +140,9 @@ final class CrashGuard {
 
   private static boolean lacksFiles(Move move, Map<NodeId, NodeReport> reports) {
     NodeReport report = reports.get(move.node());
-    return report != null && move.profile().fileBytes() > 0 && !stateOf(report, move.key()).hasFiles();
+    return report != null
+        && move.profile().fileBytes() > 0
+        && !stateOf(report, move.key()).hasFiles();
   }
 
   /** The loads that nodes are to remember. */

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which versions one node loads and unloads for a rollout, one at a time. The nodes of
- * later waves fetch the new version with the first, so that all share one download. Not thread-safe.
+ * later waves fetch the new version with the first, so that all share one download. Not
+ * thread-safe.
  */
 public final class RolloutCopies {
   /** The time for other nodes to learn of the verdict and of the copy that replaces another. */
@@ -59,7 +60,9 @@ public final class RolloutCopies {
     running = null;
     endedNanos = nowNanos;
     retryNanos =
-        succeeded || wasFetch ? 0 : Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * retryNanos));
+        succeeded || wasFetch
+            ? 0
+            : Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * retryNanos));
   }
 
   private Optional<Operation> prepareTrial(RolloutProgress progress, RolloutView view) {
@@ -112,6 +115,8 @@ public final class RolloutCopies {
   }
 
   private static Optional<Operation> load(long version, RolloutView view) {
-    return view.isStored(version) ? Optional.of(new Operation(Operation.Kind.LOAD, version)) : Optional.empty();
+    return view.isStored(version)
+        ? Optional.of(new Operation(Operation.Kind.LOAD, version))
+        : Optional.empty();
   }
 }

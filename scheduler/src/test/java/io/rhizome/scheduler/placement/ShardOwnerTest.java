@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
-import java.util.ArrayList;
-import java.util.List;
 import static io.rhizome.scheduler.placement.PlannerFixture.PROFILE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -52,7 +52,8 @@ class ShardOwnerTest {
     for (int round = 0; round < 10 && intents.isEmpty(); round++) {
       ofEight.onRound(round * SECOND);
       for (NodeId id : mesh.membership().members().keySet()) {
-        intents.addAll(ofEight.onReport(round * SECOND, id, ALL, mesh.node(id).measure()).intents());
+        intents.addAll(
+            ofEight.onReport(round * SECOND, id, ALL, mesh.node(id).measure()).intents());
       }
     }
     assertThat(intents).filteredOn(move -> move.action() == Move.Action.LOAD).hasSize(3);

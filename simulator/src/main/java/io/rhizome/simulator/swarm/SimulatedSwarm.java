@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.swarm;
 
-import io.rhizome.simulator.VirtualTime;
-import io.rhizome.simulator.EventQueue;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.simulator.EventQueue;
+import io.rhizome.simulator.VirtualTime;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
@@ -340,7 +340,9 @@ final class SimulatedSwarm {
     private void serve(Node asker, Download of, Ask ask) {
       require(have.get(ask.chunk()), "a node is asked only for chunks that it has");
       if (conduct == Conduct.RELEASE_0_2) {
-        require(ask.length() == index.chunks().get(ask.chunk()).length(), "release 0.2 is asked only for whole chunks");
+        require(
+            ask.length() == index.chunks().get(ask.chunk()).length(),
+            "release 0.2 is asked only for whole chunks");
       }
       if (conduct == Conduct.SILENT) {
         return;

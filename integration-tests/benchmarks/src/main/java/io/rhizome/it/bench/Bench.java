@@ -10,6 +10,7 @@ import io.rhizome.it.bench.policy.PolicyBench;
 import io.rhizome.it.bench.routing.RoutingBench;
 import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.stream.StreamBench;
+import io.rhizome.it.bench.swarm.SwarmBench;
 import io.rhizome.it.bench.wan.WanBench;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,7 @@ public final class Bench {
         new ConsoleBench(scale),
         new StreamBench(scale, trace),
         new WanBench(scale),
+        new SwarmBench(scale),
         new ServeBench(scale));
   }
 

@@ -72,7 +72,6 @@ final class FetchBench implements Benchmark {
         rate_ratio: throughput of all fetches / throughput of all copies, without their force. A
         fetch lasts from the first request to the holder until the file is verified and forced to
         disk.
-        forced_ratio: the same ratio, including the time to force each copy.
         cpu_s_per_gb: CPU time of both nodes from the request to the last chunk, per 10^9 bytes.
         first_answer_s: median time from the first chunk to the fetching node's first correct
         response, including verification, loading and warm-up.
@@ -86,11 +85,9 @@ final class FetchBench implements Benchmark {
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     Digits digits = Digits.read(checkout.digitsTest());
     ReportTable table =
-        new ReportTable(
-            "model", "copy MB/s", "copy, forced MB/s", "fetch MB/s", "cpu s", "first answer s");
+        new ReportTable("model", "copy MB/s", "fetch MB/s", "cpu s", "first answer s");
     List<Map<String, Object>> rows = new ArrayList<>();
     double copySeconds = 0;
-    double forcedSeconds = 0;
     double fetchSeconds = 0;
     double cpuSeconds = 0;
     long bytes = 0;
@@ -107,27 +104,25 @@ final class FetchBench implements Benchmark {
         String model = Digits.MODEL + (i + WARM_UPS);
         mesh.pushDigits(HOLDER, file, model);
         mesh.awaitHolders(model, 1);
-        double unused = force(file);
+        force(file);
         Path destination = mesh.directory().resolve("copy");
         double copied = copy.copy(file, destination);
-        double forced = copied + force(destination);
+        force(destination);
         Fetched fetched = fetch(mesh, operator, model, digits);
         double megabytes = fetched.bytes() / 1e6;
         table.row(
             i < 0 ? "warm-up" : i + 1,
             Figure.text(megabytes / copied),
-            Figure.text(megabytes / forced),
             Figure.text(megabytes / fetched.seconds()),
             Figure.text(fetched.cpuSeconds()),
             Figure.text(fetched.firstAnswerSeconds()));
         if (i >= 0) {
           copySeconds += copied;
-          forcedSeconds += forced;
           fetchSeconds += fetched.seconds();
           cpuSeconds += fetched.cpuSeconds();
           bytes += fetched.bytes();
           answers[i] = fetched.firstAnswerSeconds();
-          rows.add(row(i, copied, forced, fetched));
+          rows.add(row(i, copied, fetched));
         }
       }
     }
@@ -139,19 +134,15 @@ final class FetchBench implements Benchmark {
         SEED,
         List.of(
             Figure.requiredAtLeast("rate_ratio", copySeconds / fetchSeconds, RATE_RATIO_AT_LEAST),
-            Figure.reported("forced_ratio", forcedSeconds / fetchSeconds),
             Figure.reported("cpu_s_per_gb", cpuSeconds / (bytes / 1e9)),
             Figure.reported("first_answer_s", Median.of(answers))),
         rows);
   }
 
-  /** Forces the file to disk and returns the elapsed seconds. */
-  private static double force(Path file) throws IOException {
-    long started = System.nanoTime();
+  private static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    return (System.nanoTime() - started) / 1e9;
   }
 
   private static TlsCopy tls(Path directory) throws IOException, InterruptedException {
@@ -220,12 +211,11 @@ final class FetchBench implements Benchmark {
         .orElseThrow(() -> new IllegalStateException("no fetch of " + model + " in the log"));
   }
 
-  private static Map<String, Object> row(int i, double copied, double forced, Fetched fetched) {
+  private static Map<String, Object> row(int i, double copied, Fetched fetched) {
     Map<String, Object> row = new LinkedHashMap<>();
     row.put("model", i + 1);
     row.put("bytes", fetched.bytes());
     row.put("copy_s", copied);
-    row.put("copy_forced_s", forced);
     row.put("fetch_s", fetched.seconds());
     row.put("cpu_s", fetched.cpuSeconds());
     row.put("first_answer_s", fetched.firstAnswerSeconds());

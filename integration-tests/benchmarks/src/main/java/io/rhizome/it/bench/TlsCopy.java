@@ -2,6 +2,8 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.Command;
+import io.rhizome.store.Digest;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,10 +27,9 @@ import javax.net.ssl.TrustManagerFactory;
 
 /**
  * The baseline for model transfers: one thread writes a file to a TLS socket, and another writes
- * the received bytes to a file. All copies share a connection. Nothing is verified or forced to
- * disk. Not thread-safe.
+ * the received bytes to a file. All copies share a connection. Not thread-safe.
  */
-final class TlsCopy implements AutoCloseable {
+public final class TlsCopy implements AutoCloseable {
   private static final Duration KEYTOOL_LIMIT = Duration.ofSeconds(60);
   private static final String PASSWORD = "not-secret";
   private static final int BUFFER_BYTES = 64 << 10;
@@ -38,7 +40,8 @@ final class TlsCopy implements AutoCloseable {
   private final ExecutorService receiver = Executors.newSingleThreadExecutor();
 
   /** Generates a key in {@code directory} and opens the loopback connection. */
-  TlsCopy(Path directory) throws IOException, InterruptedException, GeneralSecurityException {
+  public TlsCopy(Path directory)
+      throws IOException, InterruptedException, GeneralSecurityException {
     SSLContext tls = context(directory);
     InetAddress loopback = InetAddress.getLoopbackAddress();
     listening = (SSLServerSocket) tls.getServerSocketFactory().createServerSocket(0, 1, loopback);
@@ -53,10 +56,19 @@ final class TlsCopy implements AutoCloseable {
 
   /** Copies a file and returns how long it took, in seconds. */
   double copy(Path from, Path to) throws IOException {
+    return copy(from, to, false);
+  }
+
+  /** Like {@link #copy(Path, Path)}, but the receiver computes the SHA-256 and forces the file. */
+  public double copyDurably(Path from, Path to) throws IOException {
+    return copy(from, to, true);
+  }
+
+  private double copy(Path from, Path to, boolean durably) throws IOException {
     long bytes = Files.size(from);
     long started = System.nanoTime();
     CompletableFuture<Void> received =
-        CompletableFuture.runAsync(() -> receive(to, bytes), receiver);
+        CompletableFuture.runAsync(() -> receive(to, bytes, durably), receiver);
     byte[] buffer = new byte[BUFFER_BYTES];
     OutputStream out = sending.getOutputStream();
     try (InputStream in = Files.newInputStream(from)) {
@@ -77,9 +89,10 @@ final class TlsCopy implements AutoCloseable {
     }
   }
 
-  private void receive(Path to, long bytes) {
+  private void receive(Path to, long bytes, boolean durably) {
     byte[] buffer = new byte[BUFFER_BYTES];
-    try (OutputStream out = Files.newOutputStream(to)) {
+    MessageDigest sha256 = Digest.newSha256();
+    try (FileOutputStream out = new FileOutputStream(to.toFile())) {
       InputStream in = receiving.getInputStream();
       for (long left = bytes; left > 0; ) {
         int read = in.read(buffer, 0, (int) Math.min(left, BUFFER_BYTES));
@@ -87,7 +100,13 @@ final class TlsCopy implements AutoCloseable {
           throw new IOException("the TLS copy ended early");
         }
         out.write(buffer, 0, read);
+        if (durably) {
+          sha256.update(buffer, 0, read);
+        }
         left -= read;
+      }
+      if (durably) {
+        out.getFD().sync();
       }
     } catch (IOException e) {
       throw new CompletionException(e);

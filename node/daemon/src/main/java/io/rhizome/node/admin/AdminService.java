@@ -396,7 +396,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       boolean small =
           progress.stage() == stage
               && progress.bytesDone() < progress.bytesTotal()
-              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES && System.nanoTime() - reportedAt < MAX_PAUSE_NANOS;
+              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES
+              && System.nanoTime() - reportedAt < MAX_PAUSE_NANOS;
       if (observer.isCancelled() || small) {
         return;
       }

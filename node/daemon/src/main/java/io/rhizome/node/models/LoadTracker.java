@@ -2,12 +2,12 @@
 package io.rhizome.node.models;
 
 import io.rhizome.node.text.TransferPace;
-import java.util.stream.Stream;
 import io.rhizome.store.SignedManifest;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes the progress of the running fetches and loads to other threads. */

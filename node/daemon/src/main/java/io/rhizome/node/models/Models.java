@@ -242,8 +242,8 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /**
-   * Stores a model that this node will load later. Fails with {@code FORBIDDEN} if that would exceed
-   * the cap of a link.
+   * Stores a model that this node will load later. Fails with {@code FORBIDDEN} if that would
+   * exceed the cap of a link.
    */
   public CompletableFuture<SignedManifest> fetchAhead(
       String name, long version, Consumer<LoadProgress> progress) {

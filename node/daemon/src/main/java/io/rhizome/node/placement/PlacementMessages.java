@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PlacementAttempt;
 import io.rhizome.mesh.v1.PlacementIntent;
@@ -21,6 +19,8 @@ import io.rhizome.scheduler.placement.VersionKey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Converts reports and intents to and from protobuf. Decoding throws {@link
@@ -81,10 +81,15 @@ final class PlacementMessages {
   }
 
   static ReportShardsResponse encode(ShardOwner.Answer answer) {
-Map<Boolean, List<PlacementIntent>> intents = answer.intents().stream().collect(Collectors.partitioningBy(move -> move.action() == Move.Action.FETCH, Collectors.mapping(PlacementMessages::encode, Collectors.toList())));
+    Map<Boolean, List<PlacementIntent>> intents =
+        answer.intents().stream()
+            .collect(
+                Collectors.partitioningBy(
+                    move -> move.action() == Move.Action.FETCH,
+                    Collectors.mapping(PlacementMessages::encode, Collectors.toList())));
     return ReportShardsResponse.newBuilder()
         .addAllIntents(intents.getOrDefault(false, List.of()))
-.addAllFetches(intents.getOrDefault(true, List.of()))
+        .addAllFetches(intents.getOrDefault(true, List.of()))
         .addAllAttempts(encode(answer.attempts()))
         .setStanding(answer.standing())
         .build();
@@ -160,7 +165,9 @@ Map<Boolean, List<PlacementIntent>> intents = answer.intents().stream().collect(
 
   static ShardOwner.Answer decode(ReportShardsResponse message, NodeId node) {
     return new ShardOwner.Answer(
-        Stream.concat(message.getIntentsList().stream(), message.getFetchesList().stream()).map(intent -> decode(intent, node)).toList(),
+        Stream.concat(message.getIntentsList().stream(), message.getFetchesList().stream())
+            .map(intent -> decode(intent, node))
+            .toList(),
         decode(message.getAttemptsList()),
         message.getStanding());
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import java.util.Locale;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
@@ -19,6 +18,7 @@ import io.rhizome.scheduler.rollout.VersionSplit;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.RolloutInfo;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import java.util.concurrent.CompletableFuture;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -204,7 +204,9 @@ public final class RolloutDriver implements AutoCloseable {
     rollouts.values().forEach(LiveRollout::publish);
     published = rollouts;
     ports.names().steerBy(rollouts);
-    latestViews = decisions.stream().collect(Collectors.toMap(each -> each.rollout().id.model(), Decided::view));
+    latestViews =
+        decisions.stream()
+            .collect(Collectors.toMap(each -> each.rollout().id.model(), Decided::view));
     status = report.build();
     decisions.forEach(this::execute);
   }

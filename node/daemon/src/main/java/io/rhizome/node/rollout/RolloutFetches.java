@@ -30,7 +30,8 @@ final class RolloutFetches {
   private final Models models;
   private final PeerCalls peers;
 
-  private record Asked(RolloutInfo.Builder rollout, Host host, CompletableFuture<RolloutFetch> call) {}
+  private record Asked(
+      RolloutInfo.Builder rollout, Host host, CompletableFuture<RolloutFetch> call) {}
 
   RolloutFetches(Models models, PeerCalls peers) {
     this.models = models;

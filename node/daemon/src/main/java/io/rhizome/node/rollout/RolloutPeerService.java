@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import io.rhizome.mesh.v1.RolloutFetch;
-import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.GetRolloutFetchRequest;
+import io.rhizome.mesh.v1.RolloutFetch;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.mesh.PeerCalls;

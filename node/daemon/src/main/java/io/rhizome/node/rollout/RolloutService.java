@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
-import java.util.concurrent.CompletableFuture;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.grpc.MethodPermissions;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.RolloutServiceGrpc;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** {@code rhizome.v1.RolloutService}. Does not block. */
@@ -27,8 +27,13 @@ public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplB
   @Override
   public void listRollouts(
       ListRolloutsRequest request, StreamObserver<ListRolloutsResponse> observer) {
-    var unused = status.get().thenAccept(response -> {
-    observer.onNext(response);
-    observer.onCompleted();});
+    var unused =
+        status
+            .get()
+            .thenAccept(
+                response -> {
+                  observer.onNext(response);
+                  observer.onCompleted();
+                });
   }
 }

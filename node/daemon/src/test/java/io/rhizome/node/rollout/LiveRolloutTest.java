@@ -15,7 +15,9 @@ class LiveRolloutTest {
 
   private CompletableFuture<?> begin(boolean load, @Nullable Obstacle obstacle) {
     return LiveRollout.unlessForbidden(
-        new Operation(load ? Operation.Kind.LOAD : Operation.Kind.UNLOAD, 2), obstacle, () -> CompletableFuture.completedFuture(++begun));
+        new Operation(load ? Operation.Kind.LOAD : Operation.Kind.UNLOAD, 2),
+        obstacle,
+        () -> CompletableFuture.completedFuture(++begun));
   }
 
   @Test

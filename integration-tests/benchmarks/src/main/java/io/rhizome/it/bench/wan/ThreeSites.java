@@ -30,7 +30,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * @param bed the network
  * @param mesh the nodes
  */
-record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mesh {
+public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mesh {
   static final List<String> NAMES = List.of("a", "b", "c");
   static final String MODEL = "timer";
   static final Duration RUN_TIME = Duration.ofMillis(10);
@@ -46,7 +46,7 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
   private static final WanLink LINK_C = WanLink.ofMillis(120);
 
   /** Starts six founders that all reach each other. */
-  static ThreeSites reachable(Checkout checkout) throws IOException, InterruptedException {
+  public static ThreeSites reachable(Checkout checkout) throws IOException, InterruptedException {
     WanBed bed = WanBed.open();
     try {
       List<WanSite> sites =
@@ -102,14 +102,15 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
   }
 
   /** Returns the node on a host such as a1. */
-  WanNode node(String host) {
+  public WanNode node(String host) {
     return mesh.nodes().stream()
         .filter(node -> node.host().name().equals(host))
         .findFirst()
         .orElseThrow();
   }
 
-  WanSite site(String name) {
+  /** Returns the site a, b or c. */
+  public WanSite site(String name) {
     return node(name + 1).host().site();
   }
 
@@ -140,7 +141,7 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
   }
 
   /** Pushes the timer model to a node, and waits until all nodes know. */
-  void pushModel(WanNode holder) throws IOException, InterruptedException {
+  public void pushModel(WanNode holder) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("model", "push", "--engine", "timer"));
     words.addAll(List.of("--name", MODEL, "--param", "service_millis=" + RUN_TIME.toMillis()));
     words.addAll(List.of("--input", "x:FP32[-1]", "--output", "y:FP32[-1]"));
@@ -161,7 +162,7 @@ record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRo
   }
 
   /** Sends a small request to a node, and returns the name of the node that served it. */
-  static String infer(WanNode entry) throws IOException, InterruptedException {
+  public static String infer(WanNode entry) throws IOException, InterruptedException {
     return InferResponses.servedBy(
         entry.client().infer(TimerRequest.of(MODEL, Float.BYTES), REQUEST_LIMIT));
   }

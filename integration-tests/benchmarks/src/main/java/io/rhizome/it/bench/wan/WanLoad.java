@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Clients that each send a request, pause, and send the next. They never retry. Thread-safe. */
-final class WanLoad implements AutoCloseable {
+public final class WanLoad implements AutoCloseable {
   private static final int MAX_ERRORS_SHOWN = 5;
 
   private final List<Thread> threads = new ArrayList<>();
@@ -34,7 +34,8 @@ final class WanLoad implements AutoCloseable {
    * @param requests the number of requests after which the clients stop by themselves
    * @param errors receives the first errors
    */
-  WanLoad(List<Callable<String>> clients, Duration pause, int requests, Consumer<String> errors) {
+  public WanLoad(
+      List<Callable<String>> clients, Duration pause, int requests, Consumer<String> errors) {
     this.remaining = requests;
     this.errors = errors;
     for (Callable<String> client : clients) {
@@ -92,7 +93,7 @@ final class WanLoad implements AutoCloseable {
   }
 
   /** Waits until the clients have sent all requests, and returns the readings. */
-  Readings finish() throws InterruptedException {
+  public Readings finish() throws InterruptedException {
     for (Thread thread : threads) {
       thread.join();
     }
@@ -102,12 +103,13 @@ final class WanLoad implements AutoCloseable {
           .with("requests", ended())
           .with("failed", failed)
           .with("p50_ms", servers.isEmpty() ? Double.NaN : sorted.quantile(0.5) / 1e6)
+          .with("p95_ms", servers.isEmpty() ? Double.NaN : sorted.quantile(0.95) / 1e6)
           .with("slowest_ms", servers.isEmpty() ? Double.NaN : sorted.quantile(1) / 1e6);
     }
   }
 
   /** Lets the requests in flight end, and returns the readings. */
-  Readings stop() throws InterruptedException {
+  public Readings stop() throws InterruptedException {
     close();
     return finish();
   }

@@ -78,7 +78,11 @@ final class ModelLoadCommand implements Callable<Integer> {
         continue;
       }
       if (step.getStage().equals(FETCHING)) {
-        display.show(step.getBytesDone(), step.getBytesTotal(), step.getBytesFetched(), peers(step.getPeers()));
+        display.show(
+            step.getBytesDone(),
+            step.getBytesTotal(),
+            step.getBytesFetched(),
+            peers(step.getPeers()));
       }
       String line = prefix + line(step, client);
       if (!line.equals(last)) {

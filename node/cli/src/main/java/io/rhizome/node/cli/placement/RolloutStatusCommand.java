@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.placement;
 
-import io.rhizome.node.text.TransferPace;
-import io.rhizome.v1.RolloutFetchInfo;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.text.Printable;
+import io.rhizome.node.text.TransferPace;
 import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.RolloutFetchInfo;
 import io.rhizome.v1.RolloutInfo;
 import io.rhizome.v1.RolloutWaveInfo;
 import java.io.PrintWriter;
