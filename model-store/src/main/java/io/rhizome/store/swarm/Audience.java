@@ -35,6 +35,9 @@ public final class Audience {
   private final SortedMap<NodeId, Asker> served = new TreeMap<>();
   private final BitSet exported = new BitSet();
 
+  /** The chunk that each served node began last. It may be unfinished when the node is dropped. */
+  private final SortedMap<NodeId, Integer> lastBegun = new TreeMap<>();
+
   private record Asker(SwarmPeer peer, long askedAt) {}
 
   /** Creates the audience of a node in a site, which is empty if it has none. */
@@ -55,7 +58,11 @@ public final class Audience {
    * @param insists true if the peer gets nothing elsewhere; it is then served in any case
    */
   public Offer answerComplete(long nowNanos, SwarmPeer asker, boolean insists) {
-    served.values().removeIf(other -> nowNanos - other.askedAt() > SERVED_NANOS);
+    served.values().stream()
+        .filter(other -> nowNanos - other.askedAt() > SERVED_NANOS)
+        .map(Asker::peer)
+        .toList()
+        .forEach(this::stopServing);
     List<SwarmPeer> others = introduce(nowNanos, asker);
     if (!asker.isIn(site) && !insists && !makePlaceFor(asker)) {
       return new Offer(Offer.Kind.BUSY, Holdings.NONE, new BitSet(), others);
@@ -66,8 +73,10 @@ public final class Audience {
 
   /** Records that this node sends the beginning of a chunk to a peer. */
   public void onSending(SwarmPeer asker, int chunk) {
-    if (!asker.isIn(site)) {
+    // A node that has lost its place will not finish the chunk.
+    if (served.containsKey(asker.id())) {
       exported.set(chunk);
+      lastBegun.put(asker.id(), chunk);
     }
   }
 
@@ -88,8 +97,17 @@ public final class Audience {
             .map(Asker::peer)
             .filter(p -> servedIn(p.site()) > own + 1)
             .findFirst();
-    crowded.ifPresent(peer -> served.remove(peer.id()));
+    crowded.ifPresent(this::stopServing);
     return crowded.isPresent();
+  }
+
+  /** Offers the peer's last chunk again. Otherwise all would wait for it at the end. */
+  private void stopServing(SwarmPeer peer) {
+    served.remove(peer.id());
+    Integer chunk = lastBegun.remove(peer.id());
+    if (chunk != null) {
+      exported.clear(chunk);
+    }
   }
 
   private long servedIn(String other) {
