@@ -20,7 +20,7 @@ import java.util.concurrent.Future;
  * Measures how much of their prompts concurrent conversations find in the caches of real engines.
  */
 final class CachedShareRow implements StreamRow {
-  private static final String ENGINES = "RHIZOME_ENGINES";
+  private static final String ENGINES = "RHIZOME_REAL_ENGINES";
   private static final String MODEL = "smol";
   private static final int CONVERSATIONS = 6;
 
