@@ -16,10 +16,12 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.Exceptions;
-import io.netty.channel.EventLoopGroup;
+import com.linecorp.armeria.common.util.ReleasableHolder;
+import io.netty.channel.EventLoop;
 import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
+import io.rhizome.node.runtime.EventLoops;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +30,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The HTTP connections to engines. Requests have no time limit here: an engine may load a model for
- * minutes before its first byte. Thread-safe; does not block.
+ * minutes before its first byte.
+ *
+ * <p>A request uses a connection of the caller's event loop, and its response arrives on that loop.
+ * The client's connection is usually there too, so a token wakes no second thread.
+ *
+ * <p>Thread-safe; does not block.
  */
 final class EngineHttp implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
@@ -44,7 +51,7 @@ final class EngineHttp implements AutoCloseable {
 
   private static final int MAX_PAGE_BYTES = 4 << 20;
 
-  private final EventLoopGroup loops;
+  private final EventLoops loops;
   private final Executor blocking;
   private @Nullable CompletableFuture<ClientFactory> connections;
 
@@ -53,7 +60,7 @@ final class EngineHttp implements AutoCloseable {
    *
    * @param blocking creates the client and looks up the hosts' names
    */
-  EngineHttp(EventLoopGroup loops, Executor blocking) {
+  EngineHttp(EventLoops loops, Executor blocking) {
     this.loops = loops;
     this.blocking = blocking;
   }
@@ -71,11 +78,19 @@ final class EngineHttp implements AutoCloseable {
 
   private ClientFactory newFactory() {
     return ClientFactory.builder()
-        .workerGroup(loops, false)
+        .workerGroup(loops.group(), false)
+        .eventLoopSchedulerFactory(
+            group -> (protocol, endpoints, endpoint) -> new SharedLoop(loops.current()))
         .addressResolverGroupFactory(group -> new HostResolver(blocking))
         .connectTimeout(CONNECT_TIMEOUT)
         .idleTimeout(IDLE_TIMEOUT)
         .build();
+  }
+
+  /** A loop that outlives the request, and so needs no release. */
+  private record SharedLoop(EventLoop get) implements ReleasableHolder<EventLoop> {
+    @Override
+    public void release() {}
   }
 
   /**
@@ -89,9 +104,10 @@ final class EngineHttp implements AutoCloseable {
             HttpMethod.valueOf(request.method()), engine.path() + request.path());
     request.headers().forEach(headers::set);
     headers.remove(EngineRequest.INSIST);
-    HttpResponse response = execute(engine, key, headers, request.body(), Duration.ZERO, 0);
+    EventLoop loop = loops.current();
+    HttpResponse response = execute(loop, engine, key, headers, request.body(), Duration.ZERO, 0);
     EngineResponseReader stream = new EngineResponseReader(engine.toString(), response, reply);
-    response.subscribe(stream);
+    response.subscribe(stream, loop);
     return stream;
   }
 
@@ -116,7 +132,7 @@ final class EngineHttp implements AutoCloseable {
   private CompletableFuture<EnginePage> page(
       EngineAddress engine, String key, RequestHeadersBuilder headers, String body) {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-    return execute(engine, key, headers, bytes, PAGE_TIMEOUT, MAX_PAGE_BYTES)
+    return execute(loops.current(), engine, key, headers, bytes, PAGE_TIMEOUT, MAX_PAGE_BYTES)
         .aggregate()
         .thenApply(page -> EnginePage.answered(page.status().code(), page.contentUtf8()))
         .exceptionally(EngineHttp::withoutAnswer);
@@ -137,6 +153,7 @@ final class EngineHttp implements AutoCloseable {
 
   /** Sends a request; zero stands for no limit. */
   private HttpResponse execute(
+      EventLoop loop,
       EngineAddress engine,
       String key,
       RequestHeadersBuilder headers,
@@ -152,7 +169,7 @@ final class EngineHttp implements AutoCloseable {
     HttpRequest request = HttpRequest.of(headers.build(), HttpData.wrap(body));
     return HttpResponse.of(
         connections()
-            .thenApply(
+            .thenApplyAsync(
                 factory ->
                     WebClient.builder(protocol, endpoint)
                         .factory(factory)
@@ -160,7 +177,8 @@ final class EngineHttp implements AutoCloseable {
                         .writeTimeout(timeout)
                         .maxResponseLength(maxBytes)
                         .build()
-                        .execute(request)));
+                        .execute(request),
+                loop));
   }
 
   @Override

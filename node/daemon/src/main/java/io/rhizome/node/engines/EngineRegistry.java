@@ -96,7 +96,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     this.file = file;
     this.isolation = new TenantIsolation(ports.meshKey());
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
-    this.http = new EngineHttp(ports.threads().loops().group(), ports.threads().blocking());
+    this.http = new EngineHttp(ports.threads().loops(), ports.threads().blocking());
     this.started = new StartedEngines(http, ports.clock());
     this.configured = entries.stream().map(EngineSettings::of).toList();
     configured.forEach(settings -> engines = with(newEngine(settings)));

@@ -7,10 +7,10 @@ import static io.rhizome.node.engines.ScriptedServer.chunk;
 import static io.rhizome.node.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.EventLoop;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
+import io.rhizome.node.runtime.EventLoops;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EngineHttpTest {
-  private static final MultiThreadIoEventLoopGroup LOOPS =
-      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private static final EventLoops LOOPS = new EventLoops(2);
   private static final EngineHttp HTTP = new EngineHttp(LOOPS, Runnable::run);
 
   private final RecordedReply reply = new RecordedReply();
@@ -31,7 +30,7 @@ class EngineHttpTest {
   @AfterAll
   static void stop() {
     HTTP.close();
-    var unused = LOOPS.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    LOOPS.close();
   }
 
   private StreamHandle send(ScriptedServer server) {
@@ -61,6 +60,20 @@ class EngineHttpTest {
       assertThat(reply.next()).isEqualTo("chunk one");
       call.cancel();
       assertThat(reply.next()).startsWith("CANCELLED");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0", "1"})
+  void answersOnTheEventLoopOfTheCaller(int index) throws Exception {
+    EventLoop loop = LOOPS.of(index);
+    try (ScriptedServer server =
+        new ScriptedServer((out, self) -> write(out, answer("200 OK", "{}")))) {
+      loop.submit(() -> send(server)).get().request(1);
+
+      assertThat(reply.next()).startsWith("head 200");
+      assertThat(reply.next()).isEqualTo("chunk {}");
+      assertThat(reply.chunkThreads).singleElement().matches(loop::inEventLoop);
     }
   }
 

@@ -5,13 +5,18 @@ import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineListener;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Records what an engine answers, as one line for each call. */
 final class RecordedReply implements EngineListener {
   final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+
+  /** The threads on which chunks arrived. */
+  final Set<Thread> chunkThreads = ConcurrentHashMap.newKeySet();
 
   @Override
   public void onHead(int status, Map<String, String> headers) {
@@ -20,6 +25,7 @@ final class RecordedReply implements EngineListener {
 
   @Override
   public void onChunk(byte[] bytes) {
+    chunkThreads.add(Thread.currentThread());
     events.add("chunk " + new String(bytes, StandardCharsets.UTF_8));
   }
 
