@@ -51,6 +51,9 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** The number of chunks that may be on their way to the client. */
   private static final int WINDOW = 16;
 
+  /** Demand is renewed for this many chunks at once, because it passes through every layer. */
+  private static final int RENEWAL = WINDOW / 2;
+
   /** Proxies close connections on which nothing came for a minute, some after half of that. */
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -76,6 +79,9 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private AnswerRelay relay;
   private StreamHandle call = StreamHandle.NONE;
   private boolean ended;
+
+  /** The number of chunks that were sent since demand was last renewed. */
+  private int sentChunks;
 
   LanguageModelCall(
       EngineEndpoint endpoint,
@@ -280,10 +286,10 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void send(byte[] bytes) {
-    if (bytes.length == 0) {
-      call.request(1);
-    } else if (out.tryWrite(HttpData.wrap(bytes))) {
-      var unused = out.whenConsumed().thenRun(() -> call.request(1));
+    boolean open = bytes.length == 0 || out.tryWrite(HttpData.wrap(bytes));
+    if (open && ++sentChunks == RENEWAL) {
+      sentChunks = 0;
+      var unused = out.whenConsumed().thenRun(() -> call.request(RENEWAL));
     }
   }
 
