@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.engines.call;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -98,7 +99,9 @@ public final class TokenReader {
   private long skippedDepth;
 
   /** The start of the latest string. A colon after it makes it a member's name. */
-  private final StringBuilder name = new StringBuilder(MAX_NAME_LENGTH);
+  private final byte[] name = new byte[MAX_NAME_LENGTH];
+
+  private int nameLength;
 
   /** The position of the next value. */
   private Position next = Position.OTHER;
@@ -120,9 +123,31 @@ public final class TokenReader {
   /** Reads the next bytes of the answer. */
   public void read(byte[] chunk) {
     // No byte of a UTF-8 sequence is an ASCII character, so the text needs no decoding.
-    for (byte each : chunk) {
-      read((char) (each & 0xff));
+    for (int at = 0; at < chunk.length; at++) {
+      if (state == State.STRING) {
+        at = readText(chunk, at);
+      }
+      if (at < chunk.length) {
+        read((char) (chunk[at] & 0xff));
+      }
     }
+  }
+
+  /**
+   * Reads a string up to its end or its next escape, and returns that index. Most bytes of an
+   * answer are in strings, so they bypass the state machine.
+   */
+  private int readText(byte[] chunk, int from) {
+    int to = from;
+    while (to < chunk.length && chunk[to] != '"' && chunk[to] != '\\' && chunk[to] != '\n') {
+      to++;
+    }
+    if (skippedDepth == 0) {
+      int kept = Math.min(to - from, MAX_NAME_LENGTH - nameLength);
+      System.arraycopy(chunk, from, name, nameLength, kept);
+      nameLength += kept;
+    }
+    return to;
   }
 
   private void read(char c) {
@@ -135,7 +160,7 @@ public final class TokenReader {
       case LINE_START -> readLineStart(c);
       case OTHER_LINE -> {}
       case STRUCTURE -> readStructure(c);
-      case STRING -> readString(c);
+      case STRING -> readQuoteOrEscape(c);
       case ESCAPE -> state = State.STRING;
       case COUNT -> readCount(c);
     }
@@ -169,10 +194,10 @@ public final class TokenReader {
     next = Position.OTHER;
     switch (c) {
       case '"' -> {
-        name.setLength(0);
+        nameLength = 0;
         state = State.STRING;
       }
-      case ':' -> next = skippedDepth > 0 ? Position.OTHER : open.element().member(name.toString());
+      case ':' -> next = skippedDepth > 0 ? Position.OTHER : open.element().member(name());
       case '{', '[' -> {
         if (c == '{' && position.isObject()) {
           open.push(position);
@@ -203,17 +228,18 @@ public final class TokenReader {
     }
   }
 
-  private void readString(char c) {
+  private void readQuoteOrEscape(char c) {
     if (c == '"') {
       state = State.STRUCTURE;
-      return;
-    }
-    if (c == '\\') {
+    } else {
       state = State.ESCAPE;
+      // No name that is looked for has an escape, so this one counts as truncated.
+      nameLength = MAX_NAME_LENGTH;
     }
-    if (skippedDepth == 0 && name.length() < MAX_NAME_LENGTH) {
-      name.append(c);
-    }
+  }
+
+  private String name() {
+    return new String(name, 0, nameLength, StandardCharsets.ISO_8859_1);
   }
 
   private void readCount(char c) {
