@@ -4,14 +4,13 @@ package io.rhizome.it.bench.stream;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.it.bench.Scale;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /** Compares the slowest first tokens of many streams that start at once. */
 final class RivalBurstRow extends RivalRow {
   private static final int STREAMS = 256;
   private static final int TOKENS = 50;
   private static final int STEP_MILLIS = 20;
-  private static final int BURSTS = 3;
+  private static final int BURSTS = 2;
 
   RivalBurstRow() {
     super("rival_burst", Math::min, "stepMillis=" + STEP_MILLIS, "slots=" + STREAMS);
@@ -29,11 +28,8 @@ final class RivalBurstRow extends RivalRow {
   double measure(ChatClient client, Gateway gateway, EngineProcess engine) {
     Samples samples = new Samples();
     for (int burst = 0; burst < BURSTS; burst++) {
-      List<Chat> chats =
-          IntStream.range(0, STREAMS)
-              .mapToObj(i -> client.open(gateway.port(), new ChatRequest(MODEL, i, 20, TOKENS)))
-              .toList();
-      chats.forEach(chat -> samples.add(completed(chat).firstTokenNanos()));
+      ChatBurst.run(client, gateway.port(), STREAMS, TOKENS)
+          .forEach(answer -> samples.add(answer.firstTokenNanos()));
     }
     return Samples.merged(List.of(samples)).quantile(0.99) / 1e6;
   }

@@ -8,7 +8,7 @@ import java.util.List;
 /** Compares the requests a second that gateways pass to an engine that answers at once. */
 final class RivalRateRow extends RivalRow {
   private static final int CLIENTS = 32;
-  private static final Duration WINDOW = Duration.ofSeconds(4);
+  private static final Duration WINDOW = Duration.ofSeconds(3);
 
   RivalRateRow() {
     super("rival_rps", Math::max, "stepMillis=0", "slots=" + CLIENTS);

@@ -10,6 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleBinaryOperator;
 
 /**
@@ -20,7 +22,7 @@ abstract class RivalRow implements StreamRow {
   static final String MODEL = "rivalled";
 
   private static final int ENGINE_NODE = 1;
-  private static final int WARM_UPS = 8;
+  private static final long ANSWER_LIMIT_SECONDS = 60;
   private static final String NODE = "node";
 
   private final String name;
@@ -42,7 +44,7 @@ abstract class RivalRow implements StreamRow {
     this.settings = List.of(settings);
   }
 
-  /** Measures one turn of a gateway, in a few seconds. */
+  /** Measures one turn of a gateway. It takes a few seconds, however slow the gateway is. */
   abstract double measure(ChatClient client, Gateway gateway, EngineProcess engine)
       throws IOException, InterruptedException;
 
@@ -50,9 +52,14 @@ abstract class RivalRow implements StreamRow {
     return scale.of(5, 3);
   }
 
+  /** Waits for an answer, and fails if a gateway hangs. */
+  static <T> T await(CompletableFuture<T> answer) {
+    return answer.orTimeout(ANSWER_LIMIT_SECONDS, TimeUnit.SECONDS).join();
+  }
+
   /** Waits for the end of a chat, and fails unless its answer is complete. */
   static Chat completed(Chat chat) {
-    if (chat.ended().join().ending() != Chat.Ending.DONE) {
+    if (await(chat.ended()).ending() != Chat.Ending.DONE) {
       throw new IllegalStateException("an answer ended " + chat.ending() + ": " + chat.error());
     }
     return chat;
@@ -82,7 +89,7 @@ abstract class RivalRow implements StreamRow {
       Gateway node = new Gateway(mesh.port(ENGINE_NODE), mesh.pid(ENGINE_NODE));
       mesh.compilers(engine)
           .warmUpUntilIdle(
-              WARM_UPS,
+              scale.of(12, 6),
               number -> "warm-up %d: %.2f".formatted(number, measure(mesh.client(), node, engine)));
       Map<String, Gateway> gateways = new LinkedHashMap<>(Map.of(NODE, node));
       for (Rival rival : Rival.installed()) {

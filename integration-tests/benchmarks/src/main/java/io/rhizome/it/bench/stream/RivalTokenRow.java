@@ -5,7 +5,6 @@ import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /** Compares the CPU time that gateways need for a token, with many streams. */
 final class RivalTokenRow extends RivalRow {
@@ -28,11 +27,10 @@ final class RivalTokenRow extends RivalRow {
   @Override
   double measure(ChatClient client, Gateway gateway, EngineProcess engine) throws IOException {
     double before = ProcessCounters.cpuSeconds(gateway.pid());
-    List<Chat> chats =
-        IntStream.range(0, STREAMS)
-            .mapToObj(i -> client.open(gateway.port(), new ChatRequest(MODEL, i, 20, TOKENS)))
-            .toList();
-    long tokens = chats.stream().mapToLong(chat -> completed(chat).tokens()).sum();
+    long tokens =
+        ChatBurst.run(client, gateway.port(), STREAMS, TOKENS).stream()
+            .mapToLong(ChatBurst.Answer::tokens)
+            .sum();
     return (ProcessCounters.cpuSeconds(gateway.pid()) - before) * 1e6 / tokens;
   }
 }

@@ -22,8 +22,9 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
         new EngineKillRow(),
         new LeaveRow(),
         new MixedRow(),
-        new RivalFirstRow(),
+        // The rate row comes first: its many requests warm the node up for the other three.
         new RivalRateRow(),
+        new RivalFirstRow(),
         new RivalTokenRow(),
         new RivalBurstRow(),
         new CachedShareRow(),
