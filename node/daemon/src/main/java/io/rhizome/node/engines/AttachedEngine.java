@@ -178,7 +178,7 @@ final class AttachedEngine {
       running += full ? 0 : 1;
     }
     if (full) {
-      String why = settings.address() + " has " + MAX_RUNNING + " requests already";
+      String why = "the engine has " + MAX_RUNNING + " requests already";
       return new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0).report(reply);
     }
     return http.send(settings.address(), settings.key(), request, new WatchedReply(reply));

@@ -86,7 +86,7 @@ public final class EngineErrors {
    *
    * @param error the whole response, whose status may be 200
    */
-  static Optional<EngineFailure> failure(String engine, ErrorResponse error) {
+  static Optional<EngineFailure> failure(ErrorResponse error) {
     String text = new String(error.body(), StandardCharsets.UTF_8).strip();
     text = error.status() < 400 ? StreamStart.withoutOpenings(text) : text;
     int status = error.status() < 400 ? impliedStatus(text) : error.status();
@@ -94,16 +94,20 @@ public final class EngineErrors {
     if (kind == null) {
       return Optional.empty();
     }
+    // Some servers quote the key that they refuse.
+    text = refusesKey(status) ? "it refuses the node's key" : text;
     String excerpt = text.length() > MAX_EXCERPT ? text.substring(0, MAX_EXCERPT) + "..." : text;
-    String why = "%s answered %s: %s".formatted(engine, HttpStatus.valueOf(status), excerpt);
-    return Optional.of(new EngineFailure(kind, why, retryNanos(error), forClient(kind, error)));
+    String why = "the engine answered %s: %s".formatted(HttpStatus.valueOf(status), excerpt);
+    // The client would take a refusal of the node's key for one of its own.
+    ErrorResponse response = refusesKey(status) ? null : forClient(kind, error);
+    return Optional.of(new EngineFailure(kind, why, retryNanos(error), response));
   }
 
-  private static @Nullable ErrorResponse forClient(Kind kind, ErrorResponse error) {
-    if (error.status() == 401 || error.status() == 403) {
-      // The engine refuses the node's key. The client would take that for its own.
-      return null;
-    }
+  private static boolean refusesKey(int status) {
+    return status == 401 || status == 403;
+  }
+
+  private static ErrorResponse forClient(Kind kind, ErrorResponse error) {
     return kind == Kind.UNSUITABLE && error.status() >= 500
         ? new ErrorResponse(400, error.headers(), error.body())
         : error;

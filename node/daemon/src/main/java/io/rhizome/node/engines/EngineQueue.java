@@ -126,10 +126,10 @@ final class EngineQueue {
   /** Records the decisions under the lock. The caller drains {@link #decisions} outside it. */
   private void schedule(Admission.Change<Run> change) {
     for (Admission.Refused<Run> refused : change.refused()) {
-      refused.ticket().work().reject(engine + " is busy: " + refused.why(), refused.retryNanos());
+      refused.ticket().work().reject("the engine is busy: " + refused.why(), refused.retryNanos());
     }
     for (Ticket<Run> expired : change.expired()) {
-      expired.work().reject("the deadline passed in the queue for " + engine, 0);
+      expired.work().reject("the deadline passed in the queue for the engine", 0);
     }
     change.run().forEach(ticket -> ticket.work().start());
   }
@@ -281,7 +281,7 @@ final class EngineQueue {
     public void onFailed(EngineFailure failure) {
       end(false);
       reply.onFailed(
-          givenUp ? new EngineFailure(Kind.BROKEN, engine + " does not answer", 0) : failure);
+          givenUp ? new EngineFailure(Kind.BROKEN, "the engine does not answer", 0) : failure);
     }
 
     private void end(boolean complete) {

@@ -458,7 +458,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     Offer first = ordered.get(0);
     String objection = needs.objection(first.model());
     if (!objection.isEmpty() && !request.insists() && isServedByPeer(model)) {
-      return EngineFailure.declined(first.engine().settings.address().toString(), model, objection)
+      return EngineFailure.declined("the engine", model, objection)
           .report(reply);
     }
     EngineAttempts attempts =

@@ -167,7 +167,6 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
     Optional<EngineFailure> failure =
         isError(found)
             ? EngineErrors.failure(
-                engine,
                 new ErrorResponse(found.status().code(), headers(found), held.toByteArray()))
             : Optional.empty();
     if (failure.isPresent()) {
@@ -226,9 +225,9 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
 
   private void fail(Throwable error) {
     if (error instanceof UnprocessedRequestException) {
-      fail(Kind.REFUSED, engine + " cannot be reached: " + reason(error));
+      fail(Kind.REFUSED, "the engine cannot be reached; `rhizome engine ls` says why");
     } else {
-      fail(Kind.BROKEN, engine + EngineErrors.CLOSED_EARLY);
+      fail(Kind.BROKEN, "the engine" + EngineErrors.CLOSED_EARLY);
     }
   }
 

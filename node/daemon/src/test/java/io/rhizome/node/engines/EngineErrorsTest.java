@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EngineErrorsTest {
   private static EngineFailure failure(int status, String body) {
     ErrorResponse error = new ErrorResponse(status, Map.of(), body.getBytes(UTF_8));
-    return EngineErrors.failure("http://gpu", error).orElseThrow();
+    return EngineErrors.failure(error).orElseThrow();
   }
 
   @ParameterizedTest
@@ -61,9 +61,15 @@ class EngineErrorsTest {
     assertThat(response.body()).asString(UTF_8).isEqualTo(body);
   }
 
-  @Test
-  void keepsARefusalOfTheNodesKeyFromTheClient() {
-    assertThat(failure(401, "wrong key").response()).isNull();
+  @ParameterizedTest
+  @CsvSource({"401,401", "403,403", "200,401"})
+  void keepsARefusalOfTheNodesKeyFromTheClient(int status, int code) {
+    String body = "{\"error\":{\"message\":\"wrong key sk-secret\",\"code\":%d}}".formatted(code);
+
+    EngineFailure failure = failure(status, body);
+
+    assertThat(failure.response()).isNull();
+    assertThat(failure.message()).contains("refuses the node's key").doesNotContain("sk-secret");
   }
 
   @Test

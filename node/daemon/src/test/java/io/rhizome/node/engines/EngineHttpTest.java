@@ -130,7 +130,7 @@ class EngineHttpTest {
     try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, STREAM_HEAD))) {
       send(server).request(10);
 
-      assertThat(reply.next()).startsWith("BROKEN " + server.address());
+      assertThat(reply.next()).startsWith("BROKEN the engine closed");
     }
   }
 
@@ -144,7 +144,7 @@ class EngineHttpTest {
       try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, start + rest))) {
         send(server).request(10);
 
-        assertThat(reply.next()).startsWith("BROKEN " + server.address());
+        assertThat(reply.next()).startsWith("BROKEN the engine ");
       }
     }
     try (ScriptedServer server =
@@ -164,7 +164,7 @@ class EngineHttpTest {
 
       assertThat(reply.next()).startsWith("head 200");
       assertThat(reply.next()).isEqualTo("chunk one");
-      assertThat(reply.next()).startsWith("BROKEN " + server.address());
+      assertThat(reply.next()).startsWith("BROKEN the engine closed");
     }
   }
 
@@ -175,7 +175,7 @@ class EngineHttpTest {
 
     send(server);
 
-    assertThat(reply.next()).startsWith("REFUSED " + server.address() + " cannot be reached");
+    assertThat(reply.next()).startsWith("REFUSED the engine cannot be reached");
   }
 
   @ParameterizedTest
@@ -197,8 +197,8 @@ class EngineHttpTest {
       send(server);
 
       assertThat(reply.next())
-          .startsWith(kind + " " + server.address() + " answered " + status.substring(0, 3))
-          .endsWith(body);
+          .startsWith(kind + " the engine answered " + status.substring(0, 3))
+          .endsWith(status.startsWith("401") ? "it refuses the node's key" : body);
     }
   }
 

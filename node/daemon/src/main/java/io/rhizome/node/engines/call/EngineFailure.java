@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reason why an engine gave no complete response.
  *
- * @param message a readable description that names the engine
+ * @param message a readable description. Clients see it, so it lacks the engine's address.
  * @param retryNanos the suggested retry delay of an overloaded engine, or 0
  * @param response what the engine answered, if that is for the client to see
  */
@@ -40,8 +40,8 @@ public record EngineFailure(
    * Leaves a request to other nodes, whose engines may suit it better. If none takes it, the entry
    * node {@linkplain EngineRequest#insisting insists}.
    */
-  public static EngineFailure declined(String engine, String model, String why) {
-    return new EngineFailure(Kind.UNSUITABLE, engine + DECLINED + "'" + model + "': " + why, 0);
+  public static EngineFailure declined(String who, String model, String why) {
+    return new EngineFailure(Kind.UNSUITABLE, who + DECLINED + "'" + model + "': " + why, 0);
   }
 
   public static EngineFailure noEngine(String model) {
