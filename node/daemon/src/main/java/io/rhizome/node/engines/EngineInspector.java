@@ -115,14 +115,18 @@ final class EngineInspector {
       case LM_STUDIO ->
           pages.get("/api/v0/models").thenApply(details -> lmStudio(list, details.json()));
       case VLLM, SGLANG -> done(named(kind, list));
-      default ->
-          pages
-              .get("/api/ps")
-              .thenApply(page -> page.json().path("models"))
-              .thenCompose(
-                  loaded ->
-                      loaded.isArray() ? ollama.describe(list, loaded) : done(named(kind, list)));
+      default -> pages.get("/api/ps").thenCompose(running -> describeOther(list, running));
     };
+  }
+
+  /** Tells an Ollama from any other server by the answer of {@code /api/ps}. */
+  private CompletableFuture<EngineReport> describeOther(List<JsonNode> list, EnginePage running) {
+    if (running.state() != EngineState.READY && ollama.knowsEngine()) {
+      // As another kind it would get translated requests, which lose num_ctx and the like.
+      return done(EngineReport.notReady(running.state(), running.body()));
+    }
+    JsonNode loaded = running.json().path("models");
+    return loaded.isArray() ? ollama.describe(list, loaded) : done(named(EngineKind.OPENAI, list));
   }
 
   /** The models of a list in the form of OpenAI; vLLM and SGLang add the length of the context. */

@@ -40,6 +40,11 @@ final class OllamaInspector {
     this.pages = pages;
   }
 
+  /** Returns whether the engine has answered as an Ollama since it was last away. */
+  boolean knowsEngine() {
+    return !tags.version().isEmpty() || !capabilities.isEmpty();
+  }
+
   /** Forgets all answers. An engine that was away may come back in another version. */
   void forget() {
     capabilities.clear();

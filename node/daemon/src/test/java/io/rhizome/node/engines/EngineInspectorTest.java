@@ -63,6 +63,18 @@ class EngineInspectorTest {
   }
 
   @Test
+  void takesASlowOllamaForNoOtherKind() {
+    page("/v1/models", "{\"data\":[{\"id\":\"m\"}]}");
+    page("/api/ps", "{\"models\":[]}");
+    assertThat(inspect().kind()).isEqualTo(EngineKind.OLLAMA);
+
+    pages.put("/api/ps", new EnginePage(EngineState.SILENT, 0, "it does not answer"));
+
+    assertThat(inspect())
+        .isEqualTo(EngineReport.notReady(EngineState.SILENT, "it does not answer"));
+  }
+
+  @Test
   void readsTheStartupSettingsOfLlamaCpp() {
     page("/v1/models", "{\"data\":[{\"id\":\"tiny.gguf\",\"owned_by\":\"llamacpp\"}]}");
     page(
