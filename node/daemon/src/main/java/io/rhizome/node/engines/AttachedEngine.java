@@ -10,6 +10,8 @@ import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.PrefixIndex;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
@@ -39,6 +41,11 @@ final class AttachedEngine {
 
   /** The queues by the engine's names of their models. */
   private final Map<String, EngineQueue> queues = new ConcurrentHashMap<>();
+
+  /** The estimates of the engine's caches, by the same names. See {@link EngineChoice}. */
+  private final Map<String, EngineCache> caches = new ConcurrentHashMap<>();
+
+  private final PrefixIndex prefixes = new PrefixIndex();
 
   /** The number of this node's requests at the engine. */
   private int running;
@@ -117,6 +124,7 @@ final class AttachedEngine {
     queues
         .entrySet()
         .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
+    caches.keySet().retainAll(served);
     return true;
   }
 
@@ -141,6 +149,11 @@ final class AttachedEngine {
   /** The number of this node's requests at the engine. */
   synchronized int running() {
     return running;
+  }
+
+  /** The estimate of the cache for a model that it serves. */
+  EngineCache cache(EngineModel model) {
+    return caches.computeIfAbsent(model.ownName(), name -> new EngineCache(prefixes, name));
   }
 
   /** The load for a model that it serves. */

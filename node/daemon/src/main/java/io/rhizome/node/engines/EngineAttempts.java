@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,10 @@ import org.slf4j.LoggerFactory;
 final class EngineAttempts implements StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(EngineAttempts.class);
 
+  private static final int FIRST_ERROR_STATUS = 400;
+
   private final Iterator<Offer> offers;
+  private final Consumer<Offer> onAnswered;
   private final EngineRequest request;
   private final Requester requester;
   private final EngineAdapter adapter;
@@ -41,15 +45,21 @@ final class EngineAttempts implements StreamHandle {
   private boolean answering;
   private boolean cancelled;
 
-  /** Gives the request to these engines, of which there is at least one. */
+  /**
+   * Gives the request to these engines, of which there is at least one.
+   *
+   * @param onAnswered receives the engine that begins a successful answer
+   */
   EngineAttempts(
       List<Offer> offers,
+      Consumer<Offer> onAnswered,
       EngineRequest request,
       Requester requester,
       EngineAdapter adapter,
       EngineListener reply) {
     this.adapter = adapter;
     this.offers = offers.iterator();
+    this.onAnswered = onAnswered;
     this.request = request;
     this.requester = requester;
     this.reply = reply;
@@ -90,7 +100,7 @@ final class EngineAttempts implements StreamHandle {
               .relay()
               .start(
                   answer -> offer.engine().send(offer.model(), named, requester, answer),
-                  new Attempt());
+                  new Attempt(offer));
       current.request(allowed);
     } else {
       reply.onFailed(EngineFailure.noMemory());
@@ -117,11 +127,20 @@ final class EngineAttempts implements StreamHandle {
 
   /** Passes on the answer of one engine, or lets the next one try. */
   private final class Attempt implements EngineListener {
+    private final Offer offer;
+
+    Attempt(Offer offer) {
+      this.offer = offer;
+    }
+
     @Override
     public void onHead(int status, Map<String, String> headers) {
       context.execute(
           () -> {
             answering = true;
+            if (status < FIRST_ERROR_STATUS) {
+              onAnswered.accept(offer);
+            }
             reply.onHead(status, headers);
           });
     }

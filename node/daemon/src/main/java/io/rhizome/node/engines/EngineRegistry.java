@@ -448,22 +448,23 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       }
       open = keeping.isEmpty() ? open : keeping;
     }
+    EngineChoice choice = new EngineChoice(open, requester.prompt());
     RequestNeeds needs =
         EnginePaths.runsModel(request) ? RequestNeeds.of(request.body()) : RequestNeeds.NONE;
     // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
     List<Offer> ordered =
-        open.stream()
+        choice.ordered().stream()
             .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
             .toList();
     Offer first = ordered.get(0);
     String objection = needs.objection(first.model());
     if (!objection.isEmpty() && !request.insists() && isServedByPeer(model)) {
-      return EngineFailure.declined("the engine", model, objection)
-          .report(reply);
+      return EngineFailure.declined("the engine", model, objection).report(reply);
     }
     EngineAttempts attempts =
         new EngineAttempts(
             ordered,
+            choice::onAnswered,
             request,
             requester,
             new EngineAdapter(ports.threads(), offer -> origin(offer, model)),

@@ -10,6 +10,7 @@ import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
 /** Answers the questions of this node's engines about a request, from the current policy. */
 record PolicyRequester(
     Request request,
+    Prompt prompt,
     long deadlineNanos,
     InFlightBytes.Hold hold,
     ModelAccess access,

@@ -298,7 +298,13 @@ public final class Serving {
             () -> waitingStreams.leave(request, bytes),
             () -> dispatch(limited.request(), limited.deadlineNanos(), limits),
             new PolicyRequester(
-                limited.request(), limited.deadlineNanos(), hold, access, routing, membership),
+                limited.request(),
+                limited.prompt(),
+                limited.deadlineNanos(),
+                hold,
+                access,
+                routing,
+                membership),
             reply);
     execution.start();
     return execution;

@@ -20,6 +20,7 @@ import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -115,6 +116,28 @@ class EngineRegistryTest {
     engines.call("llama3.2-3b", request, requester, reply).request(10);
     String first = reply.next();
     return first.startsWith("head") ? reply.next() : first;
+  }
+
+  @Test
+  void keepsAConversationAtTheEngineOfThisNodeThatHasItsCache() throws Exception {
+    EngineRegistry engines = engines();
+    String first = engine("first").address().toString();
+    String second = engine("second").address().toString();
+    engines.attach(first, Map.of(), "lab", "", EngineScope.DEFAULT);
+    engines.attach(second, Map.of(), "plant", "", EngineScope.DEFAULT);
+    engines.attach(
+        engine("third").address().toString(), Map.of(), "plant", "", EngineScope.DEFAULT);
+    FakeRequester atPlant = new FakeRequester("", Set.of(), Set.of("plant"));
+    FakeRequester anywhere = FakeRequester.ANONYMOUS;
+    String path = "/v1/completions";
+
+    assertThat(ask(engines, path, atPlant.with(Prompt.of(128, List.of(1, 2))), "a"))
+        .contains("second");
+
+    assertThat(ask(engines, path, anywhere.with(Prompt.of(192, List.of(1, 2, 3))), "ab"))
+        .contains("second");
+    assertThat(ask(engines, path, anywhere.with(Prompt.of(128, List.of(7, 8))), "c"))
+        .contains("first");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.rhizome.node.engines;
 
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.scheduler.Priority;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Optional;
 import java.util.Set;
 
@@ -13,8 +14,18 @@ import java.util.Set;
  * @param sites the sites at which its requests may run; empty for all
  */
 public record FakeRequester(
-    String tenant, Set<String> models, Set<String> sites, Priority priority, long deadlineNanos)
+    String tenant,
+    Set<String> models,
+    Set<String> sites,
+    Priority priority,
+    long deadlineNanos,
+    Prompt prompt)
     implements Requester {
+  public FakeRequester(
+      String tenant, Set<String> models, Set<String> sites, Priority priority, long deadlineNanos) {
+    this(tenant, models, sites, priority, deadlineNanos, Prompt.NONE);
+  }
+
   public FakeRequester(String tenant, Set<String> models, Set<String> sites) {
     this(tenant, models, sites, Priority.STANDARD, Long.MAX_VALUE);
   }
@@ -23,6 +34,10 @@ public record FakeRequester(
 
   public static FakeRequester of(String tenant) {
     return new FakeRequester(tenant, Set.of(), Set.of());
+  }
+
+  FakeRequester with(Prompt other) {
+    return new FakeRequester(tenant, models, sites, priority, deadlineNanos, other);
   }
 
   @Override

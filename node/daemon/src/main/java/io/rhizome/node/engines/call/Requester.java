@@ -2,6 +2,7 @@
 package io.rhizome.node.engines.call;
 
 import io.rhizome.scheduler.Priority;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Optional;
 
 /** The sender of a request, and what policy allows it. Thread-safe; does not block. */
@@ -11,6 +12,9 @@ public interface Requester {
 
   /** The class of the request. */
   Priority priority();
+
+  /** The hashes of the request's prompt; {@link Prompt#NONE} if it is unknown. */
+  Prompt prompt();
 
   /** The time at which the sender stops waiting, on the node's clock. */
   long deadlineNanos();
