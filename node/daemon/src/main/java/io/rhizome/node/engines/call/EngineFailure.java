@@ -63,6 +63,11 @@ public record EngineFailure(
     return response != null && response.or(later.response).equals(later.response) ? later : this;
   }
 
+  /** Returns this failure with the engine's response in another form. */
+  public EngineFailure with(@Nullable ErrorResponse other) {
+    return new EngineFailure(kind, message, retryNanos, other);
+  }
+
   /** Ends a request that no engine has received, and returns its call. */
   public StreamHandle report(EngineListener reply) {
     reply.onFailed(this);

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.rhizome.node.engines.call.DeferredCall;
 import io.rhizome.node.engines.call.EngineFailure;
 import io.rhizome.node.engines.call.EngineListener;
+import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.StreamHandle;
 import java.util.Locale;
 import java.util.Map;
@@ -37,9 +38,13 @@ final class FilteredReply implements EngineListener {
 
   @Override
   public void onHead(int status, Map<String, String> headers) {
-    String type = headers.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
-    filter = new ResponseIdFilter(type.startsWith("text/event-stream"), positions, replace);
+    filter = newFilter(headers);
     reply.onHead(status, headers);
+  }
+
+  private ResponseIdFilter newFilter(Map<String, String> headers) {
+    String type = headers.getOrDefault("content-type", "").toLowerCase(Locale.ROOT);
+    return new ResponseIdFilter(type.startsWith("text/event-stream"), positions, replace);
   }
 
   @Override
@@ -60,6 +65,13 @@ final class FilteredReply implements EngineListener {
 
   @Override
   public void onFailed(EngineFailure failure) {
-    reply.onFailed(failure);
+    ErrorResponse error = failure.response();
+    reply.onFailed(error == null ? failure : failure.with(withIdsReplaced(error)));
+  }
+
+  /** A stream that fails before its first token has the response's id in its opening events. */
+  private ErrorResponse withIdsReplaced(ErrorResponse error) {
+    byte[] body = newFilter(error.headers()).filter(error.body());
+    return new ErrorResponse(error.status(), error.headers(), body);
   }
 }

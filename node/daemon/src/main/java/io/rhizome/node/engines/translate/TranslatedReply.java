@@ -179,11 +179,7 @@ final class TranslatedReply implements EngineListener, StreamHandle {
   public void onFailed(EngineFailure failure) {
     ErrorResponse error = failure.response();
     ErrorResponse converted = error == null ? null : convertError(error, failure.kind());
-    context.execute(
-        () ->
-            fail(
-                new EngineFailure(
-                    failure.kind(), failure.message(), failure.retryNanos(), converted)));
+    context.execute(() -> fail(failure.with(converted)));
   }
 
   /** Gives an error that came with status 200 another, or clients would take it for an answer. */
