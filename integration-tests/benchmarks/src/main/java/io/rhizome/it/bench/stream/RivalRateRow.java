@@ -21,6 +21,12 @@ final class RivalRateRow extends RivalRow {
             .formatted(CLIENTS, turns(scale), WINDOW.toSeconds()));
   }
 
+  /** This row compiles the path of a request for the later ones, which send too few for that. */
+  @Override
+  int maxWarmUps(Scale scale) {
+    return scale.of(40, 18);
+  }
+
   @Override
   double measure(ChatClient client, Gateway gateway, EngineProcess engine)
       throws InterruptedException {

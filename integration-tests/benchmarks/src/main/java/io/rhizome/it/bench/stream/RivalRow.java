@@ -48,6 +48,11 @@ abstract class RivalRow implements StreamRow {
   abstract double measure(ChatClient client, Gateway gateway, EngineProcess engine)
       throws IOException, InterruptedException;
 
+  /** The most turns that the node gets to compile its code. */
+  int maxWarmUps(Scale scale) {
+    return scale.of(12, 4);
+  }
+
   static int turns(Scale scale) {
     return scale.of(5, 3);
   }
@@ -89,7 +94,7 @@ abstract class RivalRow implements StreamRow {
       Gateway node = new Gateway(mesh.port(ENGINE_NODE), mesh.pid(ENGINE_NODE));
       mesh.compilers(engine)
           .warmUpUntilIdle(
-              scale.of(12, 6),
+              maxWarmUps(scale),
               number -> "warm-up %d: %.2f".formatted(number, measure(mesh.client(), node, engine)));
       Map<String, Gateway> gateways = new LinkedHashMap<>(Map.of(NODE, node));
       for (Rival rival : Rival.installed()) {
