@@ -6,11 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
-import io.rhizome.it.Digits;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,8 +40,6 @@ final class WanJoinIT {
           .atMost(SOON)
           .until(() -> founder.tryToOperate("status", "--on", "node-2").out().startsWith("node"));
 
-      
-      
       assertThat(mesh.rhizome(joined.host(), "status").err()).contains("needs an API key");
 
       far.setLink(WanLink.ofMillis(10));

@@ -312,7 +312,10 @@ public final class EntryDriver<C> implements AutoCloseable {
     }
     List.copyOf(requests).forEach(request -> request.onDisconnected(entry));
     if (!started.isDone() && known.entries().size() == 1) {
-      started.completeExceptionally(new IOException("no answer from " + entry + " in time"));
+      started.completeExceptionally(
+          new IOException(
+              "no answer from %s in time; give the gRPC port of a node that is not behind a NAT, and the mesh's CA"
+                  .formatted(entry)));
     }
   }
 

@@ -184,6 +184,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     if (member.status().usable()) {
       PeerPaths.relays(view, member).stream()
           .findFirst()
+          .filter(relay -> !relay.equals(view.self()))
           .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
     }
     if (known != null) {

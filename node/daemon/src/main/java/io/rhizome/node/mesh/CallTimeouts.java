@@ -200,7 +200,7 @@ final class CallTimeouts implements ClientInterceptor {
             @Override
             public void onClose(Status status, Metadata trailers) {
               open.decrementAndGet();
-              super.onClose(watchdog == null ? status : watchdog.end(status), trailers);
+              super.onClose(explain(watchdog == null ? status : watchdog.end(status)), trailers);
             }
           },
           headers);
@@ -220,5 +220,12 @@ final class CallTimeouts implements ClientInterceptor {
         watchdog.onMessage();
       }
     }
+  }
+
+  /** Replaces gRPC's words for a connection that this node gave up. */
+  private static Status explain(Status status) {
+    return "Channel shutdownNow invoked".equals(status.getDescription())
+        ? status.withDescription("the node stopped answering, or restarted")
+        : status;
   }
 }

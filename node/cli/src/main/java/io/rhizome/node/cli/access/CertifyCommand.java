@@ -105,7 +105,7 @@ public final class CertifyCommand implements Callable<Integer> {
       throw new ConfigException(
           newAuthority
               ? "%s: the CA key already exists; omit --new-authority".formatted(key)
-              : "%s: no such file; `rhizome init --hosts` wrote it beside operator.key. If the mesh has no authority, make one with --new-authority"
+              : "%s: no such file; run this on the operator's machine, where `rhizome init --hosts` wrote it beside operator.key. Only if the mesh has no authority, make one with --new-authority"
                   .formatted(key));
     }
   }
