@@ -93,6 +93,7 @@ public final class RouteExplainer {
       }
     } else {
       response.setRefusal(((Action.Refuse) action).reason().name());
+      serving.missing().whyAway(request.model(), request.version()).ifPresent(response::setAway);
     }
     explanation.holders().forEach(holder -> response.addHolders(describe(holder)));
     explanation

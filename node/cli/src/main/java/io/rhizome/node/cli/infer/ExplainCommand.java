@@ -189,7 +189,8 @@ public final class ExplainCommand implements Callable<Integer> {
     if (response.getChosen().isEmpty()) {
       return "no node can serve it: "
           + switch (response.getRefusal()) {
-            case "NO_HOLDER" -> "no usable node holds it";
+            case "NO_HOLDER" ->
+                response.getAway().isEmpty() ? "no usable node holds it" : response.getAway();
             case "FORBIDDEN" -> "policy forbids every holder";
             case "OVERLOADED" -> "every holder is full";
             case "HOP_LIMIT" -> "the hop limit is reached";

@@ -143,6 +143,7 @@ public final class RestServer implements AutoCloseable {
         .pathPrefix("/v1/")
         .exclude("prefix:/v1/jobs")
         .exclude("prefix:/v1/vision")
+        .exclude("prefix:" + Signposts.OLLAMA_BELOW_V1)
         .exclude("regex:^" + Signposts.BATCHES + "$")
         .methods(HttpMethod.POST)
         .build(engines);

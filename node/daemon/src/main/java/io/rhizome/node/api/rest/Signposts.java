@@ -10,6 +10,12 @@ final class Signposts {
   private static final Pattern MANAGEMENT =
       Pattern.compile("/api/(pull|push|create|copy|delete|blobs)([/?].*)?");
 
+  private static final Pattern WITHOUT_V1 =
+      Pattern.compile("/(models|responses|embeddings|completions|files|batches)([/?].*)?");
+
+  /** Ollama's paths, from a client that was given OpenAI's base address. */
+  static final String OLLAMA_BELOW_V1 = "/v1/api/";
+
   private Signposts() {}
 
   /** Returns the advice for a path, which may have a query. */
@@ -20,7 +26,13 @@ final class Signposts {
     }
     if (MANAGEMENT.matcher(path).matches()) {
       return Optional.of(
-          "nodes do not manage the models of engines: run this on the engine's machine, which `rhizome engine ls` shows; `ollama list` has the models that are here");
+          "nodes do not manage the models of engines: run this on the engine's machine, which `rhizome model where MODEL` leads to; `ollama list` has the models that are here");
+    }
+    if (path.startsWith(OLLAMA_BELOW_V1)) {
+      return Optional.of("Ollama's clients take the node's address without /v1");
+    }
+    if (WITHOUT_V1.matcher(path).matches()) {
+      return Optional.of("OpenAI's clients take the node's address with /v1 at its end");
     }
     return Optional.empty();
   }

@@ -217,6 +217,22 @@ class EngineEndpointTest {
   }
 
   @Test
+  void saysWhetherAClientsAddressNeedsV1() throws Exception {
+    assertThat(advice("POST", "/v1/api/chat")).contains("without /v1");
+    assertThat(advice("GET", "/v1/api/tags")).contains("without /v1");
+    assertThat(advice("POST", "/responses")).contains("with /v1 at its end");
+    assertThat(advice("GET", "/models")).contains("with /v1 at its end");
+  }
+
+  private String advice(String method, String path) throws Exception {
+    HttpResponse<byte[]> answer =
+        node.begin(node.to(path).method(method, BodyPublishers.noBody()).build())
+            .get(10, TimeUnit.SECONDS);
+    assertThat(answer.statusCode()).as(method + path).isEqualTo(404);
+    return text(answer);
+  }
+
+  @Test
   void endsABrokenStreamWithAnError() throws Exception {
     var answer = post(CHAT, "{\"model\":\"llama3.2-3b\",\"stream\":true}");
     ScriptedEngines.Call call = node.engines.next();
