@@ -41,7 +41,8 @@ public final class MediaRequest {
         .orElse(wanted);
   }
 
-  private static boolean takesFiles(ModelMetadataResponse model) {
+  /** True if the model has one input, of type BYTES. */
+  public static boolean takesFiles(ModelMetadataResponse model) {
     return model.getInputsCount() == 1
         && model.getInputs(0).getDatatype().equals(Datatype.BYTES.name());
   }
@@ -55,7 +56,17 @@ public final class MediaRequest {
               + "' does not accept encoded files: pass a request as FILE.json, or push the model with"
               + " --preprocess");
     }
-    return ModelInferRequest.newBuilder().addInputs(tensor(model.getInputs(0).getName(), files));
+    return ModelInferRequest.newBuilder().addInputs(tensor(model.getInputs(0), files));
+  }
+
+  /** Returns an input with a row for each element, in the model's number of dimensions. */
+  public static ModelInferRequest.InferInputTensor tensor(
+      ModelMetadataResponse.TensorMetadata input, List<ByteString> elements) {
+    var tensor = tensor(input.getName(), elements).toBuilder();
+    while (tensor.getShapeCount() < input.getShapeCount()) {
+      tensor.addShape(1);
+    }
+    return tensor.build();
   }
 
   /** Returns a BYTES input with these elements. */

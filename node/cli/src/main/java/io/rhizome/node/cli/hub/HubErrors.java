@@ -29,8 +29,12 @@ final class HubErrors {
     if (message.startsWith("Invalid credentials")) {
       return new HubException("the hub rejects the token, which may have expired: " + LOG_IN);
     }
-    if (code.equals("GatedRepo") || status == HttpURLConnection.HTTP_FORBIDDEN) {
+    if (code.equals("GatedRepo")) {
       return gated(address.toString());
+    }
+    if (status == HttpURLConnection.HTTP_FORBIDDEN) {
+      // Mirrors also answer so for a name that they lack.
+      return new HubException(gated(address.toString()).getMessage() + "; or the name is mistyped");
     }
     if (code.equals("RepoNotFound") || status == HttpURLConnection.HTTP_UNAUTHORIZED) {
       return new HubException(

@@ -48,7 +48,7 @@ public final class InferCommand implements Callable<Integer> {
       names = {"--input", "--image", "--audio"},
       paramLabel = "FILE",
       description =
-          "A PNG, JPEG or WAV, repeatable; or a request of the Open Inference Protocol v2 as JSON.")
+          "An image or a recording, repeatable; or a request of the Open Inference Protocol v2 as JSON.")
   List<Path> inputs = List.of();
 
   @Mixin TextOptions texts = new TextOptions();
@@ -85,7 +85,7 @@ public final class InferCommand implements Callable<Integer> {
       if (tensors != null) {
         request = tensors.request();
       } else if (files.isEmpty()) {
-        request = texts.request();
+        request = texts.request(MediaRequest.model(stub, model, version));
       } else {
         request = MediaRequest.of(MediaRequest.model(stub, model, version), files);
       }

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.infer;
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import java.util.List;
 import picocli.CommandLine.Option;
 
@@ -25,7 +26,11 @@ final class TextOptions {
     return texts.isEmpty() && question.isEmpty() && query.isEmpty();
   }
 
-  ModelInferRequest.Builder request() {
+  /** Texts alone also fill a single input of another name, as that of a scikit-learn pipeline. */
+  ModelInferRequest.Builder request(ModelMetadataResponse model) {
+    if (question.isEmpty() && query.isEmpty() && MediaRequest.takesFiles(model)) {
+      return MediaRequest.of(model, texts.stream().map(ByteString::copyFromUtf8).toList());
+    }
     ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
     add(request, "question", question);
     add(request, "query", query);

@@ -108,10 +108,7 @@ record JobTexts(JobInputFile source, TextRows rows, TensorMetadata input, long b
       }
       ByteString text = ByteString.copyFromUtf8(row.text());
       read += text.size();
-      var tensor = MediaRequest.tensor(input.getName(), List.of(text)).toBuilder();
-      while (tensor.getShapeCount() < input.getShapeCount()) {
-        tensor.addShape(1);
-      }
+      var tensor = MediaRequest.tensor(input, List.of(text));
       return ModelInferRequest.newBuilder().setId(row.id()).addInputs(tensor).build();
     }
 

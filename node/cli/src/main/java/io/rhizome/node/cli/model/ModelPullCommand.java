@@ -135,7 +135,7 @@ final class ModelPullCommand implements Callable<Integer> {
   private Checksum checksum() {
     if (sha256.isEmpty()) {
       throw new ConfigException(
-          "pass --sha256 HEX: a model is code, so the download must be verified");
+          "pass --sha256 HEX: a model is code, so the download must be verified; for a model on Hugging Face, write hf://OWNER/NAME");
     }
     return Checksum.sha256(sha256);
   }
