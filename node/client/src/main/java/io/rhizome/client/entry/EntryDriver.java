@@ -45,6 +45,9 @@ public final class EntryDriver<C> implements AutoCloseable {
   private static final long TICK_MILLIS = 250;
   private static final long ADDRESS_MILLIS = 1_000;
 
+  /** The first handshake of a process may outlast a probe, on a slow machine or a thin link. */
+  private static final int START_ATTEMPTS = 3;
+
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, e) -> log.error("the choice of an entry failed", e));
   private final ScheduledExecutorService timer =
@@ -70,6 +73,7 @@ public final class EntryDriver<C> implements AutoCloseable {
   private Set<InetAddress> addresses = LocalAddresses.read();
   private @Nullable Entry reported;
   private String lastFailure = "probes get no answer";
+  private int startAttempts;
   private boolean closed;
 
   /** What an entry's last answer has shown. */
@@ -311,7 +315,7 @@ public final class EntryDriver<C> implements AutoCloseable {
       transport.close(connection);
     }
     List.copyOf(requests).forEach(request -> request.onDisconnected(entry));
-    if (!started.isDone() && known.entries().size() == 1) {
+    if (!started.isDone() && known.entries().size() == 1 && ++startAttempts == START_ATTEMPTS) {
       started.completeExceptionally(
           new IOException(
               "no answer from %s in time; give the gRPC port of a node that is not behind a NAT, and the mesh's CA"
