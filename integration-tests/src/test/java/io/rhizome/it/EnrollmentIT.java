@@ -206,7 +206,7 @@ final class EnrollmentIT {
           }
         }
       }
-      assertThat(refused).isEqualTo(12);
+      assertThat(refused).isEqualTo(15);
     } finally {
       channel.shutdownNow();
     }

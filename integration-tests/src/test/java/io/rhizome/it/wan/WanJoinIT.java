@@ -45,7 +45,7 @@ final class WanJoinIT {
       far.setLink(WanLink.ofMillis(10));
       founder.operate("certify", "node-2");
       String model = Checkout.find().root().resolve("deploy/models/digits.onnx").toString();
-      founder.operate("model", "push", model, "--on", "node-2");
+      founder.operate("model", "push", model, "--name", "digits", "--on", "node-2");
       assertThat(founder.operate("model", "show", "digits", "--on", "node-2").out())
           .contains("digits");
       assertThat(founder.tryToOperate("model", "show", "digits").exit()).isEqualTo(1);
