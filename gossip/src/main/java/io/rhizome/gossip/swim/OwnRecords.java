@@ -100,7 +100,7 @@ final class OwnRecords {
         Contact.RELAYING_PROTOCOL);
   }
 
-  /** This node's site; empty if it has none. */
+  /** The site of this node; empty if it has none. */
   String site() {
     return state.labels().getOrDefault("site", "");
   }

@@ -4,7 +4,7 @@ package io.rhizome.gossip.swim;
 import io.rhizome.gossip.coordinate.Coordinate;
 import org.jspecify.annotations.Nullable;
 
-/** What this node has measured of another site. Its members share one link, so it holds for all. */
+/** The measurements of another site's link, which all its members share. */
 final class RemoteSite {
   final String name;
 

@@ -140,7 +140,7 @@ public final class Download {
     return present.nextClearBit(0);
   }
 
-  /** What this node has and fetches now. */
+  /** Returns the chunks that this node has and fetches now. */
   public Holdings holdings() {
     BitSet fetching = new BitSet();
     for (ChunkAssembly assembly : begun.values()) {

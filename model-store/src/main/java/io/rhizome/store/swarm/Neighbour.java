@@ -30,7 +30,7 @@ final class Neighbour {
     LOST
   }
 
-  /** One failure may be an accident. After this many, others stop counting on the peer. */
+  /** The number of failures after which others stop counting on the peer. */
   private static final int UNRELIABLE_FAILURES = 2;
 
   /** Short enough that the drift between two clocks stays far below the target delay. */

@@ -14,15 +14,17 @@ import java.util.List;
 public record Offer(Kind kind, Holdings holdings, BitSet exported, List<SwarmPeer> others) {
   /** The part that a peer plays in the swarm. */
   public enum Kind {
-    /** It neither has nor fetches the file. Other files of it may contain some of the chunks. */
+    /** The peer neither has nor fetches the file. Its other files may contain some chunks. */
     IDLE,
-    /** It fetches the file, and serves the chunks that it has. */
+    /** The peer fetches the file, and serves the chunks that it has. */
     FETCHING,
-    /** It has the whole file. */
+    /** The peer has the whole file. */
     COMPLETE,
-    /** It has the whole file, but serves enough nodes of other sites already. */
+    /** The peer has the whole file, but serves enough nodes of other sites already. */
     BUSY,
-    /** It runs release 0.2, which serves only whole chunks of the models that it advertises. */
+    /**
+     * The peer runs release 0.2, which serves only whole chunks of the models that it advertises.
+     */
     WHOLE_CHUNKS
   }
 

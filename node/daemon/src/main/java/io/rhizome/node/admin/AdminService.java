@@ -74,7 +74,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           .open(MethodPermissions.OPEN_QUERY_BYTES, AdminServiceGrpc.getChallengeMethod())

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
  * threads that may block.
  */
 public final class JobService extends JobServiceGrpc.JobServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forClients()
           .allow(

@@ -134,7 +134,7 @@ final class EngineQueue {
     change.run().forEach(ticket -> ticket.work().start());
   }
 
-  /** One request. The lock of the queue guards its state. */
+  /** A request that waits for the engine or runs there. The lock of the queue guards its state. */
   private final class Run implements StreamHandle, EngineListener {
     private final Ticket<Run> ticket;
     private final Function<EngineListener, StreamHandle> send;

@@ -19,7 +19,7 @@ import java.util.concurrent.Callable;
 
 /** {@code rhizome.v1.EngineService}. May block. */
 public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, EngineServiceGrpc.getListEnginesMethod());

@@ -21,7 +21,7 @@ import java.util.concurrent.Callable;
 
 /** {@code rhizome.v1.PlacementService}. May block. */
 public final class PlacementService extends PlacementServiceGrpc.PlacementServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, PlacementServiceGrpc.getGetPlacementMethod())

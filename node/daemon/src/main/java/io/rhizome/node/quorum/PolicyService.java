@@ -43,7 +43,7 @@ import java.util.concurrent.TimeUnit;
  * Recover} must stand behind an {@link AccessGuard}. Does not block.
  */
 public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           // A proposal carries its own proof and needs no key.

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /** {@code rhizome.v1.RolloutService}. Does not block. */
 public final class RolloutService extends RolloutServiceGrpc.RolloutServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, RolloutServiceGrpc.getListRolloutsMethod());

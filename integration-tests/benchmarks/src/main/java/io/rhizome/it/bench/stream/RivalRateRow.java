@@ -21,7 +21,7 @@ final class RivalRateRow extends RivalRow {
             .formatted(CLIENTS, turns(scale), WINDOW.toSeconds()));
   }
 
-  /** This row compiles the path of a request for the later ones, which send too few for that. */
+  /** The warm-up also serves the later rows, which send too few requests to compile their path. */
   @Override
   int maxWarmUps(Scale scale) {
     return scale.of(40, 18);

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
-/** One request of a local client, and the answer that is passed back at that client's pace. */
+/** Passes a local client's request to an entry, and the answer back at that client's pace. */
 final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   /** The response header that names the entry. */
   private static final String ENTRY = "rhizome-entry";

@@ -116,7 +116,7 @@ public record HubSnapshot(
     return file(models.get(0));
   }
 
-  /** Of the models for speech, only Whisper's family has a normalizer or this name. */
+  /** Recognises Whisper's family: no other speech model has a normalizer or this name. */
   private boolean isWhisper() {
     return task.equals("automatic-speech-recognition")
         && (has("normalizer.json") || repository.toLowerCase(Locale.ROOT).contains("whisper"));

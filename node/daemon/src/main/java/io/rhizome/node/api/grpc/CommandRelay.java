@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * public ports. Takes a message from one side only when the other can accept it. Does not block.
  */
 public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServiceImplBase {
-  /** Who may call this service. The target decides on the call within. */
+  /** The permissions of this service's methods. The target decides on the call within. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, CommandRelayServiceGrpc.getRelayCommandMethod())

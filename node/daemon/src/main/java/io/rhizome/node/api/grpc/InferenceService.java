@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
  * described, by every node.
  */
 public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferenceServiceImplBase {
-  /** Who may call this service. */
+  /** The permissions of this service's methods. */
   public static final MethodPermissions PERMISSIONS =
       MethodPermissions.forClients()
           .open(

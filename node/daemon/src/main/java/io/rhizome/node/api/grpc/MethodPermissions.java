@@ -23,7 +23,7 @@ public final class MethodPermissions {
   private final Map<String, Rule> rules;
   private final Map<String, Integer> maxBytes;
 
-  /** Who may call a method without a proof: a key with the permission, or anyone if it is null. */
+  /** The permission that admits a key to a method without a proof; null admits anyone. */
   private record Rule(@Nullable Permission permission, boolean takesProofs) {}
 
   private MethodPermissions(

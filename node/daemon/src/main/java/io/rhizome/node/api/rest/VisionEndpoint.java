@@ -49,7 +49,7 @@ final class VisionEndpoint implements HttpService {
     return new Detection(ctx, http.headers()).start(http);
   }
 
-  /** One request. */
+  /** A camera's request for detections. */
   private final class Detection implements BodyReader.KeyInBody {
     private final ServiceRequestContext ctx;
     private final RequestHeaders headers;
