@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.Digits;
+import io.rhizome.it.Command;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +25,7 @@ final class WanJoinIT {
   }
 
   @Test
-  void aNodeBehindANatJoinsOverAThinLinkAndObeysOn() throws Exception {
+  void aNodeBehindANatJoinsOverAThinLinkGetsACertificateAndObeysOn() throws Exception {
     try (WanBed bed = WanBed.open();
         WanMesh mesh =
             WanMesh.create(
@@ -34,8 +33,7 @@ final class WanJoinIT {
       WanSite far = bed.addNatSite("b", THIN);
       mesh.startAll();
       WanNode founder = mesh.node(1);
-      // Waits until policy can be written.
-      String unused = mesh.viewerKey();
+      String viewer = mesh.viewerKey();
 
       WanNode joined = mesh.join(far.addHost());
       await()
@@ -46,16 +44,36 @@ final class WanJoinIT {
 
       far.setLink(WanLink.ofMillis(10));
       founder.operate("certify", "node-2");
-      List<String> push =
-          new ArrayList<>(Digits.pushArguments(Checkout.find().digitsModel(), Digits.MODEL));
-      push.addAll(List.of("--on", "node-2"));
-      founder.operate(push.toArray(String[]::new));
+      String model = Checkout.find().root().resolve("deploy/models/digits.onnx").toString();
+      founder.operate("model", "push", model, "--name", "digits", "--on", "node-2");
       assertThat(founder.operate("model", "show", "digits", "--on", "node-2").out())
           .contains("digits");
       assertThat(founder.tryToOperate("model", "show", "digits").exit()).isEqualTo(1);
       founder.operate("model", "unload", "digits", "--on", "node-2");
       assertThat(founder.operate("model", "load", "digits", "--on", "node-2").out())
           .contains("ready: digits version 1 on tls://" + joined.host().address());
+      assertThat(founder.operate("policy", "status").out())
+          .contains("if site a is lost")
+          .doesNotContain("no answer");
+
+      String ca = mesh.directory().resolve("ca.pem").toString();
+      String address = joined.host().address() + ":" + WanNode.API_PORT;
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () -> {
+                Command status =
+                    mesh.rhizome(
+                        joined.host(),
+                        "status",
+                        "--node",
+                        address,
+                        "--ca",
+                        ca,
+                        "--api-key",
+                        viewer);
+                assertThat(status.out()).as(status.err()).contains("node-2");
+              });
     }
   }
 }
