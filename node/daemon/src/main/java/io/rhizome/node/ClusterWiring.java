@@ -21,6 +21,7 @@ import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.mesh.GossipSiteLinks;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.Lane;
@@ -65,6 +66,7 @@ final class ClusterWiring {
   final ExecutorService blocking;
   final OperatorProofs proofs;
   final Membership membership;
+  final KnownMembers members;
   final LinkTraffic traffic;
   final MeshChannels channels;
   final PeerCalls peers;
@@ -101,6 +103,7 @@ final class ClusterWiring {
     blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
     proofs = new OperatorProofs(id, enrolled, System::nanoTime);
     membership = new Membership(id, enrolled);
+    members = new KnownMembers(membership, enrolled::current);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
     channels =
         shutdown.add(

@@ -167,6 +167,7 @@ public final class Node implements AutoCloseable {
         cluster.id,
         cluster.advertisement,
         cluster.membership,
+        cluster.members,
         cluster.enrolled,
         cluster.tls,
         cluster.channels,

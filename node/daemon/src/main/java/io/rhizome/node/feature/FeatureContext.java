@@ -12,6 +12,7 @@ import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.LinkTraffic;
 import io.rhizome.node.mesh.MeshChannels;
@@ -34,6 +35,7 @@ import java.util.function.Supplier;
  *
  * @param shutdown closes what a feature adds to it, in reverse order
  * @param blocking the shared threads for short tasks that block
+ * @param members all admitted nodes, also the absent ones that {@code membership} has forgotten
  * @param peers makes unary calls to peers; streams use {@code channels}
  * @param proofs issues this node's challenges and verifies the proofs of operators
  * @param workers the number of requests that the executor runs at once
@@ -47,6 +49,7 @@ public record FeatureContext(
     NodeId id,
     NodeAdvertisement advertisement,
     Membership membership,
+    KnownMembers members,
     PolicyEnrolledMembers enrolled,
     MeshTls tls,
     MeshChannels channels,
