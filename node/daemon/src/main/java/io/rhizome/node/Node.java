@@ -27,6 +27,7 @@ import io.rhizome.node.models.transfer.ModelsFeature;
 import io.rhizome.node.overview.NodeStatus;
 import io.rhizome.node.overview.OverviewFeature;
 import io.rhizome.node.placement.PlacementFeature;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
@@ -158,7 +159,7 @@ public final class Node implements AutoCloseable {
             cluster.membership,
             requests.serving,
             requests.local.executor(),
-            this::warnings);
+            this::problems);
     return new FeatureContext(
         config,
         shutdown,
@@ -184,7 +185,8 @@ public final class Node implements AutoCloseable {
         requests.forwarder,
         requests.served,
         requests.ingress,
-        status::now);
+        status::now,
+        this::problems);
   }
 
   private MeshServer startMeshServer(ApiWiring ports) throws IOException {
@@ -215,16 +217,17 @@ public final class Node implements AutoCloseable {
             maxBytes));
   }
 
-  private List<String> warnings() {
-    List<String> warnings = new ArrayList<>(revocation.warnings());
-    warnings.addAll(cluster.certificates.warnings());
-    features.forEach(feature -> warnings.addAll(feature.warnings()));
-    return warnings;
+  private List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(revocation.problems());
+    problems.addAll(cluster.certificates.problems());
+    features.forEach(feature -> problems.addAll(feature.problems()));
+    problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
+    return problems;
   }
 
   /** True if clients should use this node. */
   private boolean isReady() {
-    return ready && revocation.warnings().isEmpty();
+    return ready && revocation.problems().isEmpty();
   }
 
   private synchronized void publishReadiness() {

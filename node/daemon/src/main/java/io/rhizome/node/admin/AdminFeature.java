@@ -7,6 +7,8 @@ import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.serving.LoadSurvey;
 import java.util.List;
 
@@ -48,9 +50,11 @@ public final class AdminFeature implements Feature {
   }
 
   @Override
-  public List<String> warnings() {
+  public List<Problem> problems() {
     return node.serving().isPaused()
-        ? List.of("paused: other nodes serve its requests until `rhizome resume`")
+        ? List.of(
+            ProblemKind.NODE_PAUSED.ofThisNode(
+                "paused: other nodes serve its requests", "run `rhizome resume`"))
         : List.of();
   }
 }

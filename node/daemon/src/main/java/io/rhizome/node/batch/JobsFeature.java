@@ -24,6 +24,8 @@ import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.mesh.RelayRule;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
@@ -196,13 +198,24 @@ public final class JobsFeature implements Feature {
   }
 
   @Override
-  public List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
     if (enabled) {
-      clock.warning().ifPresent(warnings::add);
-      site.warning().ifPresent(warnings::add);
+      clock
+          .warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
+      site.warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
+                          fault,
+                          "jobs wait until a majority of the site's nodes can reach each other")));
     }
-    return warnings;
+    return problems;
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.rhizome.node.identity.PortCertificate;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
@@ -105,11 +106,12 @@ public final class PortCertificates {
             });
   }
 
-  /** Warnings for operators: certificates that expire soon, have expired, or name old addresses. */
-  public List<String> warnings() {
+  /** The certificates that expire soon, have expired, or name old addresses. */
+  public List<Problem> problems() {
     Instant now = Instant.now();
     return used.stream()
-        .flatMap(certificate -> Stream.of(certificate.warning(now), certificate.hostWarning()))
+        .flatMap(
+            certificate -> Stream.of(certificate.expiryProblem(now), certificate.hostProblem()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

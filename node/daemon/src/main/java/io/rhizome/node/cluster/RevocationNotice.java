@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cluster;
 
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,7 +16,7 @@ public final class RevocationNotice {
   private static final Logger log = LoggerFactory.getLogger(RevocationNotice.class);
 
   private final Runnable changed;
-  private volatile @Nullable String notice;
+  private volatile @Nullable Problem notice;
 
   /** Creates a cleared notice. {@code changed} runs whenever the warning is raised or cleared. */
   public RevocationNotice(Runnable changed) {
@@ -24,8 +26,11 @@ public final class RevocationNotice {
   /** Raises the warning. */
   public synchronized void onRevoked(String text) {
     if (notice == null) {
-      notice = text + "; to use its machine again, join with a token in a new directory";
-      log.error("{}", notice);
+      Problem revoked =
+          ProblemKind.NODE_REVOKED.ofThisNode(
+              text, "to use its machine again, join with a token in a new directory");
+      notice = revoked;
+      log.error("{}", revoked.text());
       changed.run();
     }
   }
@@ -40,8 +45,8 @@ public final class RevocationNotice {
   }
 
   /** The notice, for the node's status; empty if there is none. */
-  public List<String> warnings() {
-    String now = notice;
+  public List<Problem> problems() {
+    Problem now = notice;
     return now == null ? List.of() : List.of(now);
   }
 }

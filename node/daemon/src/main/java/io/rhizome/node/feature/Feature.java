@@ -5,6 +5,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.problem.Problem;
 import java.util.List;
 
 /**
@@ -32,8 +33,11 @@ public interface Feature {
   /** Registers metrics, before the first scrape. Reading them must not block. */
   default void addMetrics(PrometheusMeterRegistry registry) {}
 
-  /** Current faults and their remedies, for the node's status. Thread-safe; does not block. */
-  default List<String> warnings() {
+  /**
+   * The current faults and their remedies, for status, metrics and alerts. Thread-safe; does not
+   * block.
+   */
+  default List<Problem> problems() {
     return List.of();
   }
 

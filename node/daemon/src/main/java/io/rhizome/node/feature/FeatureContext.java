@@ -19,13 +19,16 @@ import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.secret.NodeSecrets;
 import io.rhizome.node.serving.Forwarder;
 import io.rhizome.node.serving.Serving;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.v1.StatusResponse;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -39,7 +42,8 @@ import java.util.function.Supplier;
  * @param peers makes unary calls to peers; streams use {@code channels}
  * @param proofs issues this node's challenges and verifies the proofs of operators
  * @param workers the number of requests that the executor runs at once
- * @param status the node's current status, with the warnings of all features
+ * @param status the node's current status, with the problems of all features
+ * @param problems the faults that this node sees now
  */
 public record FeatureContext(
     NodeConfig config,
@@ -66,11 +70,17 @@ public record FeatureContext(
     Forwarder forwarder,
     ServedModels served,
     Ingress ingress,
-    Supplier<StatusResponse> status) {
+    Supplier<StatusResponse> status,
+    Supplier<List<Problem>> problems) {
 
   /** What is known of the links to peers. */
   public LinkProfiles links() {
     return channels.links();
+  }
+
+  /** The secrets that policy may name. */
+  public NodeSecrets secrets() {
+    return new NodeSecrets(config.data(), System.getenv());
   }
 
   /** Resolves the model names that clients use. */

@@ -4,6 +4,9 @@ package io.rhizome.node.identity;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.SelfSigned;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.node.problem.Severity;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -160,8 +163,8 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
     return ((X509Certificate) current.getCertificate()).getNotAfter().toInstant();
   }
 
-  /** A warning if the mesh's CA issued the certificate for an address that has changed since. */
-  public Optional<String> hostWarning() {
+  /** A problem if the mesh's CA issued the certificate for an address that has changed since. */
+  public Optional<Problem> hostProblem() {
     X509Certificate shown = (X509Certificate) current.getCertificate();
     if (shown.getIssuerX500Principal().equals(shown.getSubjectX500Principal())) {
       return Optional.empty();
@@ -171,17 +174,23 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
         .findFirst()
         .map(
             host ->
-                "the certificate that clients see does not name this node's address %s; %s"
-                    .formatted(host, source.remedy()));
+                ProblemKind.CERTIFICATE_ADDRESS.ofThisNode(
+                    "the certificate that clients see does not name this node's address " + host,
+                    source.remedy()));
   }
 
-  /** A warning if the certificate expires soon or has expired. */
-  public Optional<String> warning(Instant time) {
+  /** A problem if the certificate expires soon or has expired. */
+  public Optional<Problem> expiryProblem(Instant time) {
     Instant until = until();
-    return time.isBefore(until.minus(WARNED_BEFORE))
-        ? Optional.empty()
-        : Optional.of(
-            "the certificate that clients see %s at %s; %s"
-                .formatted(time.isBefore(until) ? "expires" : "expired", until, source.remedy()));
+    if (time.isBefore(until.minus(WARNED_BEFORE))) {
+      return Optional.empty();
+    }
+    boolean valid = time.isBefore(until);
+    String summary =
+        "the certificate that clients see %s at %s".formatted(valid ? "expires" : "expired", until);
+    return Optional.of(
+        ProblemKind.CERTIFICATE_EXPIRY
+            .ofThisNode(summary, source.remedy())
+            .withSeverity(valid ? Severity.WARNING : Severity.CRITICAL));
   }
 }

@@ -7,6 +7,7 @@ import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.mesh.PeerPaths;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
 import io.rhizome.node.serving.Serving;
@@ -25,7 +26,7 @@ public final class NodeStatus {
   private final Membership membership;
   private final Serving serving;
   private final LocalExecutor executor;
-  private final Supplier<List<String>> warnings;
+  private final Supplier<List<Problem>> problems;
 
   public NodeStatus(
       NodeId id,
@@ -33,16 +34,17 @@ public final class NodeStatus {
       Membership membership,
       Serving serving,
       LocalExecutor executor,
-      Supplier<List<String>> warnings) {
+      Supplier<List<Problem>> problems) {
     this.id = id;
     this.advertisement = advertisement;
     this.membership = membership;
     this.serving = serving;
     this.executor = executor;
-    this.warnings = warnings;
+    this.problems = problems;
   }
 
   public StatusResponse now() {
+    List<Problem> faults = problems.get();
     Load load = serving.load();
     MembershipView view = membership.get();
     long usable =
@@ -69,7 +71,8 @@ public final class NodeStatus {
         .addAllEngines(executor.backends())
         .setCores(Runtime.getRuntime().availableProcessors())
         .addAllGpus(GpuMessages.toMessages(executor.gpus()))
-        .addAllWarnings(warnings.get())
+        .addAllWarnings(faults.stream().map(Problem::text).toList())
+        .addAllProblems(faults.stream().map(Problem::toMessage).toList())
         .build();
   }
 }

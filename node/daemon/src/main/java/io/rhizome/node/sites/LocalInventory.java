@@ -6,6 +6,8 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.v1.NodeInventory;
 import java.io.File;
@@ -89,24 +91,28 @@ public final class LocalInventory implements Supplier<NodeInventory> {
   }
 
   /** The limits of the site that need an operator's attention. */
-  public List<String> warnings() {
+  List<Problem> problems(String siteName) {
     SiteFacts site = accounts.ownFacts();
-    List<String> warnings = new ArrayList<>();
+    List<Problem> problems = new ArrayList<>();
     if (Double.isFinite(site.powerBudgetWatts())
         && machine.getPowerSource().equals(PowerMeter.Source.UNKNOWN.name())) {
-      warnings.add(
-          "the site's powerBudgetWatts does not count this node, which has no readable power sensor; set power.idleWatts and power.maxWatts");
+      problems.add(
+          ProblemKind.POWER_UNKNOWN.ofThisNode(
+              "the site's powerBudgetWatts does not count this node, which has no readable power sensor",
+              "set power.idleWatts and power.maxWatts"));
     }
     site.links()
         .forEach(
             (to, link) -> {
               if (link.remainingBytes() == 0) {
-                warnings.add(
-                    "the link to site "
-                        + to
-                        + " has spent its monthlyCapGb; requests and placement avoid it until the month ends or the cap is raised");
+                problems.add(
+                    ProblemKind.LINK_CAP.of(
+                        to,
+                        siteName,
+                        "the link to site " + to + " has spent its monthlyCapGb",
+                        "requests and placement avoid it until the month ends or the cap is raised"));
               }
             });
-    return warnings;
+    return problems;
   }
 }

@@ -7,6 +7,7 @@ import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.mesh.RareUpdates;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.BackgroundTask;
 import java.time.InstantSource;
 import java.util.List;
@@ -72,7 +73,7 @@ public final class SitesFeature implements Feature {
   }
 
   @Override
-  public List<String> warnings() {
-    return inventory.warnings();
+  public List<Problem> problems() {
+    return inventory.problems(site);
   }
 }

@@ -191,9 +191,9 @@ final class PortCertificateTest {
     shown.refresh();
     shown.refresh();
     assertThat(names(shown)).contains("c.example").doesNotContain("b.example");
-    assertThat(shown.hostWarning().orElseThrow()).contains("b.example", "rhizome certify");
+    assertThat(shown.hostProblem().orElseThrow().text()).contains("b.example", "rhizome certify");
     hosts.set(0, "c.example");
-    assertThat(shown.hostWarning()).isEmpty();
+    assertThat(shown.hostProblem()).isEmpty();
   }
 
   @Test
@@ -216,10 +216,11 @@ final class PortCertificateTest {
     install(node, node.privateKey(), 0);
     PortCertificate shown = open();
 
-    assertThat(shown.warning(NOW)).isEmpty();
-    assertThat(shown.warning(NOW.plus(Duration.ofDays(800))).orElseThrow())
+    assertThat(shown.expiryProblem(NOW)).isEmpty();
+    assertThat(shown.expiryProblem(NOW.plus(Duration.ofDays(800))).orElseThrow().text())
         .contains("expires at")
         .contains("renew");
-    assertThat(shown.warning(NOW.plus(Duration.ofDays(900))).orElseThrow()).contains("expired at");
+    assertThat(shown.expiryProblem(NOW.plus(Duration.ofDays(900))).orElseThrow().text())
+        .contains("expired at");
   }
 }

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.problem;
+
+import java.util.Locale;
+
+/** The kinds of problem that this release reports, each with its usual severity. */
+public enum ProblemKind {
+  NODE_ABSENT(Severity.WARNING),
+  NODE_PAUSED(Severity.INFO),
+  NODE_REVOKED(Severity.CRITICAL),
+
+  MODEL_DOWN(Severity.CRITICAL),
+  MODEL_SHORT(Severity.WARNING),
+
+  ROLLOUT_REVERTED(Severity.WARNING),
+
+  CERTIFICATE_EXPIRY(Severity.WARNING),
+  CERTIFICATE_ADDRESS(Severity.WARNING),
+
+  DISK_FULL(Severity.WARNING),
+  LINK_CAP(Severity.WARNING),
+  POWER_UNKNOWN(Severity.INFO),
+  POLICY_OLD(Severity.WARNING),
+  CLOCK_WRONG(Severity.WARNING),
+  JOBS_UNAVAILABLE(Severity.WARNING),
+
+  DRIFT(Severity.WARNING);
+
+  private final Severity severity;
+
+  ProblemKind(Severity severity) {
+    this.severity = severity;
+  }
+
+  /** The name in messages, metrics and policy, such as {@code node-absent}. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** A problem of a node, model or link. An empty {@code site} stands for the whole mesh. */
+  public Problem of(String subject, String site, String summary, String remedy) {
+    return new Problem(label(), subject, site, severity, summary, remedy, 0);
+  }
+
+  /** A problem of the reporting node, which fills in its own name and site. */
+  public Problem ofThisNode(String summary, String remedy) {
+    return of("", "", summary, remedy);
+  }
+}
